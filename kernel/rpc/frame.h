@@ -26,7 +26,8 @@ enum frame_kind {
     FRAME_ASK = 3,
     FRAME_TELL = 4,
     FRAME_END = 5,
-    FRAME_VOID = 6, /* the ticket is of another life, or none; place and number as they came */
+    FRAME_VOID =
+        6, /* the ticket is of another incarnation, or none; place and number as they came */
     FRAME_KINDS = 7,
 };
 

@@ -48,7 +48,7 @@ enum octo_err octo_rpc_init(void *block, size_t size, const struct octo_rpc_conf
     octo_assert(made != NULL);
     memset(made, 0, sizeof *made);
     made->config = *config;
-    made->life = octo_mix(config->seed) | 1;
+    made->incarnation = octo_mix(config->seed) | 1;
     places_init(&made->request_places, config->requests_max, &arena);
     places_init(&made->task_places, config->tasks_max, &arena);
     made->requests = octo_arena_alloc(&arena, config->requests_max * sizeof *made->requests);

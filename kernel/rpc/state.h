@@ -28,9 +28,9 @@ struct task {
 
 /* What a node may ask by, and which of its numbers have come. */
 struct grant {
-    uint64_t ticket; /* 0: none */
-    uint64_t life;   /* of the node that has it */
-    uint64_t last;   /* the highest number that has come */
+    uint64_t ticket;      /* 0: none */
+    uint64_t incarnation; /* of the node that has it */
+    uint64_t last;        /* the highest number that has come */
     uint64_t seen[WINDOW / 64];
 };
 
@@ -41,7 +41,7 @@ struct peer {
     bool reached;                       /* the ticket is good, as far as this node knows */
     uint64_t ticket;                    /* 0: there never was one */
     uint64_t number;                    /* the last one used, of any ticket: none is used twice */
-    uint64_t life;                      /* of the node that gave it */
+    uint64_t incarnation;               /* of the node that gave it */
     octo_time_ns hello_at, hello_pause; /* up and not reached: it is asked for a ticket then */
     /* For it to ask. Once it uses the one that was offered, the one in force is void. */
     struct grant force, offer;
@@ -50,9 +50,9 @@ struct peer {
 
 struct octo_rpc {
     struct octo_rpc_config config;
-    uint64_t life;      /* of this node: not 0 */
-    uint64_t tickets;   /* given so far */
-    uint64_t task_name; /* given last */
+    uint64_t incarnation; /* of this node: not 0 */
+    uint64_t tickets;     /* given so far */
+    uint64_t task_name;   /* given last */
     uint64_t handlers[OCTO_RPC_HANDLERS_MAX / 64];
     struct peer peers[OCTO_NODES_MAX + 1]; /* by slot */
     struct places request_places, task_places;

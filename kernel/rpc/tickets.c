@@ -1,8 +1,8 @@
 /* Who may ask whom: tickets, and the numbers that have come by them.
  *
- * A node that restarts draws another life, and gives tickets that it never gave before: what was
- * sent to its former life is void. A ticket is offered to the life that said hello, and takes the
- * place of the one in force when it is first used: a hello of a former life that comes late, or
+ * A node that restarts draws another incarnation, and gives tickets that it never gave before: what
+ * was sent to its former life is void. A ticket is offered to the life that said hello, and takes
+ * the place of the one in force when it is first used: a hello of a former life that comes late, or
  * again, changes nothing. */
 #include "kernel/rpc/state.h"
 
@@ -26,7 +26,7 @@ void octo_rpc_up(struct octo_rpc *rpc, octo_time_ns now, octo_node_id node, bool
         rpc_lost(rpc, peer->node); /* a later node has its slot */
     peer->node = node;
     peer->up = up;
-    hello_soon(peer, now); /* it may be another life */
+    hello_soon(peer, now); /* it may be another incarnation */
 }
 
 bool octo_rpc_reached(const struct octo_rpc *rpc, octo_node_id node)
@@ -38,12 +38,12 @@ bool octo_rpc_reached(const struct octo_rpc *rpc, octo_node_id node)
 void tickets_given(struct octo_rpc *rpc, octo_node_id from, const struct frame *frame)
 {
     struct peer *const peer = &rpc->peers[octo_slot(from)];
-    if (!peer->up || peer->reached || frame->ticket != rpc->life)
+    if (!peer->up || peer->reached || frame->ticket != rpc->incarnation)
         return; /* late, again, or for a former life of this node */
-    if (peer->life != 0 && peer->life != frame->extra)
+    if (peer->incarnation != 0 && peer->incarnation != frame->extra)
         rpc_lost(rpc, from);
     peer->ticket = frame->number;
-    peer->life = frame->extra;
+    peer->incarnation = frame->extra;
     peer->bytes_max = frame->place;
     peer->reached = true;
 }
@@ -58,7 +58,7 @@ void tickets_void(struct octo_rpc *rpc, octo_time_ns now, octo_node_id from, uin
 void tickets_tick(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_time_ns now)
 {
     const struct frame hello = {
-        .kind = FRAME_HELLO, .place = rpc->config.bytes_max, .ticket = rpc->life};
+        .kind = FRAME_HELLO, .place = rpc->config.bytes_max, .ticket = rpc->incarnation};
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         struct peer *const peer = &rpc->peers[slot];
         if (!peer->up || peer->reached || now < peer->hello_at)
@@ -82,14 +82,14 @@ octo_time_ns tickets_deadline(const struct octo_rpc *rpc)
 
 /* ---- For others to ask ----------------------------------------------------------------------- */
 
-static const struct grant *grant_for(struct octo_rpc *rpc, struct peer *peer, uint64_t life)
+static const struct grant *grant_for(struct octo_rpc *rpc, struct peer *peer, uint64_t incarnation)
 {
-    if (peer->force.ticket != 0 && peer->force.life == life)
+    if (peer->force.ticket != 0 && peer->force.incarnation == incarnation)
         return &peer->force;
-    if (peer->offer.ticket == 0 || peer->offer.life != life) {
-        peer->offer = (struct grant){.life = life};
+    if (peer->offer.ticket == 0 || peer->offer.incarnation != incarnation) {
+        peer->offer = (struct grant){.incarnation = incarnation};
         while (peer->offer.ticket == 0)
-            peer->offer.ticket = octo_mix(rpc->life + ++rpc->tickets);
+            peer->offer.ticket = octo_mix(rpc->incarnation + ++rpc->tickets);
     }
     return &peer->offer;
 }
@@ -104,7 +104,7 @@ void tickets_hello(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_
         .place = rpc->config.bytes_max,
         .ticket = frame->ticket,
         .number = grant->ticket,
-        .extra = rpc->life,
+        .extra = rpc->incarnation,
     };
     (void)rpc_send(rpc, link, from, &ticket); /* lost: it says hello again */
 }

@@ -86,7 +86,7 @@ static bool decide(struct octo_server *server, struct admin_connection *connecti
     server_kernel_members(server, &members);
     const uint32_t others = others_of(server, &members);
     const uint32_t counted = (slots_in(poll, ADMIN_NODE_READY) | trusted) & others;
-    if (server->life.stopping) {
+    if (server->lifecycle.stopping) {
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node is already stopping");
     } else if (!server_kernel_runs(server) || members.voters == 0) {
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0,

@@ -204,7 +204,7 @@ static bool lead_parse(const char *line, struct octo_event *event)
 static void lead_begin(struct octo_server *server, struct admin_connection *connection,
                        struct octo_event *event)
 {
-    if (!server_kernel_runs(server) || server->life.stopping) {
+    if (!server_kernel_runs(server) || server->lifecycle.stopping) {
         answer_error(server, connection, "the node does not run, or stops");
         return;
     }
@@ -216,7 +216,7 @@ static void lead_begin(struct octo_server *server, struct admin_connection *conn
 
 static void snapshot_begin(struct octo_server *server, struct admin_connection *connection)
 {
-    if (!server->life.stopping &&
+    if (!server->lifecycle.stopping &&
         admin_snapshots_begin(&server->admin.snapshots, server->now, connection))
         connection->state = ADMIN_AWAITS_SNAPSHOT;
     else

@@ -27,7 +27,7 @@ bool admin_forward(struct octo_server *server, struct admin_connection *connecti
     const octo_node_id leader = server->kernel.view.leader;
 
     octo_assert(!connection->remote); /* A command is forwarded at most once. */
-    if (!server_kernel_runs(server) || server->life.stopping ||
+    if (!server_kernel_runs(server) || server->lifecycle.stopping ||
         !server_peers_current(server, leader))
         return false;
     connection->token = ++server->admin.last_token;
@@ -71,8 +71,9 @@ static void give_up(struct octo_server *server, struct admin_connection *connect
 static octo_time_ns deadline_of(const struct octo_server *server,
                                 const struct admin_connection *connection)
 {
-    return connection->state == ADMIN_AWAITS_POLL && server->life.stopping ? server->now
-                                                                           : connection->deadline;
+    return connection->state == ADMIN_AWAITS_POLL && server->lifecycle.stopping
+               ? server->now
+               : connection->deadline;
 }
 
 void admin_forward_turn(struct octo_server *server)

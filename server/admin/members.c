@@ -114,7 +114,7 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
     struct octo_member member = {.id = 0};
     struct octo_members members;
 
-    if (!server_kernel_runs(server) || server->life.stopping) {
+    if (!server_kernel_runs(server) || server->lifecycle.stopping) {
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node does not run, or stops");
         return;
     }

@@ -240,7 +240,7 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
     octo_put_seconds(out, server->diagnostics.ahead_ns);
     octo_put(out, "\n");
     put_elections(out, server, probes);
-    counter(out, "octo_restarts_total", server->life.restarts,
+    counter(out, "octo_restarts_total", server->lifecycle.restarts,
             "How often the node began anew within the process, after its disk had failed.");
     put_peers(out, server, &report);
     put_transport(out, server);

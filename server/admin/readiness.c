@@ -115,7 +115,7 @@ enum admin_condition admin_condition_of(const struct octo_server *server)
 
     if (!server_kernel_runs(server))
         return ADMIN_NODE_HALTED;
-    if (server->life.stopping)
+    if (server->lifecycle.stopping)
         return ADMIN_NODE_STOPPING;
     if (view->role == OCTO_ROLE_STARTING)
         return ADMIN_NODE_STARTING;

@@ -164,14 +164,14 @@ static void put_utc(struct octo_json *out, const char *name, octo_time_ns wall)
 
 static void put_halt(struct octo_json *out, const struct octo_server *server)
 {
-    const struct octo_halt halt = octo_halt_explain(server->life.halt_reason);
+    const struct octo_halt halt = octo_halt_explain(server->lifecycle.halt_reason);
 
-    if (server->life.halt_reason == OCTO_ERR_OK) {
+    if (server->lifecycle.halt_reason == OCTO_ERR_OK) {
         octo_json_text(out, "last_halt", NULL);
         return;
     }
     struct octo_json last = octo_json_open(out, "last_halt");
-    put_utc(&last, "time", server->life.halt_wall);
+    put_utc(&last, "time", server->lifecycle.halt_wall);
     octo_json_text(&last, "reason", halt.happened);
     octo_json_text(&last, "do", halt.todo);
     octo_json_close(&last);
@@ -214,9 +214,9 @@ void admin_status(const struct octo_server *server, struct octo_buffer *out)
     octo_json_number(&status, "machine_version", admin_versions(server).in_force);
     octo_json_number(&status, "machine_code_version", server->machine->version);
     octo_json_number(&status, "lost_below", view->floor_index);
-    octo_json_number(&status, "uptime_ms", (server->now - server->life.began) / OCTO_MS);
-    octo_json_number(&status, "restarts", server->life.restarts);
-    octo_json_bool(&status, "stopping", server->life.stopping);
+    octo_json_number(&status, "uptime_ms", (server->now - server->lifecycle.began) / OCTO_MS);
+    octo_json_number(&status, "restarts", server->lifecycle.restarts);
+    octo_json_bool(&status, "stopping", server->lifecycle.stopping);
     octo_json_text(&status, "disk", admin_disk_text(report.disk));
     put_readiness(&status, server);
     octo_json_number(&status, "sessions", report.sessions);

@@ -116,7 +116,7 @@ void server_calls_begin(struct octo_server *server, const struct octo_server_eve
 
     octo_assert(server->setup.calls_max > 0);
     memset(event->call.command - prefix, 0, prefix);
-    if (server->life.stopping)
+    if (server->lifecycle.stopping)
         refuse(server, event->call.token, OCTO_FATE_NOT_READY);
     else if (reads && kind == OCTO_CALL_READ_STALE)
         read_stale(server, event->call.token, &request);

@@ -26,7 +26,7 @@ bool failover_stranded(const struct octo_server *server)
 
 bool failover_ready(const struct octo_server *server)
 {
-    return !server->life.stopping && !failover_stranded(server);
+    return !server->lifecycle.stopping && !failover_stranded(server);
 }
 
 void failover_observe(struct octo_server *server)
@@ -95,7 +95,7 @@ struct failover_actions failover_actions(struct octo_server *server)
         return actions;
     octo_assert(failover->announcements > 0);
     octo_assert(failover->lost != 0);
-    if (!has_leader(server) || server->life.stopping) {
+    if (!has_leader(server) || server->lifecycle.stopping) {
         failover->announce_at = server->now + config->heartbeat_ns;
         return actions;
     }

@@ -53,7 +53,7 @@ void server_info_refresh(struct octo_server *server)
     facts->ready = failover_ready(server);
     facts->machine_version = readable(server) ? octo_node_machine_version(server->kernel.node) : 0;
     facts->now = server->now;
-    facts->started = server->life.began;
+    facts->started = server->lifecycle.began;
     facts->leader = server_kernel_runs(server) ? view->leader : 0;
     facts->term = view->term;
     facts->committed = view->commit;

@@ -101,7 +101,7 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
         const bool stale = request.reads && request.stale;
         octo_assert(client->wait.client == NULL);
         any = true;
-        if (server->life.stopping ||
+        if (server->lifecycle.stopping ||
             (stale && !server_read_stale(server, request.command, request.size, &result))) {
             octo_resp_answer(client->resp, OCTO_RESP_NOT_READY, NULL, 0);
         } else if (stale) {
@@ -316,7 +316,7 @@ static bool client_open(struct octo_server *server, const struct octo_server_eve
 {
     struct server_redis *redis = &server->redis;
 
-    if (server->life.stopping || redis->count == server->setup.callers_max)
+    if (server->lifecycle.stopping || redis->count == server->setup.callers_max)
         return false;
     if (redis->free == NULL) {
         octo_assert(redis->used < server->setup.callers_max);

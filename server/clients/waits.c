@@ -146,7 +146,7 @@ void server_waits_turn(struct octo_server *server)
 
     octo_assert(waits->unchecked <= waits->count);
     octo_assert(waits->count <= server->redis.count);
-    while (server->life.stopping && waits->first != NULL) {
+    while (server->lifecycle.stopping && waits->first != NULL) {
         struct redis_client *client = waits->first->client;
         server_wait_cancel(server, waits->first);
         server_redis_done(server, client, OCTO_FATE_NOT_READY, NULL, 0);

@@ -199,7 +199,7 @@ void server_membership_turn(struct octo_server *server)
     struct server_membership *membership = &server->membership;
 
     membership->due = OCTO_NEVER;
-    if (server->kernel.node == NULL || server->life.stopping)
+    if (server->kernel.node == NULL || server->lifecycle.stopping)
         return;
     server_founders_turn(server);
     server_membership_follow_log(server);

@@ -139,7 +139,7 @@ void server_port_listening(struct octo_server *server, const struct octo_server_
  */
 static bool port_wanted(const struct octo_server *server)
 {
-    return server->peers.endpoint == NULL && !server->life.stopping && !server->port.opening &&
+    return server->peers.endpoint == NULL && !server->lifecycle.stopping && !server->port.opening &&
            server->kernel.node != NULL && octo_members_count(server->membership.table.present) > 1;
 }
 

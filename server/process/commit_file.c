@@ -82,7 +82,7 @@ static octo_index index_to_save(const struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
 
-    return server->life.stopping ? view->commit : octo_min_u64(view->commit, view->durable);
+    return server->lifecycle.stopping ? view->commit : octo_min_u64(view->commit, view->durable);
 }
 
 /* A halt is saved with a sync of the directory. That waits for the kernel's operations, because a
@@ -176,7 +176,7 @@ static void save_end(struct octo_server *server, enum octo_err result)
 
     file->doing = OCTO_DISK_NONE;
     file->created = result == OCTO_ERR_OK;
-    if (result == OCTO_ERR_OK || server->life.stopping) {
+    if (result == OCTO_ERR_OK || server->lifecycle.stopping) {
         file->saved = file->saving;
         file->lifted = false;
     }

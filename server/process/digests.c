@@ -70,7 +70,7 @@ bool digest_stops(const struct octo_shim_options *options, enum digest_verdict v
 static bool compares(const struct octo_server *server)
 {
     return server->options.digest_check != OCTO_DIGEST_OFF && server_kernel_runs(server) &&
-           !server->life.stopping;
+           !server->lifecycle.stopping;
 }
 
 static uint32_t own_slot(const struct octo_server *server)

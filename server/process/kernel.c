@@ -132,7 +132,7 @@ void server_kernel_step(struct octo_server *server, struct octo_event *event)
 
     if (!server_kernel_runs(server))
         return;
-    octo_assert(!server->life.opening);
+    octo_assert(!server->lifecycle.opening);
     event->now = server->now;
     event->wall = server->wall;
     kernel->effects.apply_pause = server->digests.awaited ? server->digests.round.index : 0;

@@ -8,11 +8,11 @@
 void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
                  const char *why)
 {
-    octo_assert(!server->life.exited);
+    octo_assert(!server->lifecycle.exited);
     octo_assert((status == OCTO_EXIT_STOPPED) == (reason == OCTO_ERR_OK));
     server_calls_abort(server);
     server_quic_close(server); /* The system closes only the connections of TCP. */
-    server->life.exited = true;
+    server->lifecycle.exited = true;
     server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_EXIT,
                                                      .exit = {status, reason, why}});
 }
@@ -21,18 +21,18 @@ void server_exit(struct octo_server *server, enum octo_exit status, enum octo_er
 
 static void directory_open(struct octo_server *server)
 {
-    octo_assert(!server->life.opening);
+    octo_assert(!server->lifecycle.opening);
     octo_assert(server->kernel.disk_pending == 0);
     server_kernel_release(server);
-    server->life.opening = true;
+    server->lifecycle.opening = true;
     server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_OPEN});
 }
 
 void server_start(struct octo_server *server)
 {
-    server->life.began = server->now;
-    server->life.restart_at = OCTO_NEVER;
-    server->life.restart_pause = server->sizes.restart_pause_ns;
+    server->lifecycle.began = server->now;
+    server->lifecycle.restart_at = OCTO_NEVER;
+    server->lifecycle.restart_pause = server->sizes.restart_pause_ns;
     directory_open(server);
 }
 
@@ -65,25 +65,25 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
 
 void server_opened(struct octo_server *server, const struct octo_server_event *event)
 {
-    struct server_lifecycle *life = &server->life;
+    struct server_lifecycle *lifecycle = &server->lifecycle;
     char why[OCTO_SHIM_WHY_BYTES];
 
-    octo_assert(life->opening);
-    life->opening = false;
-    if (life->stopping)
+    octo_assert(lifecycle->opening);
+    lifecycle->opening = false;
+    if (lifecycle->stopping)
         return;
     const enum octo_err err = boot(server, event, why);
-    if (!life->started && err != OCTO_ERR_OK) {
+    if (!lifecycle->started && err != OCTO_ERR_OK) {
         server_exit(server, OCTO_EXIT_NOT_STARTED, err, why);
-    } else if (!life->started) {
-        life->started = true;
+    } else if (!lifecycle->started) {
+        lifecycle->started = true;
         if (server->options.node_count > 1)
             server_port_open(server);
     } else if (err != OCTO_ERR_OK) {
         server_log_why(server, OCTO_SHIM_ERROR, "not-restarted", why);
     } else {
-        life->restart_at = OCTO_NEVER;
-        server_log(server, OCTO_SHIM_INFO, "restarted", "count=%u", ++life->restarts);
+        lifecycle->restart_at = OCTO_NEVER;
+        server_log(server, OCTO_SHIM_INFO, "restarted", "count=%u", ++lifecycle->restarts);
     }
 }
 
@@ -91,15 +91,16 @@ void server_opened(struct octo_server *server, const struct octo_server_event *e
 
 static void restart_schedule(struct octo_server *server)
 {
-    struct server_lifecycle *life = &server->life;
+    struct server_lifecycle *lifecycle = &server->lifecycle;
 
-    life->restart_at = server->now + life->restart_pause;
-    life->restart_pause = octo_min_u64(2 * life->restart_pause, server->sizes.restart_pause_max_ns);
+    lifecycle->restart_at = server->now + lifecycle->restart_pause;
+    lifecycle->restart_pause =
+        octo_min_u64(2 * lifecycle->restart_pause, server->sizes.restart_pause_max_ns);
 }
 
 static void halted(struct octo_server *server)
 {
-    struct server_lifecycle *life = &server->life;
+    struct server_lifecycle *lifecycle = &server->lifecycle;
     struct octo_halt halt = octo_halt_explain(server->kernel.halted);
     const char *directory = server->options.directory;
     char text[OCTO_LOG_QUOTE_BYTES];
@@ -113,19 +114,19 @@ static void halted(struct octo_server *server)
                        (unsigned long long)server->commit_file.saved.halt_index);
         halt.happened = happened;
     }
-    life->halt_reason = server->kernel.halted;
-    life->halt_wall = server->wall;
+    lifecycle->halt_reason = server->kernel.halted;
+    lifecycle->halt_wall = server->wall;
     server_log(server, OCTO_SHIM_ERROR, "halted", "directory=%s reason=\"%s\" do=\"%s\" restart=%s",
                octo_log_quote(directory, strlen(directory), text), halt.happened, halt.todo,
                halt.again ? "\"by itself\"" : "no");
     if (!halt.again) {
         (void)snprintf(text, sizeof text, "%s: %s. %s", directory, halt.happened, halt.todo);
-        server_exit(server, OCTO_EXIT_HALTED, life->halt_reason, text);
+        server_exit(server, OCTO_EXIT_HALTED, lifecycle->halt_reason, text);
         return;
     }
     /* A kernel that ran for long has met a new problem, which starts with the shortest pause. */
     if (server->now - server->kernel.booted > server->sizes.restart_pause_max_ns)
-        life->restart_pause = server->sizes.restart_pause_ns;
+        lifecycle->restart_pause = server->sizes.restart_pause_ns;
     restart_schedule(server);
 }
 
@@ -143,15 +144,15 @@ static void restart(struct octo_server *server)
 
 void server_stop(struct octo_server *server, const char *why)
 {
-    struct server_lifecycle *life = &server->life;
+    struct server_lifecycle *lifecycle = &server->lifecycle;
 
-    if (life->stopping) {
-        life->stop_by = server->now;
+    if (lifecycle->stopping) {
+        lifecycle->stop_by = server->now;
         return;
     }
     server_log(server, OCTO_SHIM_INFO, "stopping", "why=\"%s\"", why);
-    life->stopping = true;
-    life->stop_by = server->now + server->options.stop_timeout_ms * OCTO_MS;
+    lifecycle->stopping = true;
+    lifecycle->stop_by = server->now + server->options.stop_timeout_ms * OCTO_MS;
     if (server->setup.redis)
         server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_UNLISTEN,
                                                          .port = OCTO_PORT_CLIENT});
@@ -165,20 +166,20 @@ static bool leads(const struct octo_server *server)
 
 static bool hand_over_due(const struct octo_server *server)
 {
-    return server->life.hand_over == HAND_OVER_DUE && leads(server) &&
+    return server->lifecycle.hand_over == HAND_OVER_DUE && leads(server) &&
            server->peers.endpoint != NULL;
 }
 
 void server_shutdown_turn(struct octo_server *server)
 {
-    struct server_lifecycle *life = &server->life;
+    struct server_lifecycle *lifecycle = &server->lifecycle;
     struct octo_event transfer = {.kind = OCTO_EVENT_TRANSFER,
                                   .lead = {.id = OCTO_SERVER_HAND_OVER}};
 
-    octo_assert(life->stopping || life->hand_over == HAND_OVER_DUE);
-    octo_assert(life->stopping || !life->removed);
-    if (!life->stopping && server_membership_ended(server)) {
-        life->removed = true;
+    octo_assert(lifecycle->stopping || lifecycle->hand_over == HAND_OVER_DUE);
+    octo_assert(lifecycle->stopping || !lifecycle->removed);
+    if (!lifecycle->stopping && server_membership_ended(server)) {
+        lifecycle->removed = true;
         server_log(
             server, OCTO_SHIM_WARNING, "removed",
             "node=%u why=\"this node was removed from the cluster\" do=\"Disable its service "
@@ -186,8 +187,8 @@ void server_shutdown_turn(struct octo_server *server)
             server->options.node_id);
         server_stop(server, "removed from the cluster");
     }
-    if (life->stopping && hand_over_due(server) && server->now >= life->hand_over_at) {
-        life->hand_over = HAND_OVER_ASKED;
+    if (lifecycle->stopping && hand_over_due(server) && server->now >= lifecycle->hand_over_at) {
+        lifecycle->hand_over = HAND_OVER_ASKED;
         server_kernel_step(server, &transfer);
     }
 }
@@ -195,16 +196,16 @@ void server_shutdown_turn(struct octo_server *server)
 /* FULL means that another transfer is in progress. It may fail, so the server asks again later. */
 void server_handed_over(struct octo_server *server, enum octo_err status)
 {
-    octo_assert(server->life.hand_over == HAND_OVER_ASKED);
-    server->life.hand_over = status == OCTO_ERR_FULL ? HAND_OVER_DUE : HAND_OVER_ENDED;
-    server->life.hand_over_at = server->now + server->kernel.config.heartbeat_ns;
+    octo_assert(server->lifecycle.hand_over == HAND_OVER_ASKED);
+    server->lifecycle.hand_over = status == OCTO_ERR_FULL ? HAND_OVER_DUE : HAND_OVER_ENDED;
+    server->lifecycle.hand_over_at = server->now + server->kernel.config.heartbeat_ns;
     if (status != OCTO_ERR_OK && status != OCTO_ERR_FULL)
         server_log(server, OCTO_SHIM_INFO, "not-handed-over", "why=\"%s\"", octo_err_text(status));
 }
 
 static bool hands_over(const struct octo_server *server)
 {
-    if (server->life.hand_over == HAND_OVER_ASKED)
+    if (server->lifecycle.hand_over == HAND_OVER_ASKED)
         return server_kernel_runs(server);
     return hand_over_due(server);
 }
@@ -213,7 +214,7 @@ static bool hands_over(const struct octo_server *server)
  * then waits for the disk, because each of these brings work to the next. */
 static void stop_continue(struct octo_server *server, bool host_busy)
 {
-    if (server->now >= server->life.stop_by) {
+    if (server->now >= server->lifecycle.stop_by) {
         server_log(server, OCTO_SHIM_WARNING, "stopped-early",
                    "disk-operations=%u why=\"not all was answered in time; nothing acknowledged is "
                    "lost\"",
@@ -228,28 +229,29 @@ static void stop_continue(struct octo_server *server, bool host_busy)
             return;
     }
     server_exit(server, OCTO_EXIT_STOPPED, OCTO_ERR_OK,
-                server->life.removed ? "removed from the cluster" : "stopped as asked");
+                server->lifecycle.removed ? "removed from the cluster" : "stopped as asked");
 }
 
 void server_lifecycle_turn(struct octo_server *server, bool host_busy)
 {
-    const struct server_lifecycle *life = &server->life;
+    const struct server_lifecycle *lifecycle = &server->lifecycle;
 
-    if (life->stopping)
+    if (lifecycle->stopping)
         stop_continue(server, host_busy);
-    else if (life->opening || !life->started || commit_file_halt_unsaved(server))
+    else if (lifecycle->opening || !lifecycle->started || commit_file_halt_unsaved(server))
         return;
-    else if (server->kernel.halted != OCTO_ERR_OK && life->restart_at == OCTO_NEVER)
+    else if (server->kernel.halted != OCTO_ERR_OK && lifecycle->restart_at == OCTO_NEVER)
         halted(server);
-    else if (server->now >= life->restart_at)
+    else if (server->now >= lifecycle->restart_at)
         restart(server);
 }
 
 octo_time_ns server_lifecycle_deadline(const struct octo_server *server)
 {
-    const struct server_lifecycle *life = &server->life;
+    const struct server_lifecycle *lifecycle = &server->lifecycle;
 
-    if (life->stopping)
-        return octo_min_u64(life->stop_by, hand_over_due(server) ? life->hand_over_at : OCTO_NEVER);
-    return life->opening ? OCTO_NEVER : life->restart_at;
+    if (lifecycle->stopping)
+        return octo_min_u64(lifecycle->stop_by,
+                            hand_over_due(server) ? lifecycle->hand_over_at : OCTO_NEVER);
+    return lifecycle->opening ? OCTO_NEVER : lifecycle->restart_at;
 }

@@ -284,7 +284,7 @@ void octo_server_step(struct octo_server *server, const struct octo_server_event
     octo_assert(server->effects == NULL); /* An effect must not step the server. */
     octo_assert(event->now >= server->now);
     effects->deadline = OCTO_NEVER;
-    if (server->life.exited)
+    if (server->lifecycle.exited)
         return;
     server->now = event->now;
     server->wall = event->wall;
@@ -292,7 +292,7 @@ void octo_server_step(struct octo_server *server, const struct octo_server_event
     const bool again = dispatch(server, event);
     server->effects = NULL;
     /* Every other event needs a TURN anyway, which computes the real deadline. */
-    if (!server->life.exited)
+    if (!server->lifecycle.exited)
         effects->deadline =
             again || event->kind != OCTO_SERVER_TURN ? server->now : server_deadline(server);
 }
@@ -323,7 +323,7 @@ void octo_server_look(const struct octo_server *server, struct octo_server_view 
                                       .calls = server->calls.pending,
                                       .waits = server->waits.count,
                                       .disk_pending = server->kernel.disk_pending,
-                                      .restarts = server->life.restarts};
+                                      .restarts = server->lifecycle.restarts};
     for (uint32_t set = server->membership.table.present; set != 0; set &= set - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(set);
         if (server_peers_up(server, octo_server_peer(server, slot)))

@@ -56,7 +56,7 @@ struct octo_server {
     octo_time_ns now, wall;
     struct octo_server_effects *effects;
 
-    struct server_lifecycle life;
+    struct server_lifecycle lifecycle;
     struct server_kernel kernel;
     struct server_commit_file commit_file;
     struct octo_gateway *gateway;

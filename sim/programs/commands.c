@@ -21,7 +21,7 @@ static void command_start(struct octo_world *world, uint32_t computer, enum prog
 {
     struct programs_run *const run = run_of(world);
 
-    run->computers[computer].life++;
+    run->computers[computer].incarnation++;
     run->computers[computer].last_line[0] = '\0';
     run->computers[computer].command = command;
     run->computers[computer].started = world->now;
@@ -108,7 +108,7 @@ void node_start(struct octo_world *world, octo_node_id id)
     computer_state->set_up |= !has(world, PROGRAMS_SETUP) && !has(world, PROGRAMS_SETUP_ONCE);
     if (!computer_state->set_up && !directory_prepare(world, id))
         return;
-    const bool checks = has(world, PROGRAMS_CHECK_NODE) && computer_state->life > 0;
+    const bool checks = has(world, PROGRAMS_CHECK_NODE) && computer_state->incarnation > 0;
     command_start(world, id,
                   !computer_state->set_up ? PROGRAMS_SETUP
                   : checks                ? PROGRAMS_CHECK_NODE
@@ -135,7 +135,7 @@ void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns do
 
     computer_state->powerless = true;
     computer_state->down_ns = down;
-    world_at(world, world->now, ITEM_POWER, id, computer_state->life);
+    world_at(world, world->now, ITEM_POWER, id, computer_state->incarnation);
 }
 
 static void power_cut(struct octo_world *world, octo_node_id id)
@@ -276,7 +276,7 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     if (!world->over && (exit->computer <= LINUX_CLIENT ? node_exited : client_exited)(world, exit))
         world_at(world, world->now, ITEM_ENDED, exit->computer,
-                 run_of(world)->computers[exit->computer].life);
+                 run_of(world)->computers[exit->computer].incarnation);
 }
 
 /* Without a client, a check that passes counts as an operation. */
@@ -474,7 +474,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
         return;
     }
     if (item->kind == ITEM_ENDED) {
-        if (item->token == run->computers[item->subject].life)
+        if (item->token == run->computers[item->subject].incarnation)
             command_ended(world, item->subject);
         return;
     }

@@ -78,17 +78,18 @@ static struct history_process *process_of(struct programs_run *run, uint32_t com
                                           uint64_t printed)
 {
     struct printed_history *const history = &run->history;
-    const uint32_t life = run->computers[computer].life;
+    const uint32_t incarnation = run->computers[computer].incarnation;
 
     for (size_t i = history->process_count; i-- > 0;) {
         struct history_process *const process = &history->processes[i];
-        if (process->computer == computer && process->life == life && process->printed == printed)
+        if (process->computer == computer && process->incarnation == incarnation &&
+            process->printed == printed)
             return process;
     }
     history->processes = grown(history->processes, &history->process_capacity,
                                history->process_count + 1, sizeof *history->processes);
     history->processes[history->process_count] =
-        (struct history_process){computer, life, printed, history->next_number++, 0};
+        (struct history_process){computer, incarnation, printed, history->next_number++, 0};
     return &history->processes[history->process_count++];
 }
 

@@ -28,7 +28,7 @@ struct computer_state {
     bool powerless;             /* Its power has failed at a file operation, in this instant. */
     octo_time_ns stop_by;       /* It has got SIGTERM, and is killed then. 0: it has not. */
     octo_time_ns down_ns;       /* It is started again after this long. */
-    uint32_t life;              /* This counts the commands that it has started. */
+    uint32_t incarnation;       /* This counts the commands that it has started. */
     char last_line[LAST_LINE_BYTES];
     FILE *log; /* for programs_inspection.keep */
 };
@@ -43,7 +43,7 @@ struct history_event {
 
 /* A process of a client, in Jepsen's sense, which has an operation in flight or may begin one. */
 struct history_process {
-    uint32_t computer, life;
+    uint32_t computer, incarnation;
     uint64_t printed; /* the number that the client gives it */
     uint32_t number;  /* in the history */
     uint32_t pending; /* the event of its invocation, plus 1; 0: none */

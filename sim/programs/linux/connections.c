@@ -26,7 +26,7 @@ struct connection {
     struct connection *next;
     struct connection_end ends[2]; /* The first has dialled. */
     struct address from, to;
-    uint32_t life,
+    uint32_t incarnation,
         number; /* of the computer that dialled, and among its connections to the other */
     bool reset;
 };
@@ -40,7 +40,7 @@ static struct octo_key end_key(const struct connection_end *from, enum octo_deci
                                                                 : OCTO_STREAM_ACCEPTED,
                              .actor = from->computer->actor,
                              .target = from->other->computer->actor,
-                             .incarnation = connection->life,
+                             .incarnation = connection->incarnation,
                              .identity = {connection->number, from->writes}};
 }
 
@@ -196,7 +196,7 @@ static struct connection *connection_create(struct endpoint *socket, struct comp
     ends[0] = (struct connection_end){
         .connection = connection, .other = &ends[1], .computer = from, .socket = socket};
     ends[1] = (struct connection_end){.connection = connection, .other = &ends[0], .computer = to};
-    connection->life = from->life;
+    connection->incarnation = from->incarnation;
     connection->number = from->dialed[to->number]++;
     connection->next = from->model->connections;
     socket->end = ends;

@@ -71,7 +71,7 @@ static void datagram_carry(const struct datagram *like, const struct transfer *t
         .detail = OCTO_STREAM_DIALED,
         .actor = like->sender->actor,
         .target = like->receiver->actor,
-        .incarnation = like->sender->life,
+        .incarnation = like->sender->incarnation,
         .identity = {UINT32_MAX, like->sender->datagrams[like->receiver->number]++}};
     uint64_t bits;
 

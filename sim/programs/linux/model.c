@@ -68,7 +68,7 @@ uint64_t model_draw(const struct computer *computer, enum draw purpose, uint64_t
     const struct octo_key key = {.purpose = OCTO_DECIDE_ENGINE,
                                  .detail = (uint8_t)purpose,
                                  .actor = computer->actor,
-                                 .incarnation = computer->life,
+                                 .incarnation = computer->incarnation,
                                  .identity = {a, b}};
 
     return octo_base_seeded(plan_branch_seed(computer->model->world, computer->model->seed), &key);
@@ -264,7 +264,7 @@ void linux_start(struct linux_model *model, uint32_t number, const char *command
     struct computer *const computer = model->computers[number];
 
     octo_assert(computer->processes == NULL);
-    computer->life++;
+    computer->incarnation++;
     computer->draws = 0;
     computer->refused = NULL;
     computer->disk_failed = false;

@@ -64,7 +64,7 @@ struct computer {
     uint8_t actor;     /* in the keys of decisions */
     char name[8];
     uint32_t address;
-    uint32_t life; /* This counts the calls of linux_start. */
+    uint32_t incarnation; /* This counts the calls of linux_start. */
     uint64_t draws;
     struct shared_clock *clock;
     struct process *processes; /* by ID, with zombies */
@@ -80,7 +80,8 @@ struct computer {
     struct endpoint *sockets;
     struct epoll *epolls;
     uint16_t next_port;
-    uint32_t dialed[LINUX_COMPUTERS], datagrams[LINUX_COMPUTERS]; /* by target, in this life */
+    uint32_t dialed[LINUX_COMPUTERS],
+        datagrams[LINUX_COMPUTERS]; /* by target, in this incarnation */
     const char *refused;
     octo_time_ns refused_at; /* for the first time in a row */
 };
@@ -197,7 +198,7 @@ static inline struct linux_model *model_of(const struct thread *thread)
     return thread->computer->model;
 }
 
-/* ---- model.c ---- */
+/* ---- model.c --------------------------------------------------------------------------------- */
 
 /* model_alloc returns zeroed memory, which linux_destroy frees. After model_free it stays readable
  * until the next item, so a call need not fear for a thread or a file that ends meanwhile. */
@@ -223,7 +224,7 @@ int guest_write_if(const struct thread *thread, uint64_t address, const void *by
 int guest_string(const struct thread *thread, uint64_t address, char *text, size_t size);
 void model_hash(struct linux_model *model, const void *bytes, size_t size);
 
-/* ---- scheduler.c ---- */
+/* ---- scheduler.c ----------------------------------------------------------------------------- */
 
 /* thread_wake lets a thread run soon. thread_sleep lets it run after `ns` of its clock. */
 void thread_wake(struct thread *thread);
@@ -240,7 +241,7 @@ void thread_deadline(struct thread *thread, uint64_t time, bool wall);
 int64_t thread_wait(struct thread *thread, enum wait wait, enum interruption interruption,
                     int64_t timed_out);
 
-/* ---- clocks.c ---- */
+/* ---- clocks.c -------------------------------------------------------------------------------- */
 
 /* computer_clock returns the monotonic time, and computer_wall the time of day. */
 uint64_t computer_clock(struct computer *computer);
@@ -254,13 +255,13 @@ int guest_write_time(const struct thread *thread, uint64_t address, uint64_t uni
 /* thread_time_left returns the time until the deadline of its call. */
 uint64_t thread_time_left(struct thread *thread);
 
-/* ---- timers.c ---- */
+/* ---- timers.c -------------------------------------------------------------------------------- */
 
 void timers_item(struct computer *computer);
 /* timers_drop deletes the timers of a process. Those of setitimer survive exec. */
 void timers_drop(struct process *process, bool exec);
 
-/* ---- signals.c ---- */
+/* ---- signals.c ------------------------------------------------------------------------------- */
 
 /* These send a signal. A process may end by it at once. */
 void signal_process(struct process *process, const siginfo_t *info);
@@ -276,7 +277,7 @@ const struct signal_action *signal_interrupting(const struct thread *thread);
 int signals_mask_call(struct thread *thread, uint64_t address, uint64_t size);
 void signals_drop(struct linux_model *model, struct pending_signal **list);
 
-/* ---- processes.c ---- */
+/* ---- processes.c ----------------------------------------------------------------------------- */
 
 /* process_first makes the first process of a computer. process_exit makes one a zombie, and tells
  * the observer if `reported`. thread_end ends one thread of several. */
@@ -293,7 +294,7 @@ void process_stop(struct process *process, int signal);
 /* process_release_parent lets a parent return from vfork. */
 void process_release_parent(struct process *process);
 
-/* ---- futexes.c, memory.c, identity.c ---- */
+/* ---- futexes.c, memory.c, identity.c --------------------------------------------------------- */
 
 /* futex_wake_shared wakes one thread that waits at an address without FUTEX_PRIVATE_FLAG. */
 void futex_wake_shared(struct thread *thread, uint64_t address);
@@ -302,7 +303,7 @@ void maps_drop(struct process *process);
 void segments_drop(struct computer *computer);
 void limits_init(struct process *process);
 
-/* ---- calls.c ---- */
+/* ---- calls.c --------------------------------------------------------------------------------- */
 
 /* call_perform makes one attempt at the thread's call. call_record adds a call that has ended to
  * the trace and its hash. */
