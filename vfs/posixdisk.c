@@ -63,13 +63,13 @@ static void event_clear(struct octo_posixdisk *disk)
 }
 
 /* Notes that the write submitted last is to the other topic's same place, if it is. */
-static void twin_find(struct octo_posixdisk *disk, struct posixdisk_pending *pending)
+static void other_copy_find(struct octo_posixdisk *disk, struct posixdisk_pending *pending)
 {
     struct posixdisk_pending *last = disk->last;
-    if (last != NULL && last->twin == NULL && last->op.file.kind != pending->op.file.kind &&
+    if (last != NULL && last->other_copy == NULL && last->op.file.kind != pending->op.file.kind &&
         last->op.file.number == pending->op.file.number && last->op.offset == pending->op.offset) {
-        last->twin = pending;
-        pending->twin = last;
+        last->other_copy = pending;
+        pending->other_copy = last;
     }
     disk->last = pending;
 }
@@ -80,8 +80,8 @@ static void done_add(struct octo_posixdisk *disk, struct posixdisk_pending *pend
     if (disk->last == pending)
         disk->last = NULL;
     list_add(&disk->done, pending);
-    if (pending->twin != NULL)
-        pending->twin->twin = NULL;
+    if (pending->other_copy != NULL)
+        pending->other_copy->other_copy = NULL;
     else
         event_raise(disk);
 }
@@ -227,7 +227,7 @@ enum octo_err octo_posixdisk_submit(struct octo_posixdisk *disk, const struct oc
         *pending = (struct posixdisk_pending){.op = *op, .answer = answer};
         disk->in_flight++;
         if (posixdisk_log_write(disk, op))
-            twin_find(disk, pending);
+            other_copy_find(disk, pending);
         list_add(over ? &disk->done : &disk->todo, pending);
     }
     pthread_mutex_unlock(&disk->queue_lock);

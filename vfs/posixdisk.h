@@ -55,7 +55,8 @@ struct posixdisk_writer {
 /* An operation between submit and the return of its completion. */
 struct posixdisk_pending {
     struct posixdisk_pending *next; /* in whichever list it is */
-    struct posixdisk_pending *twin; /* the same batch's write to the other topic, if not done yet */
+    struct posixdisk_pending
+        *other_copy; /* the same batch's write to the other topic, if not done yet */
     struct octo_disk_op op;
     enum octo_err result;
     uint32_t length;

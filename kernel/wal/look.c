@@ -5,7 +5,7 @@
 /* Whether both topics hold the same `size` bytes at `in` of the window. */
 static bool topics_agree(const struct wal_scan *scan, uint64_t in, uint64_t size)
 {
-    return scan->twins ||
+    return scan->copies ||
            memcmp(scan->buffers[WAL_MAIN] + in, scan->buffers[WAL_RECOVERY] + in, size) == 0;
 }
 
@@ -24,7 +24,7 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
         const enum octo_err err =
             octo_record_parse(bytes, scan->filled - in, seed, record, &needed);
         more = more || err == OCTO_ERR_TRUNCATED;
-        /* The twin is compared, which is cheaper than a second checksum. */
+        /* The other copy is compared, which is cheaper than a second checksum. */
         if (err == OCTO_ERR_OK) {
             look->topics = topics_agree(scan, in, needed) ? WAL_BOTH : 1u << topic;
             return;
@@ -35,8 +35,8 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
     look->more = more;
 }
 
-/* What looks like a record at `in` of a topic's window, and nothing leads to. False if the twin's
- * bytes may say more: the record goes on in sectors that are not the same in both. */
+/* What looks like a record at `in` of a topic's window, and nothing leads to. False if the other
+ * copy's bytes may say more: the record goes on in sectors that are not the same in both. */
 __attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wal *wal,
                                                             uint32_t topic, uint64_t in,
                                                             struct wal_look *look)

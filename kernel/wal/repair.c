@@ -1,13 +1,14 @@
 /* Repair: a topic gets back what it lacks and the marker that counts covers.
  *
- * The sectors are copied from the twin, whose bytes are equal by construction, from the scan's
- * window in memory. Not the tail: half of a record from here and half from there would make whole
- * what neither topic held, and what had been given up before. Only the damaged topic is written to,
- * and only sectors of which the twin has every record, so a crash in the middle of it can harm
- * nothing that is not damaged already. */
+ * The sectors are copied from the other copy, whose bytes are equal by construction, from the
+ * scan's window in memory. Not the tail: half of a record from here and half from there would make
+ * whole what neither topic held, and what had been given up before. Only the damaged topic is
+ * written to, and only sectors of which the other copy has every record, so a crash in the middle
+ * of it can harm nothing that is not damaged already. */
 #include "kernel/wal/scan.h"
 
-#define REPAIR_FAILURES_MAX 8u /* of one segment: then its damage stays, and the twin must do */
+#define REPAIR_FAILURES_MAX \
+    8u /* of one segment: then its damage stays, and the other copy must do */
 
 bool octo_wal_repair_waits(const struct octo_wal *wal)
 {
@@ -98,7 +99,7 @@ static bool repair_close(struct wal_repair *repair)
     return repair->topics_made != 0;
 }
 
-/* What cannot be repaired is left: the twin has it, and the next boot tries again. */
+/* What cannot be repaired is left: the other copy has it, and the next boot tries again. */
 void octo_wal_repair_completion(struct octo_wal *wal, struct octo_step *step,
                                 const struct octo_event *event)
 {

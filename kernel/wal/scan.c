@@ -70,7 +70,7 @@ static bool any_in(const uint8_t *bytes, uint64_t size)
 static bool bytes_in(const struct wal_scan *scan, uint64_t from, uint64_t to)
 {
     return any_in(scan->buffers[WAL_MAIN] + from, to - from) ||
-           (!scan->twins && any_in(scan->buffers[WAL_RECOVERY] + from, to - from));
+           (!scan->copies && any_in(scan->buffers[WAL_RECOVERY] + from, to - from));
 }
 
 /* Whether what lies at scan->at is damage that one topic alone has suffered, in a sector of which

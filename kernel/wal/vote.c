@@ -7,7 +7,7 @@
  *   V1  Each pair has at all times a copy that is *good*: known to be durable and valid.
  *
  * A copy stops being good when a WRITE to it is submitted, and is good again when the SYNC after
- * that WRITE has succeeded. V1 holds if a copy is written only while its twin is good:
+ * that WRITE has succeeded. V1 holds if a copy is written only while its other copy is good:
  *
  *   FIRST   the new generation goes to copy 0; needs copy 1 good.
  *   SECOND  then to copy 1; needs copy 0 good, which FIRST has just made it.

@@ -148,8 +148,8 @@ struct wal_scan {
     uint64_t window_at;        /* where looking began in this window */
     uint8_t window_lacking;    /* of its first sector, from the window before */
     uint32_t
-        filled; /* bytes of the window that are there: to the end of the longer topic, at least */
-    bool twins; /* the window is the same in both topics */
+        filled;  /* bytes of the window that are there: to the end of the longer topic, at least */
+    bool copies; /* the window is the same in both topics */
     bool suspicious;      /* something in this window is damaged or looks like it */
     uint64_t taken;       /* up to here records were taken, from this reading or one before */
     uint64_t doubted;     /* where both topics looked damaged; OCTO_NEVER: nowhere */

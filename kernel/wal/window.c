@@ -59,19 +59,19 @@ void octo_wal_window_first(struct octo_wal *wal)
     window_start(wal, 0, 0, 0);
 }
 
-/* A file of which nothing can be read does not say either where it ends: with its twin; or, if that
- * is no better, where a segment does. */
+/* A file of which nothing can be read does not say either where it ends: with its other copy; or,
+ * if that is no better, where a segment does. */
 static void unreadable_end(struct octo_wal *wal, uint32_t topic)
 {
     struct wal_scan *scan = &wal->scan;
     const uint64_t end = scan->base + wal->config.read_bytes;
-    const uint64_t twin = scan->ends[topic ^ 1u];
+    const uint64_t other_copy = scan->ends[topic ^ 1u];
 
     if (scan->ends[topic] != OCTO_NEVER || !wal->readers[topic].behind)
         return;
-    if (twin <= end)
-        scan->ends[topic] = twin;
-    else if (twin == OCTO_NEVER && wal->readers[topic ^ 1u].behind &&
+    if (other_copy <= end)
+        scan->ends[topic] = other_copy;
+    else if (other_copy == OCTO_NEVER && wal->readers[topic ^ 1u].behind &&
              end >= wal->config.segment_bytes)
         scan->ends[topic] = end;
 }
@@ -116,8 +116,8 @@ static void window_fill(struct octo_wal *wal)
                                           wal->config.read_bytes);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
         memset(scan->buffers[topic] + have[topic], 0, scan->filled - have[topic]);
-    scan->twins = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
-                         octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
+    scan->copies = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
+                          octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
 }
 
 /* Stands for what the window holds where the topics differ. */
@@ -128,10 +128,10 @@ static uint64_t differences_hash(const struct octo_wal *wal)
 
     for (uint32_t in = 0; in < wal->scan.filled; in += sector) {
         const uint8_t *bytes = wal->scan.buffers[WAL_MAIN] + in;
-        const uint8_t *twin = wal->scan.buffers[WAL_RECOVERY] + in;
-        if (memcmp(bytes, twin, sector) != 0)
+        const uint8_t *other_copy = wal->scan.buffers[WAL_RECOVERY] + in;
+        if (memcmp(bytes, other_copy, sector) != 0)
             hash = octo_mix(octo_mix(hash ^ in) ^ octo_hash(bytes, sector, 0)) ^
-                   octo_hash(twin, sector, 0);
+                   octo_hash(other_copy, sector, 0);
     }
     return hash;
 }

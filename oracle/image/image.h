@@ -16,7 +16,7 @@
 
 struct oracle_node;
 
-/* ---- Logs ---------------------------------------------------------------------------------- */
+/* ---- Logs ------------------------------------------------------------------------------------ */
 
 /* A place in a log; the chain stands for all before it. */
 struct oracle_point {
@@ -78,7 +78,7 @@ static inline void oracle_log_restart(struct oracle_log *log, const struct oracl
     log->last = base->index;
 }
 
-/* ---- Topics -------------------------------------------------------------------------------- */
+/* ---- Topics ---------------------------------------------------------------------------------- */
 
 struct oracle_marker {
     bool found;
@@ -146,7 +146,7 @@ struct oracle_echo {
     struct oracle_record records[ORACLE_ECHO_RECORDS];
 };
 
-/* ---- Votes and snapshots ------------------------------------------------------------------- */
+/* ---- Votes and snapshots --------------------------------------------------------------------- */
 
 struct oracle_ballot {
     uint64_t generation;
@@ -219,7 +219,7 @@ struct oracle_found {
     bool acked;     /* what the node acknowledged is in it, and marked */
 };
 
-/* ---- image.c ------------------------------------------------------------------------------- */
+/* ---- image.c --------------------------------------------------------------------------------- */
 
 bool oracle_image_init(struct octo_oracles *oracles, struct oracle_node *node) OCTO_MUST_USE;
 void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint64_t offset,
@@ -252,7 +252,7 @@ struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct orac
 /* oracle_topics_agree: both decode to the same log with the same marker. */
 bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic *b);
 
-/* ---- topic.c ------------------------------------------------------------------------- */
+/* ---- topic.c --------------------------------------------------------------------------------- */
 
 static inline struct octo_file oracle_topic_file(uint32_t topic, uint32_t number)
 {
@@ -287,7 +287,7 @@ bool oracle_topic_echo(const struct oracle_reading *reading, const struct oracle
 void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
                            const struct octo_images *images);
 
-/* ---- record.c ------------------------------------------------------------------------ */
+/* ---- record.c -------------------------------------------------------------------------------- */
 
 #define ORACLE_RUN_SECTORS 16u
 
@@ -301,7 +301,7 @@ struct oracle_reader {
     uint64_t size;        /* of the file; 0 if it is not there */
     uint64_t sector;      /* the one looked at last; UINT64_MAX at first */
     const uint8_t *bytes; /* of it */
-    bool paired;          /* oracle_reader_pair: the twin would have given the same so far */
+    bool paired;          /* oracle_reader_pair: the other copy would have given the same so far */
     uint64_t wanted;      /* bytes up to here will be read: their sectors are fetched in runs */
     uint64_t run_first;
     uint32_t run_count;
@@ -340,7 +340,7 @@ void oracle_verified_clear(struct oracle_verified *verified);
 /* oracle_record_read verifies the record at offset at; false if there is none. */
 bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle_record *record);
 
-/* ---- snapshot.c, vote.c -------------------------------------------------------- */
+/* ---- snapshot.c, vote.c ---------------------------------------------------------------------- */
 
 /* oracle_snapshot_read finds the snapshot that counts. What is `known` already, by number and
  * checksum, is not decoded again. */
@@ -357,7 +357,7 @@ bool oracle_snapshot_durable(struct octo_oracles *oracles, octo_node_id node, oc
 struct oracle_ballot oracle_vote_read(const struct octo_oracles *oracles, octo_node_id node,
                                       const struct octo_images *images);
 
-/* ---- compare.c ----------------------------------------------------------------------- */
+/* ---- compare.c ------------------------------------------------------------------------------- */
 
 /* oracle_image_compare decodes the whole image anew; ASSERT breaks if that gives anything else. */
 void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node,

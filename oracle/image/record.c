@@ -71,7 +71,7 @@ void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracl
     reader->wanted = reader->size;
 }
 
-/* ---- Runs of sectors ----------------------------------------------------------------------- */
+/* ---- Runs of sectors ------------------------------------------------------------------------- */
 
 void oracle_sectors(const struct octo_images *images, octo_node_id node, struct octo_file file,
                     uint64_t first, uint32_t count, const uint8_t **bytes)
@@ -115,9 +115,9 @@ bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint
     return true;
 }
 
-/* ---- The twin ------------------------------------------------------------------------------ */
+/* ---- The other copy -------------------------------------------------------------------------- */
 
-static struct octo_file twin_file(const struct oracle_reader *reader)
+static struct octo_file other_copy_file(const struct oracle_reader *reader)
 {
     return oracle_topic_file(1, reader->file.number);
 }
@@ -129,12 +129,12 @@ void oracle_reader_pair(struct oracle_reader *reader)
 
     octo_assert(reader->file.kind == OCTO_FILE_MAIN);
     octo_assert(reader->sector == UINT64_MAX);
-    if (!images->size(images->context, reader->node, twin_file(reader), &size))
+    if (!images->size(images->context, reader->node, other_copy_file(reader), &size))
         size = 0;
     reader->paired = size == reader->size;
 }
 
-/* ---- Bytes --------------------------------------------------------------------------------- */
+/* ---- Bytes ----------------------------------------------------------------------------------- */
 
 /* The run that begins with `sector`. */
 __attribute__((noinline)) static void run_fetch(struct oracle_reader *reader, uint64_t sector)
@@ -142,15 +142,15 @@ __attribute__((noinline)) static void run_fetch(struct oracle_reader *reader, ui
     const uint64_t end = octo_align_up(reader->wanted, SECTOR_BYTES) / SECTOR_BYTES;
     const uint32_t most = ORACLE_RUN_SECTORS - sector % ORACLE_RUN_SECTORS;
     const uint32_t count = sector < end ? (uint32_t)octo_min_u64(end - sector, most) : 1;
-    const uint8_t *twins[ORACLE_RUN_SECTORS];
+    const uint8_t *copies[ORACLE_RUN_SECTORS];
 
     reader->run_first = sector;
     reader->run_count = count;
     oracle_sectors(reader->images, reader->node, reader->file, sector, count, reader->run);
     if (!reader->paired)
         return;
-    oracle_sectors(reader->images, reader->node, twin_file(reader), sector, count, twins);
-    reader->paired = oracle_sectors_equal(reader->run, twins, count);
+    oracle_sectors(reader->images, reader->node, other_copy_file(reader), sector, count, copies);
+    reader->paired = oracle_sectors_equal(reader->run, copies, count);
 }
 
 /* Where the bytes of a sector stand; beyond the end and in a hole the file counts as zeros. */
@@ -175,7 +175,7 @@ uint64_t oracle_reader_next(struct oracle_reader *reader, uint64_t at)
     const uint64_t next =
         images->next(images->context, reader->node, reader->file, at / SECTOR_BYTES);
     if (reader->paired)
-        reader->paired = images->next(images->context, reader->node, twin_file(reader),
+        reader->paired = images->next(images->context, reader->node, other_copy_file(reader),
                                       at / SECTOR_BYTES) == next;
     return next > UINT64_MAX / SECTOR_BYTES ? UINT64_MAX : octo_max_u64(next * SECTOR_BYTES, at);
 }
@@ -209,7 +209,7 @@ const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, ui
     return to;
 }
 
-/* ---- Records ------------------------------------------------------------------------------- */
+/* ---- Records --------------------------------------------------------------------------------- */
 
 /* Bytes of log time before an entry's command. */
 static uint32_t time_bytes(uint8_t kind)

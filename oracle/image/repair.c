@@ -1,7 +1,7 @@
 /* durable-ack, the part of the disk that a start mends: when a node is READY, both topics hold all
  * that the marker covered with which it began. What rotted in one of them before was copied from
- * its twin, or the next rot takes the last copy of what was acknowledged. What a boot has written
- * once more, further on, the topic holds there.
+ * its other copy, or the next rot takes the last copy of what was acknowledged. What a boot has
+ * written once more, further on, the topic holds there.
  */
 #include "oracle/oracle_state.h"
 
@@ -54,14 +54,14 @@ static bool reads_otherwise(struct oracle_reader *reader, const struct octo_rott
 }
 
 /* An entry which the marker covered, and of which the sector holds a part that reads otherwise; 0
- * if there is none, or if the twin lacks a record of this sector, or has one that no marker
+ * if there is none, or if the other copy lacks a record of this sector, or has one that no marker
  * covered: it is no help then. */
 static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_node *node,
                              const struct octo_rotten *rotten, const struct octo_images *images)
 {
     const uint32_t topic = rotten->file.kind == OCTO_FILE_MAIN ? 0 : 1;
     const struct oracle_log *own = &node->image.topics[topic].log;
-    const struct oracle_log *twin = &node->image.topics[topic ^ 1u].log;
+    const struct oracle_log *other_copy = &node->image.topics[topic ^ 1u].log;
     const uint64_t segment = octo_segment_place(rotten->file.number, 0);
     const uint64_t start = rotten->sector * SECTOR_BYTES;
     struct oracle_reader reader;
@@ -69,7 +69,8 @@ static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_n
 
     oracle_reader_open(&reader, oracles, node->id, rotten->file, images);
     for (octo_index index = entry_before(own, segment + start + SECTOR_BYTES);
-         index > octo_max_u64(own->base.index, twin->base.index) && index <= twin->last; index--) {
+         index > octo_max_u64(own->base.index, other_copy->base.index) && index <= other_copy->last;
+         index--) {
         const struct oracle_slot *slot = oracle_slot(own, index);
         struct oracle_record record;
         if (slot->place < segment || !oracle_record_read(&reader, slot->place - segment, &record))
@@ -77,7 +78,7 @@ static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_n
         const uint64_t end = slot->place - segment + record.bytes - PADDING_MAX;
         if (end <= start)
             break;
-        if (slot->sequence > node->covered || oracle_slot(twin, index)->place != slot->place)
+        if (slot->sequence > node->covered || oracle_slot(other_copy, index)->place != slot->place)
             return 0;
         if (!slot->again && reads_otherwise(&reader, rotten, slot->place - segment, end))
             owed = index;

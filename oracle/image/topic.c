@@ -23,7 +23,7 @@ struct scan {
     bool contradicted;
 };
 
-/* ---- Records ------------------------------------------------------------------------------- */
+/* ---- Records --------------------------------------------------------------------------------- */
 
 static void log_restart(struct scan *scan, const struct oracle_point *base)
 {
@@ -167,7 +167,7 @@ static void record_found(struct scan *scan, const struct oracle_record *record)
         cut_found(scan, record, place);
 }
 
-/* ---- Segments ------------------------------------------------------------------------------ */
+/* ---- Segments -------------------------------------------------------------------------------- */
 
 void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
                            const struct octo_images *images)
@@ -286,7 +286,7 @@ static void places_scan(struct scan *scan, uint64_t from, uint64_t to)
         segment_scan(scan, first, from & UINT32_MAX, ((to - 1) & UINT32_MAX) + 1);
     } else {
         if (reading->echo != NULL)
-            reading->echo->whole = false; /* the twin may have other segments in between */
+            reading->echo->whole = false; /* the other copy may have other segments in between */
         for (uint32_t i = 0; i < reading->count; i++)
             oracle_topic_segments(scan->oracles, reading->node->id, reading->first + i,
                                   reading->images);
@@ -300,7 +300,7 @@ static void places_scan(struct scan *scan, uint64_t from, uint64_t to)
     marked_advance(scan->topic);
 }
 
-/* ---- Decoding ------------------------------------------------------------------------------ */
+/* ---- Decoding -------------------------------------------------------------------------------- */
 
 static struct scan scan_of(const struct oracle_reading *reading)
 {

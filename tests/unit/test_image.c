@@ -178,7 +178,7 @@ Test(image, both_topics_must_hold_it)
 
 /* Both topics become durable in the same places, and one of them has something else there: a byte,
  * or a sector that is a hole. The other one's records are known by then. */
-Test(image, a_topic_is_not_taken_for_its_twin)
+Test(image, a_topic_is_not_taken_for_its_other_copy)
 {
     static const uint8_t kinds[2] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
 

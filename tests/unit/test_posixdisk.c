@@ -13,7 +13,7 @@
 
 static const struct octo_file vote = {.kind = OCTO_FILE_VOTE};
 static const struct octo_file first = {.kind = OCTO_FILE_MAIN, .number = 1};
-static const struct octo_file twin = {.kind = OCTO_FILE_RECOVERY, .number = 1};
+static const struct octo_file other_copy = {.kind = OCTO_FILE_RECOVERY, .number = 1};
 
 static struct disk_rig *fake_open_with(bool direct)
 {
@@ -488,7 +488,7 @@ Test(posixdisk, the_log_is_synced_with_its_writes)
     static const struct octo_file snapshot = {.kind = OCTO_FILE_SNAPSHOT, .number = 1};
     struct disk_rig *rig = disk_rig_open_posix(
         (struct octo_posixdisk_options){.calls = &fake_calls, .log_synced = true});
-    const struct octo_file files[] = {first, twin, vote};
+    const struct octo_file files[] = {first, other_copy, vote};
 
     for (unsigned i = 0; i < 3; i++) {
         cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, files[i]), OCTO_ERR_OK);
@@ -516,11 +516,11 @@ Test(posixdisk, a_batch_wakes_its_owner_once)
     struct octo_event event;
 
     cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, first), OCTO_ERR_OK);
-    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, twin), OCTO_ERR_OK);
+    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, other_copy), OCTO_ERR_OK);
     fake.gate_closed = true;
     for (unsigned i = 0; i < 2; i++)
         disk_rig_submit(rig, (struct octo_disk_op){.kind = OCTO_DISK_WRITE,
-                                                   .file = i == 0 ? first : twin,
+                                                   .file = i == 0 ? first : other_copy,
                                                    .data = (const uint8_t *)"x",
                                                    .length = 1});
     cr_assert_not(is_readable(rig, 20));
@@ -537,7 +537,7 @@ static void batch_submit(struct disk_rig *rig, uint64_t offset)
 {
     for (unsigned i = 0; i < 2; i++)
         disk_rig_submit(rig, (struct octo_disk_op){.kind = OCTO_DISK_WRITE,
-                                                   .file = i == 0 ? first : twin,
+                                                   .file = i == 0 ? first : other_copy,
                                                    .offset = offset,
                                                    .data = (const uint8_t *)"x",
                                                    .length = 1});
@@ -552,7 +552,7 @@ Test(posixdisk, a_batch_does_not_wait_for_the_next)
     struct octo_event event;
 
     cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, first), OCTO_ERR_OK);
-    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, twin), OCTO_ERR_OK);
+    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, other_copy), OCTO_ERR_OK);
     fake.gate_closed = true;
     fake.meet = 2;
     fake.gate_from = 3;
@@ -579,10 +579,10 @@ Test(posixdisk, a_batch_does_not_wait_for_the_next)
 Test(posixdisk, files_are_synced_in_parallel)
 {
     struct disk_rig *rig = fake_open();
-    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, twin), OCTO_ERR_OK);
+    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, other_copy), OCTO_ERR_OK);
     fake.meet = 2;
     disk_rig_submit(rig, (struct octo_disk_op){.kind = OCTO_DISK_SYNC, .file = first});
-    disk_rig_submit(rig, (struct octo_disk_op){.kind = OCTO_DISK_SYNC, .file = twin});
+    disk_rig_submit(rig, (struct octo_disk_op){.kind = OCTO_DISK_SYNC, .file = other_copy});
     disk_rig_next(rig);
     disk_rig_next(rig);
     cr_assert_eq(fake.alone, 0);

@@ -227,7 +227,7 @@ Test(posixnode, a_restart_finds_every_segment)
     host_remove(&host);
 }
 
-Test(posixnode, a_sector_that_fails_for_ever_is_repaired_from_its_twin)
+Test(posixnode, a_sector_that_fails_for_ever_is_repaired_from_its_other_copy)
 {
     struct host host;
 

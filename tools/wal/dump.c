@@ -33,15 +33,16 @@ static const char *topics_text(uint32_t topics)
 /* "ok", or what is to be said of the record. */
 static const char *state_text(const struct record *record, const char *meaning)
 {
-    const char *twin = "";
+    const char *other_copy = "";
 
     if (record->other)
-        twin = "twin holds another";
+        other_copy = "twin holds another";
     else if (record->topics != IN_BOTH)
-        twin = "twin lacks it";
-    if (twin[0] == '\0' && meaning[0] == '\0')
+        other_copy = "twin lacks it";
+    if (other_copy[0] == '\0' && meaning[0] == '\0')
         return "ok";
-    return text_of("%s%s%s", twin, twin[0] != '\0' && meaning[0] != '\0' ? "; " : "", meaning);
+    return text_of("%s%s%s", other_copy, other_copy[0] != '\0' && meaning[0] != '\0' ? "; " : "",
+                   meaning);
 }
 
 static void print_json(const struct dump *dump, const struct record *record, const char *state,

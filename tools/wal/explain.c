@@ -165,7 +165,7 @@ static void tell_damage(const struct survey *survey, FILE *out)
                                 ? text_of("%s, byte %llu: ", finding->file, wide(finding->offset))
                                 : text_of("%s: ", finding->file);
         tell(survey, out, "damage", "%s%s%s. Then: %s.", where, finding->what,
-             strcmp(finding->twin, "yes") == 0 ? "; the twin has it" : "",
+             strcmp(finding->other_copy, "yes") == 0 ? "; the twin has it" : "",
              finding->remedy[0] != '\0' ? finding->remedy : "see below");
     }
     if (told == 0)

@@ -13,7 +13,7 @@ static struct finding *found(struct survey *survey, enum severity severity, cons
     survey->findings =
         tool_grow(survey->findings, survey->finding_count + 1, sizeof *survey->findings);
     struct finding *finding = &survey->findings[survey->finding_count++];
-    *finding = (struct finding){.severity = severity, .twin = "", .remedy = ""};
+    *finding = (struct finding){.severity = severity, .other_copy = "", .remedy = ""};
     snprintf(finding->file, sizeof finding->file, "%s", file);
     va_start(list, format);
     finding->what = text_of_list(format, list);
@@ -59,7 +59,7 @@ static void judge_identity(struct survey *survey)
                     owner->state == OWNER_MISSING ? "the file is gone"
                     : owner->state == OWNER_EMPTY ? "nothing is written in it"
                                                   : "it is damaged");
-    finding->twin = "no";
+    finding->other_copy = "no";
     if (survey->votes.in_use || owner->source == SOURCE_NONE)
         finding->remedy = "no node starts on this directory: put the file back from a copy, or "
                           "give the node an empty directory as one that lost its disk";
@@ -93,17 +93,18 @@ static void judge_pair(struct survey *survey, uint32_t pair)
     for (uint32_t slot = 2 * pair; slot < 2 * pair + 2; slot++) {
         if (votes->slots[slot].valid)
             continue;
-        const bool twin = votes->slots[slot ^ 1u].valid;
-        finding = found(survey, twin ? SEVERITY_DAMAGE : SEVERITY_FATAL, "vote",
+        const bool other_copy = votes->slots[slot ^ 1u].valid;
+        finding = found(survey, other_copy ? SEVERITY_DAMAGE : SEVERITY_FATAL, "vote",
                         "the copy in slot %u is %s", slot,
                         votes->slots[slot].zeros ? "not there" : "damaged");
         finding->placed = true;
         finding->offset = (uint64_t)slot * votes->spacing;
         finding->bytes = votes->spacing;
-        finding->twin = twin ? "yes" : "no";
-        finding->remedy = twin ? "the other copy counts; the node writes both anew when it starts"
-                               : "the newest vote is unknown: the node does not start, for it "
-                                 "might vote twice in one term";
+        finding->other_copy = other_copy ? "yes" : "no";
+        finding->remedy = other_copy
+                              ? "the other copy counts; the node writes both anew when it starts"
+                              : "the newest vote is unknown: the node does not start, for it "
+                                "might vote twice in one term";
     }
 }
 
@@ -221,7 +222,7 @@ static void judge_files(struct survey *survey)
                 continue;
             struct finding *finding = found(survey, used ? SEVERITY_DAMAGE : SEVERITY_NOTE, name,
                                             "the file is not there, and its twin is");
-            finding->twin = "yes";
+            finding->other_copy = "yes";
             finding->remedy = used ? "the node makes it anew from the twin"
                                    : "it holds nothing yet: a segment was being prepared";
         }
@@ -243,7 +244,7 @@ static void judge_records(struct survey *survey, const struct lack *lack)
     finding->placed = true;
     finding->offset = lack->offset;
     finding->bytes = lack->end - lack->offset;
-    finding->twin = "yes";
+    finding->other_copy = "yes";
     finding->remedy = "the node copies them back from the twin when it starts";
 }
 
@@ -267,7 +268,7 @@ static void judge_rubble(struct survey *survey, const struct lack *lack, bool lo
     finding->placed = true;
     finding->offset = lack->offset;
     finding->bytes = lack->end - lack->offset;
-    finding->twin = guilty ? "no" : "";
+    finding->other_copy = guilty ? "no" : "";
     finding->remedy = guilty  ? "what stood here is lost on this disk"
                       : after ? "never acknowledged: the log ends before it"
                               : "nothing is missing: a failed write, or something replaced since";
@@ -283,7 +284,7 @@ static void judge_loss(struct survey *survey)
                         "the log goes on from a snapshot of index %llu that is not there, so "
                         "nothing of it counts",
                         wide(log->base.index));
-        finding->twin = "no";
+        finding->other_copy = "no";
         finding->remedy = "put the snapshot back from a copy; else a peer sends its own";
     }
     if (survey->disconnected > 0)
@@ -295,7 +296,7 @@ static void judge_loss(struct survey *survey)
     if (survey->floor_unknown) {
         finding = found(survey, SEVERITY_DAMAGE, "",
                         "no marker can be read: how far this node had acknowledged is unknown");
-        finding->twin = "no";
+        finding->other_copy = "no";
         finding->remedy = "the node comes up recovering and does not vote until its log holds an "
                           "entry of a term later than its own";
     } else if (survey->recovering) {
@@ -303,7 +304,7 @@ static void judge_loss(struct survey *survey)
                         "entries from index %llu on, up to %llu, were acknowledged and are lost "
                         "here, in both topics",
                         wide(survey->last + 1), wide(survey->floor.index));
-        finding->twin = "no";
+        finding->other_copy = "no";
         finding->remedy =
             text_of("the node comes up recovering: it votes as if its log ended at "
                     "index %llu of term %llu, does not campaign, and fetches from "

@@ -252,7 +252,7 @@ struct record {
     uint64_t offset;
     uint32_t bytes;
     uint32_t topics; /* that hold it: IN_MAIN, IN_RECOVERY, IN_BOTH */
-    bool other;      /* the twin holds another valid record there, which does not count */
+    bool other;      /* the other copy holds another valid record there, which does not count */
 };
 
 /* record_time_bytes: how much of the payload is log time; the command follows. */
@@ -410,8 +410,8 @@ struct finding {
     bool placed;
     uint64_t offset, bytes;
     const char *what;
-    const char *twin;   /* "yes": it has it; "no"; "": there is no twin */
-    const char *remedy; /* what a node does about it, or what one can do */
+    const char *other_copy; /* "yes": it has it; "no"; "": there is no other copy */
+    const char *remedy;     /* what a node does about it, or what one can do */
 };
 
 struct survey {

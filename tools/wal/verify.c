@@ -152,7 +152,7 @@ void findings_json(const struct survey *survey, FILE *out)
             octo_json_number(&json, "bytes", finding->bytes);
         }
         octo_json_text(&json, "what", finding->what);
-        octo_json_text(&json, "twin", finding->twin[0] != '\0' ? finding->twin : NULL);
+        octo_json_text(&json, "twin", finding->other_copy[0] != '\0' ? finding->other_copy : NULL);
         octo_json_text(&json, "remedy", finding->remedy[0] != '\0' ? finding->remedy : NULL);
         octo_json_line(&json);
     }
@@ -169,9 +169,9 @@ static void finding_print(const struct finding *finding, FILE *out)
     else if (finding->placed)
         fprintf(out, "at byte %llu: ", wide(finding->offset));
     fprintf(out, "%s", finding->what);
-    if (strcmp(finding->twin, "yes") == 0)
+    if (strcmp(finding->other_copy, "yes") == 0)
         fprintf(out, "; the twin has it");
-    else if (strcmp(finding->twin, "no") == 0)
+    else if (strcmp(finding->other_copy, "no") == 0)
         fprintf(out, "; there is no other copy here");
     if (finding->remedy[0] != '\0')
         fprintf(out, "\n       -> %s", finding->remedy);
