@@ -73,7 +73,7 @@ static void progress(struct farm *farm)
         show_bar(farm, rate);
 }
 
-static enum farm_wish wish(void *context)
+static enum farm_request request(void *context)
 {
     struct farm *farm = context;
     progress(farm);
@@ -100,7 +100,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
 {
     static struct farm farm;
     const struct sigaction action = {.sa_handler = interrupt};
-    const struct farm_owner owner = {&farm, next, take, wish};
+    const struct farm_owner owner = {&farm, next, take, request};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
     farm.shows_progress = !arguments->quiet && isatty(STDERR_FILENO) == 1;
     if (!farm_baseline_check(arguments, machine->name) || !farm_forms_check(arguments) ||

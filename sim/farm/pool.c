@@ -303,7 +303,7 @@ static bool serve(struct pool *pool)
             busy += pool->workers[i].length != 0;
             pool->polled[i] = (struct pollfd){.fd = pool->children.sockets[i], .events = POLLIN};
         }
-        if (busy == 0 || pool->owner->wish(pool->owner->context) == FARM_STOP)
+        if (busy == 0 || pool->owner->request(pool->owner->context) == FARM_STOP)
             return true;
         if (poll(pool->polled, jobs, FARM_LOOK_MS) < 0 && errno != EINTR)
             return false;

@@ -41,7 +41,10 @@ struct farm_owner {
     void *context;
     bool (*next)(void *context, struct farm_task *task); /* false: no more */
     void (*result)(void *context, const struct farm_result *result);
-    enum farm_wish { FARM_GO_ON, FARM_STOP } (*wish)(void *context); /* stop: drop what runs */
+    enum farm_request {
+        FARM_GO_ON,
+        FARM_STOP
+    } (*request)(void *context); /* stop: drop what runs */
 };
 
 /* farm_pool_run makes the owner's tasks in arguments->jobs processes until there are no more or the

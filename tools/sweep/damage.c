@@ -95,7 +95,7 @@ static void damage_judge(struct sweep_run *run)
 }
 
 /* The power fails while the node repairs it. */
-static void mend_judge(struct sweep_run *run)
+static void repair_judge(struct sweep_run *run)
 {
     const uint64_t *before = run->context;
 
@@ -105,7 +105,7 @@ static void mend_judge(struct sweep_run *run)
                           run->row->affected);
 }
 
-static void mend_sector(struct sweep_run *run, const struct damage *damage, const char *what)
+static void repair_sector(struct sweep_run *run, const struct damage *damage, const char *what)
 {
     const uint64_t before = recoverings(run->world);
 
@@ -115,7 +115,7 @@ static void mend_sector(struct sweep_run *run, const struct damage *damage, cons
     sweep_world_shorten(run->world);
     run->salt = octo_mix(damage->file.kind * 4096u + (uint64_t)damage->how) + damage->sector;
     run->context = &before;
-    run->judge = mend_judge;
+    run->judge = repair_judge;
     sweep_recovery_run(run, what);
 }
 
@@ -135,7 +135,7 @@ static void damage_sector(struct sweep_run *run, struct damage damage)
                        octo_file_kind_text(damage.file.kind), damage.file.number,
                        (unsigned long long)damage.sector, how_text(damage.how));
         if (run->row->sweep == SWEEP_MEND) {
-            mend_sector(run, &damage, what);
+            repair_sector(run, &damage, what);
             continue;
         }
         if (!sweep_point_wanted(run))
