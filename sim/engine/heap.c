@@ -2,7 +2,7 @@
  * that allocated the block, or that made the call. */
 #include "sim/engine/node.h"
 #include "sim/foreign/foreign.h"
-#include "sim/main/site.h"
+#include "sim/main/isolation/crash_site.h"
 
 #include <execinfo.h>
 

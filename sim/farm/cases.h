@@ -4,7 +4,7 @@
 #define OCTO_FARM_CASES_H
 
 #include "sim/farm/store.h"
-#include "sim/main/cases.h"
+#include "sim/main/report/cases.h"
 
 #define FARM_CHECKS_MAX 64u /* A set of checks is one word. */
 

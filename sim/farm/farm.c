@@ -10,7 +10,7 @@
 #include "sim/farm/schedule.h"
 #include "sim/farm/signatures.h"
 
-#include "sim/main/scenarios.h"
+#include "sim/main/report/scenario_list.h"
 
 #include <errno.h>
 #include <signal.h>

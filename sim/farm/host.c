@@ -1,6 +1,6 @@
 #include "sim/farm/host.h"
 
-#include "sim/main/outcome.h"
+#include "sim/main/run/outcome.h"
 
 #include <limits.h>
 #include <sched.h>

@@ -1,4 +1,5 @@
-/* This stores the pairs of traits that have met (sim/main/pairs.h). It is private to tools/farm/.
+/* This stores the pairs of traits that have met (sim/main/report/pairs.h). It is private to
+ * tools/farm/.
  *
  * Traits are numbered through the lists `features`, `faults`, `probes` and `own_probes` of the
  * table meta. The table `pair` is a set with a < b, so overlapping shards merge to the same result

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sim/main/folder.h"
+#include "sim/main/run/plan_folder.h"
 #include "sim/farm/host.h"
 #include "sim/farm/plans.h"
 #include "sim/farm/rows.h"

@@ -1,6 +1,6 @@
 #include "sim/farm/plans.h"
 
-#include "sim/main/folder.h"
+#include "sim/main/run/plan_folder.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "sim/farm/pool.h"
 
-#include "sim/main/crash.h"
-#include "sim/main/isolate.h"
+#include "sim/main/isolation/supervisor.h"
+#include "sim/main/isolation/isolate.h"
 #include "sim/farm/host.h"
 
 #include <errno.h>
@@ -25,7 +25,7 @@ struct worker {
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
     enum farm_fate killed_for; /* 0: not by us */
-    struct farm_death {
+    struct farm_crash_cause {
         enum farm_fate fate;
         int signal;
         uint64_t wall_ns;
@@ -217,10 +217,10 @@ static void died(struct pool *pool, struct worker *worker, int status)
 {
     if (!worker->queue[0].explain) {
         const bool killed = worker->killed_for != 0;
-        worker->death =
-            (struct farm_death){.fate = killed ? worker->killed_for : FARM_CRASH,
-                                .signal = !killed && WIFSIGNALED(status) ? WTERMSIG(status) : 0,
-                                .wall_ns = sim_clock_ns() - worker->begin_ns};
+        worker->death = (struct farm_crash_cause){
+            .fate = killed ? worker->killed_for : FARM_CRASH,
+            .signal = !killed && WIFSIGNALED(status) ? WTERMSIG(status) : 0,
+            .wall_ns = sim_clock_ns() - worker->begin_ns};
         worker->queue[0].explain = deserves_explanation(pool, worker);
         if (worker->queue[0].explain)
             return;

@@ -3,7 +3,7 @@
 #ifndef OCTO_FARM_POOL_H
 #define OCTO_FARM_POOL_H
 
-#include "sim/main/outcome.h"
+#include "sim/main/run/outcome.h"
 #include "sim/workload/kinds.h"
 #include "sim/farm/arguments.h"
 

@@ -1,8 +1,8 @@
 #include "sim/farm/signatures.h"
 
 #include "oracle/verdict/verdict.h"
-#include "sim/main/confirm.h"
-#include "sim/main/isolate.h"
+#include "sim/main/run/confirm.h"
+#include "sim/main/isolation/isolate.h"
 
 #define BUDGETS 4u /* A confirmation may take so many: a crash takes two runs, on a busy host. */
 
@@ -54,7 +54,7 @@ void farm_signatures_put(struct farm_store *store, const struct farm_result *res
 
     /* Earlier releases explained only the signals that they caught. */
     if (finding.signature[0] != '\0' && result->signal != 0 &&
-        sim_death_text(SIM_CAUSE_SIGNAL, result->signal) == NULL)
+        sim_crash_cause_text(SIM_CAUSE_SIGNAL, result->signal) == NULL)
         (void)snprintf(finding.former, sizeof finding.former, "crash: %s",
                        sim_signal_text(result->signal, name));
     if (strcmp(finding.signature, finding.former) != 0)

@@ -1,7 +1,7 @@
 #include "sim/main/arguments.h"
 
 #include "sim/engine/registry.h"
-#include "sim/main/folder.h"
+#include "sim/main/run/plan_folder.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"

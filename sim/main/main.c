@@ -1,13 +1,13 @@
 /* octo_sim_main: the whole program octo-sim, for any machine. */
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
-#include "sim/main/crash.h"
-#include "sim/main/determinism.h"
-#include "sim/main/folder.h"
-#include "sim/main/many.h"
-#include "sim/main/scenarios.h"
-#include "sim/main/single.h"
-#include "sim/main/sweep.h"
+#include "sim/main/isolation/supervisor.h"
+#include "sim/main/run/determinism.h"
+#include "sim/main/run/plan_folder.h"
+#include "sim/main/run/seed_range.h"
+#include "sim/main/report/scenario_list.h"
+#include "sim/main/run/single.h"
+#include "sim/main/run/sweep.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* octo_min_main: the shortest plan that still breaks the same property in the same way, for any
  * machine. */
 #include "sim/engine/registry.h"
-#include "sim/main/confirm.h"
+#include "sim/main/run/confirm.h"
 #include "sim/min/program.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
  * more CPU time than the original run; the load on the host decides nothing. */
 #include "sim/min/min.h"
 
-#include "sim/main/isolate.h"
+#include "sim/main/isolation/isolate.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ struct order {
     struct octo_plan plan; /* its lines follow */
     uint64_t events;
     struct traps traps;
-    struct sim_death death;
+    struct sim_crash_cause death;
     struct octo_plan_line lines[MIN_LINES_MAX];
     uint8_t data[MIN_DATA_MAX];
 };
@@ -281,7 +281,7 @@ static void work(void *context, uint32_t job, int socket)
 
     (void)signal(SIGPROF, SIG_DFL); /* ends a replay that takes too long */
     sim_isolate_silence(&order->death);
-    sim_death_limit(isolation.limit_ns, false);
+    sim_crash_cause_limit(isolation.limit_ns, false);
     sim_isolate_call(work_loop, &(struct work){pool, order, socket});
 }
 
@@ -393,7 +393,7 @@ static void order_send(struct min_pool *pool, uint32_t job, const struct octo_pl
 static void worker_replace(struct min_pool *pool, uint32_t job)
 {
     (void)sim_worker_end(&pool->workers, job);
-    pool->orders[job]->death = (struct sim_death){.cause = 0};
+    pool->orders[job]->death = (struct sim_crash_cause){.cause = 0};
     if (sim_worker_start(&pool->workers, job))
         return;
     perror("octo-min: cannot start a process; what was found so far is the result");

@@ -1,6 +1,6 @@
 /* Replays the final plan in a fresh process. The search runs many worlds in each of its processes,
  * so a user's global variable may be all that makes its plan fail. */
-#include "sim/main/confirm.h"
+#include "sim/main/run/confirm.h"
 #include "sim/min/program.h"
 
 #include <stdlib.h>

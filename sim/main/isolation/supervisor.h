@@ -1,0 +1,45 @@
+/* Supervises the runs of the command line, so that a callback that crashes or loops gives a verdict
+ * (docs/machines.md). Private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_ISOLATION_SUPERVISOR_H
+#define OCTO_SIM_MAIN_ISOLATION_SUPERVISOR_H
+
+#include "sim/main/run/outcome.h"
+
+/* sim_crash_watch: from now on, a crash during a run is reported on standard error. */
+void sim_crash_watch(const struct sim_program *program);
+
+/* sim_crash_expect announces the next run, for that report, and flushes the program's output. */
+void sim_crash_expect(const struct sim_program *program, const struct octo_sim_options *options);
+
+/* sim_crash_supervise calls body and returns its status. With a user's callbacks, body runs in a
+ * child process, and it is the child that returns: the program goes on with all that the callbacks
+ * did to its variables, while the parent waits and then ends as the child did.
+ *
+ * If the child dies in a callback, body is called again in a new child, with a trap that gives the
+ * interrupted run its verdict. What body must remember has to be in shared memory. */
+enum sim_exit sim_crash_supervise(const struct sim_program *program,
+                                  enum sim_exit (*body)(void *context), void *context);
+
+/* sim_crash_flushed says whether the previous child flushed its streams before it died. */
+bool sim_crash_flushed(void);
+
+/* sim_crash_probe sets the traps of a run in advance, where the run cannot simply be repeated. */
+void sim_crash_probe(const struct sim_program *program, const struct octo_sim_options *options);
+
+/* sim_crash_settle ends a supervised run, and removes its traps. If the run crashed but its
+ * repetition did not, the outcome becomes a failure. It returns the signal that killed the run, or
+ * 0. */
+int sim_crash_settle(struct sim_outcome *outcome);
+
+/* sim_crash_needs_trace says whether the settled run crashed while it wrote text for its trace. */
+bool sim_crash_needs_trace(void);
+
+/* sim_crash_raise flushes all streams and ends the program with a signal that sim_crash_settle
+ * returned. It does nothing for 0. */
+void sim_crash_raise(int number);
+
+/* sim_crash_expected says whether a verdict has, or formerly had, the signature that a plan
+ * expects. It ignores sites, which differ between builds. */
+bool sim_crash_expected(const struct octo_verdict *verdict, const char *expect);
+
+#endif

@@ -1,0 +1,37 @@
+#include "sim/main/report/cases.h"
+
+#include <inttypes.h>
+
+#define NAME_COLUMNS 24
+
+struct sim_cases sim_cases_of(const struct case_counts *counts, size_t check)
+{
+    octo_assert(check < COUNTED_CHECK_COUNT);
+    return (struct sim_cases){counts->judged[check], counts->exempted[check],
+                              counts->not_judged[check]};
+}
+
+bool sim_cases_any(struct sim_cases cases)
+{
+    return (cases.judged | cases.exempted | cases.not_judged) != 0;
+}
+
+double sim_cases_percent(struct sim_cases cases)
+{
+    const double exempted = (double)cases.exempted;
+
+    return cases.exempted == 0 ? 0 : 100 * exempted / (exempted + (double)cases.judged);
+}
+
+void sim_cases_heading(FILE *out, int indent)
+{
+    fprintf(out, "%*s%-*s %14s %12s %8s %11s\n", indent, "", NAME_COLUMNS, "cases of checks",
+            "judged", "exempted", "share", "not judged");
+}
+
+void sim_cases_row(FILE *out, int indent, const char *name, struct sim_cases cases)
+{
+    fprintf(out, "%*s  %-*s %14" PRIu64 " %12" PRIu64 " %6.1f %% %11" PRIu64 "\n", indent, "",
+            NAME_COLUMNS - 2, name, cases.judged, cases.exempted, sim_cases_percent(cases),
+            cases.not_judged);
+}

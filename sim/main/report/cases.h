@@ -1,0 +1,23 @@
+/* The counts of the checks' cases as text. This is private to sim/main/ and sim/farm/. */
+#ifndef OCTO_SIM_MAIN_REPORT_CASES_H
+#define OCTO_SIM_MAIN_REPORT_CASES_H
+
+#include "sim/faults/cases.h"
+
+#include <stdio.h>
+
+struct sim_cases {
+    uint64_t judged, exempted, not_judged;
+};
+
+struct sim_cases sim_cases_of(const struct case_counts *counts, size_t check);
+bool sim_cases_any(struct sim_cases cases);
+
+/* sim_cases_percent returns the exempted share of the cases that were judged or exempted. */
+double sim_cases_percent(struct sim_cases cases);
+
+/* These print the lines of a table, `indent` columns from the left. */
+void sim_cases_heading(FILE *out, int indent);
+void sim_cases_row(FILE *out, int indent, const char *name, struct sim_cases cases);
+
+#endif

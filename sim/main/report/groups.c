@@ -1,0 +1,76 @@
+#include "sim/main/report/groups.h"
+
+#include "oracle/verdict/verdict.h"
+#include "sim/engine/registry.h"
+
+bool sim_groups_read(const struct sim_program *program, struct sim_groups *groups)
+{
+    const char *const path = program->arguments.known;
+    char error[SIM_KNOWN_ERROR_BYTES];
+
+    if (path == NULL || sim_known_read(&groups->known, path, error))
+        return true;
+    sim_complain(program, "%s", error);
+    return false;
+}
+
+enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outcome *outcome)
+{
+    struct sim_group added = {
+        .runs = 1, .seed = outcome->options.seed, .causes = outcome->result.engine_causes};
+
+    const struct verdict_finding finding = verdict_finding(&outcome->result.verdict);
+    memcpy(added.signature, finding.signature, sizeof added.signature);
+    added.known = sim_known_use(&groups->known, finding.signature);
+    added.known |= sim_known_use(&groups->known, finding.former);
+    for (uint32_t i = 0; i < groups->count; i++) {
+        struct sim_group *const group = &groups->groups[i];
+        if (strcmp(group->signature, added.signature) != 0)
+            continue;
+        /* A bug may have had many former signatures, and any of them makes all its runs known. */
+        groups->known_runs += added.known && !group->known ? group->runs : 0;
+        group->known |= added.known;
+        groups->known_runs += group->known;
+        group->runs++;
+        group->causes &= added.causes;
+        return group->known ? SIM_FAILURE_KNOWN : SIM_FAILURE_REPEATED;
+    }
+    groups->known_runs += added.known;
+    if (groups->count < SIM_GROUPS_MAX) /* Further failures are reported one by one. */
+        groups->groups[groups->count++] = added;
+    return added.known ? SIM_FAILURE_KNOWN : SIM_FAILURE_NEW;
+}
+
+bool sim_groups_wanted(const struct sim_program *program)
+{
+    return program->arguments.known != NULL ||
+           ((user_engine() != NULL || program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS) &&
+            program->arguments.keep_going);
+}
+
+void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups)
+{
+    const char *heading = "failures by signature\n      runs  first seed\n";
+    char causes[CAUSES_TEXT_BYTES];
+
+    for (uint32_t i = 0; i < groups->count; i++) {
+        const struct sim_group *const group = &groups->groups[i];
+        if (group->known && program->arguments.quiet)
+            continue;
+        fprintf(program->out, "%s%10llu  %10llu  %s%s\n", heading, (unsigned long long)group->runs,
+                (unsigned long long)group->seed, group->signature, group->known ? "  (known)" : "");
+        if (user_engine() != NULL)
+            fprintf(program->out, "%24sfaults in all of these: %s\n", "",
+                    user_causes_text(group->causes, causes));
+        heading = "";
+    }
+}
+
+void sim_groups_report_unused(const struct sim_program *program, const struct sim_groups *groups)
+{
+    FILE *const out = program->arguments.json || program->arguments.quiet ? stderr : program->out;
+
+    for (struct sim_known_entry entry = {.line = 0}; sim_known_next_unused(&groups->known, &entry);)
+        fprintf(out, "%s:%u: unused, because no run failed like this: %s\n",
+                program->arguments.known, entry.line, entry.text);
+}

@@ -1,0 +1,40 @@
+/* This groups the failures of many runs by signature, and knows which of them are expected. It is
+ * private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_REPORT_GROUPS_H
+#define OCTO_SIM_MAIN_REPORT_GROUPS_H
+
+#include "sim/main/report/known.h"
+#include "sim/main/run/outcome.h"
+
+#define SIM_GROUPS_MAX 256u
+
+/* This has no pointers, because it is shared with the process that goes on after a crash. */
+struct sim_groups {
+    struct sim_group {
+        char signature[OCTO_SIGNATURE_BYTES];
+        uint64_t runs, seed; /* The seed is that of the first run. */
+        uint32_t causes;     /* All of its runs had these engine_causes. */
+        bool known;
+    } groups[SIM_GROUPS_MAX];
+    uint32_t count;
+    uint64_t known_runs;
+    struct sim_known known;
+};
+
+/* sim_groups_read reads the file of --known, if there is one. It complains and returns false if
+ * that fails. */
+bool sim_groups_read(const struct sim_program *program, struct sim_groups *groups) OCTO_MUST_USE;
+
+enum sim_novelty { SIM_FAILURE_NEW, SIM_FAILURE_REPEATED, SIM_FAILURE_KNOWN };
+
+/* sim_groups_add adds a run that has broken a property. */
+enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outcome *outcome);
+
+/* sim_groups_wanted says whether the report shows groups in place of repeated failures. */
+bool sim_groups_wanted(const struct sim_program *program);
+void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups);
+
+/* sim_groups_report_unused names the entries of --known that no run has matched. */
+void sim_groups_report_unused(const struct sim_program *program, const struct sim_groups *groups);
+
+#endif

@@ -1,0 +1,434 @@
+#include "sim/main/report/report.h"
+
+#include "sim/engine/registry.h"
+#include "sim/main/report/cases.h"
+#include "sim/main/report/summary.h"
+#include "sim/scenario/programs.h"
+
+#include <stdlib.h>
+
+#define LABEL_COLUMNS  24
+#define NUMBER_COLUMNS 14
+
+static bool runs_programs(const struct sim_program *program)
+{
+    return program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS;
+}
+
+/* Marks, excuses and lying disks exist only for Octo's own nodes. */
+static bool runs_octo(const struct sim_program *program)
+{
+    return user_engine() == NULL && !runs_programs(program);
+}
+
+static void row(const struct sim_program *program, const char *label, uint64_t number)
+{
+    fprintf(program->out, "  %-*s %*llu\n", LABEL_COLUMNS, label, NUMBER_COLUMNS,
+            (unsigned long long)number);
+}
+
+static void inner_row(const struct sim_program *program, const char *label, uint64_t number)
+{
+    fprintf(program->out, "    %-*s %*llu\n", LABEL_COLUMNS - 2, label, NUMBER_COLUMNS,
+            (unsigned long long)number);
+}
+
+static void seconds_row(const struct sim_program *program, const char *label, uint64_t ns)
+{
+    fprintf(program->out, "  %-*s %*.3f s\n", LABEL_COLUMNS, label, NUMBER_COLUMNS,
+            (double)ns / 1e9);
+}
+
+static void memory_row(const struct sim_program *program, const char *label, size_t bytes)
+{
+    fprintf(program->out, "  %-*s %*.2f MiB\n", LABEL_COLUMNS, label, NUMBER_COLUMNS,
+            (double)bytes / (1024.0 * 1024.0));
+}
+
+static void fault_rows(const struct sim_program *program, const uint64_t *faults)
+{
+    uint64_t sum = 0;
+    for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+        sum += faults[fault];
+    row(program, "faults", sum);
+    for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (faults[fault] != 0)
+            inner_row(program, octo_fault_text((enum octo_fault)fault), faults[fault]);
+    }
+}
+
+/* What disks did behind the nodes' backs, and how many nodes the budget left without protection. */
+static void lie_rows(const struct sim_program *program, uint64_t impaired, uint64_t told,
+                     uint64_t ended)
+{
+    if (!runs_octo(program))
+        return;
+    row(program, "nodes that may lose data", impaired);
+    row(program, "silently wrong sectors", told);
+    inner_row(program, "overwritten", ended);
+}
+
+/* The clients of an engine without `request` only set the length of a run. */
+static void operation_rows(const struct sim_program *program, uint64_t acked, uint64_t failed,
+                           uint64_t unknown)
+{
+    if (user_engine() != NULL && user_engine()->request == NULL)
+        return;
+    row(program, "operations", acked + failed + unknown);
+    inner_row(program, "acknowledged", acked);
+    inner_row(program, "failed", failed);
+    inner_row(program, "unknown", unknown);
+}
+
+static void check_rows(const struct sim_program *program, uint32_t used)
+{
+#define CHECK_TEXTS(name, text, how) {(text), (how)},
+    static const char *const of_engines[CHECK_COUNT][2] = {ENGINE_CHECKS(CHECK_TEXTS)};
+    static const char *const of_programs[PROGRAMS_CHECK_COUNT][2] = {PROGRAMS_CHECKS(CHECK_TEXTS)};
+#undef CHECK_TEXTS
+    const char *const(*const checks)[2] = runs_programs(program) ? of_programs : of_engines;
+    const uint32_t count = runs_programs(program) ? (uint32_t)PROGRAMS_CHECK_COUNT : CHECK_COUNT;
+    const char *before = "  checks that were on: ";
+
+    for (uint32_t i = 0; i < count; i++) {
+        if ((used >> i & 1) != 0) {
+            fprintf(program->out, "%s%s", before, checks[i][0]);
+            before = ", ";
+        }
+    }
+    fputs(used != 0 ? "\n" : "", program->out);
+    before = "  checks that stayed off, and what they need\n";
+    for (uint32_t i = 0; i < count; i++) {
+        if ((used >> i & 1) == 0) {
+            fprintf(program->out, "%s    %-*s %s\n", before, LABEL_COLUMNS - 2, checks[i][0],
+                    checks[i][1]);
+            before = "";
+        }
+    }
+}
+
+static void excuse_rows(const struct sim_program *program, const uint64_t *excuses)
+{
+    for (size_t excuse = 0; excuse < OCTO_EXCUSE_COUNT; excuse++) {
+        if (excuses[excuse] != 0) {
+            char label[64];
+            (void)snprintf(label, sizeof label, "excused: %s",
+                           sim_excuse_text((enum octo_excuse)excuse));
+            row(program, label, excuses[excuse]);
+        }
+    }
+}
+
+static void case_rows(const struct sim_program *program, const struct case_counts *counts)
+{
+    for (size_t check = 0, shown = 0; check < COUNTED_CHECK_COUNT; check++) {
+        const struct sim_cases cases = sim_cases_of(counts, check);
+        if (!sim_cases_any(cases))
+            continue;
+        if (shown++ == 0)
+            sim_cases_heading(program->out, 2);
+        sim_cases_row(program->out, 2, counted_check_text(check), cases);
+    }
+}
+
+static const char *tint(const struct sim_program *program, const struct sim_outcome *outcome)
+{
+    if (!program->colour)
+        return "";
+    switch (sim_outcome_exit(outcome)) {
+    case SIM_EXIT_OK:
+        return "\033[32m";
+    case SIM_EXIT_BROKEN:
+        return "\033[1;31m";
+    case SIM_EXIT_UNDECIDED:
+    case SIM_EXIT_STALE:
+        return "\033[33m";
+    case SIM_EXIT_USAGE:
+    case SIM_EXIT_HARNESS:
+        break;
+    }
+    return "";
+}
+
+static void size_print(const struct sim_program *program, const struct octo_sim_options *options,
+                       const char *nodes)
+{
+    fprintf(program->out, " (%u %s", options->node_count, nodes);
+    if (!runs_programs(program))
+        fprintf(program->out, ", %u operations", options->operations);
+}
+
+static void verdict_line(const struct sim_program *program, const struct sim_outcome *outcome)
+{
+    const struct octo_sim_result *result = &outcome->result;
+    const char *after = program->colour ? "\033[0m" : "";
+    fprintf(program->out, "seed %llu: %s%s%s", (unsigned long long)outcome->options.seed,
+            tint(program, outcome), sim_outcome_text(outcome), after);
+    if (result->verdict.property != OCTO_PROPERTY_NONE) {
+        fprintf(program->out, ": %s at event %llu", octo_property_text(result->verdict.property),
+                (unsigned long long)result->verdict.event);
+    } else if (outcome->stopped) {
+        fprintf(program->out, " up to event %llu, where the run was stopped",
+                (unsigned long long)result->events);
+    }
+    size_print(program, &outcome->options,
+               outcome->options.host == OCTO_SIM_HOST_SERVER ? "servers" : "nodes");
+    if (program->arguments.scenario_name != NULL)
+        fprintf(program->out, ", scenario %s", program->arguments.scenario.name);
+    else if (outcome->options.faults != OCTO_SIM_FAULTS_SWARM)
+        fprintf(program->out, ", faults %s", octo_sim_faults_text(outcome->options.faults));
+    fprintf(program->out, ")\n");
+}
+
+static void failure_lines(const struct sim_program *program, const struct sim_outcome *outcome)
+{
+    const struct octo_verdict *verdict = &outcome->result.verdict;
+    if (verdict->property != OCTO_PROPERTY_NONE) {
+        fprintf(program->out, "  property  %s: %s\n", octo_property_text(verdict->property),
+                octo_property_what(verdict->property));
+        fprintf(program->out, "  event     %llu\n", (unsigned long long)verdict->event);
+        fprintf(program->out, "  why       %s\n", verdict->why);
+        char causes[CAUSES_TEXT_BYTES];
+        if (user_engine() != NULL)
+            fprintf(program->out, "  faults    %s\n",
+                    user_causes_text(outcome->result.engine_causes, causes));
+    } else if (verdict->undecided) {
+        fprintf(program->out, "  why       %s\n", verdict->undecided_why);
+    } else {
+        return;
+    }
+    char replay[SIM_REPLAY_BYTES];
+    sim_replay_text(program, &outcome->options, replay);
+    fprintf(program->out, "  replay    %s\n", replay);
+    if (sim_repeats_warning(outcome->repeats) != NULL)
+        fprintf(program->out, "  warning   %s\n", sim_repeats_warning(outcome->repeats));
+}
+
+static void counter_rows(const struct sim_program *program, const struct sim_outcome *outcome)
+{
+    const struct octo_sim_result *result = &outcome->result;
+    row(program, "events", result->events);
+    row(program, "elections", result->elections);
+    row(program, "crashes", result->crashes);
+    row(program, "restarts", result->restarts);
+    lie_rows(program, result->impaired, result->lies_told, result->lies_ended);
+    fault_rows(program, result->faults);
+    operation_rows(program, result->acked, result->failed, result->unknown);
+    excuse_rows(program, outcome->excuses);
+    case_rows(program, &outcome->cases);
+    seconds_row(program, "virtual time", result->virtual_ns);
+    seconds_row(program, "wall time", outcome->wall_ns);
+    row(program, "events per second", sim_rate(result->events, outcome->wall_ns));
+    if (!runs_programs(program))
+        memory_row(program, "memory", result->used_bytes);
+}
+
+void sim_report_run(const struct sim_program *program, const struct sim_outcome *outcome,
+                    bool statistics)
+{
+    const struct octo_sim_result *result = &outcome->result;
+    verdict_line(program, outcome);
+    if (outcome->stale[0] != '\0')
+        fprintf(program->out, "  stale     %s\n", outcome->stale);
+    failure_lines(program, outcome);
+    user_notices_print(result->engine_checks, program->out);
+    if (!statistics)
+        return;
+    const bool counters = program->arguments.counters;
+    const bool passed = !outcome->stopped && sim_outcome_exit(outcome) == SIM_EXIT_OK;
+    const int columns = counters ? LABEL_COLUMNS : 0;
+    if (counters)
+        counter_rows(program, outcome);
+    else
+        sim_summary_print(program->out, outcome);
+    if (passed && !runs_octo(program))
+        check_rows(program, result->engine_checks);
+    else if (passed && !counters)
+        sim_summary_checks(program, outcome);
+    if (outcome->compared)
+        fprintf(program->out, "  %-*s runs are equal after every event, and so is the replay\n",
+                columns, "determinism");
+    if (outcome->compared && outcome->outside)
+        fprintf(program->out,
+                "  %-*s the machine's state is outside the world (%s), so no world was restored "
+                "from a copy\n",
+                columns, "",
+                program->machine->destroy != NULL
+                    ? "it has a destroy"
+                    : "it uses the heap, and has no destroy to free it");
+    fprintf(program->out, "  %-*s %016llx\n", columns, "trace hash",
+            (unsigned long long)result->hash);
+    if (programs_inspection.memory)
+        fprintf(program->out, "  %-*s %016llx\n", columns, "memory hash",
+                (unsigned long long)programs_inspection.memory_hash);
+    if (!counters)
+        sim_summary_next(program, outcome);
+}
+
+/* Names of what never happened, on one line. */
+struct never {
+    const struct sim_program *program;
+    const char *heading; /* NULL: that of the table above */
+    uint64_t count;
+};
+
+static void never_name(struct never *never, const char *name)
+{
+    const char *const heading = never->heading != NULL ? never->heading : "    never: ";
+
+    fprintf(never->program->out, "%s%s", never->count == 0 ? heading : ", ", name);
+    never->count++;
+}
+
+static void never_end(const struct never *never)
+{
+    if (never->count != 0)
+        fputc('\n', never->program->out);
+}
+
+static void sum_faults(const struct sim_program *program, const struct sim_sums *sums)
+{
+    struct never never = {.program = program};
+    fault_rows(program, sums->faults);
+    for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (sums->faults[fault] == 0 &&
+            (runs_programs(program)
+                 ? programs_survive(&program->arguments.options, (enum octo_fault)fault)
+                 : user_engine() == NULL || user_survives((enum octo_fault)fault)))
+            never_name(&never, octo_fault_text((enum octo_fault)fault));
+    }
+    never_end(&never);
+    row(program, "runs without a fault", sums->calm);
+}
+
+static void sum_probes(const struct sim_program *program, const struct sim_sums *sums)
+{
+    struct never never = {.program = program};
+    fprintf(program->out, "  marks\n");
+    for (size_t probe = 0; probe < OCTO_MARK_COUNT; probe++) {
+        if (sums->probes[probe] != 0)
+            inner_row(program, octo_mark_text((enum octo_mark)probe), sums->probes[probe]);
+    }
+    for (size_t probe = 0; probe < OCTO_MARK_COUNT; probe++) {
+        if (sums->probes[probe] == 0)
+            never_name(&never, octo_mark_text((enum octo_mark)probe));
+    }
+    never_end(&never);
+}
+
+/* Those of the machine's own tests. */
+static void sum_own_probes(const struct sim_program *program, const struct sim_sums *sums)
+{
+    const struct octo_machine_tests *tests = octo_machine_tests();
+    struct never never = {.program = program};
+
+    if (tests == NULL || tests->marks[0] == NULL)
+        return;
+    fprintf(program->out, "  marks of %s\n", program->machine->name);
+    for (size_t i = 0; i < OCTO_OWN_MARKS_MAX && tests->marks[i] != NULL; i++) {
+        if (sums->own_probes[i] != 0)
+            inner_row(program, tests->marks[i], sums->own_probes[i]);
+    }
+    for (size_t i = 0; i < OCTO_OWN_MARKS_MAX && tests->marks[i] != NULL; i++) {
+        if (sums->own_probes[i] == 0)
+            never_name(&never, tests->marks[i]);
+    }
+    never_end(&never);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(((const struct command_kind *)a)->name, ((const struct command_kind *)b)->name);
+}
+
+/* What the user's own tests never got to see. */
+static void sum_never(const struct sim_program *program, const struct sim_sums *sums)
+{
+    struct command_kinds sorted = sums->kinds;
+    struct never probes = {.program = program, .heading = "  probes never hit: "};
+    struct never kinds = {.program = program, .heading = "  commands that never succeeded: "};
+
+    for (uint32_t i = 0; octo_own_mark_text(i) != NULL; i++) {
+        if (sums->own_probes[i] == 0)
+            never_name(&probes, octo_own_mark_text(i));
+    }
+    never_end(&probes);
+    qsort(sorted.kinds, sorted.count, sizeof sorted.kinds[0], by_name);
+    for (uint32_t i = 0; i < sorted.count && !sorted.abandoned; i++) {
+        if (!sorted.kinds[i].succeeded)
+            never_name(&kinds, sorted.kinds[i].name);
+    }
+    never_end(&kinds);
+}
+
+static void sum_excuses(const struct sim_program *program, const struct sim_sums *sums)
+{
+    uint64_t sum = 0;
+    for (size_t excuse = 0; excuse < OCTO_EXCUSE_COUNT; excuse++)
+        sum += sums->excuses[excuse];
+    row(program, "liveness excuses", sum);
+    for (size_t excuse = 0; excuse < OCTO_EXCUSE_COUNT; excuse++)
+        inner_row(program, sim_excuse_text((enum octo_excuse)excuse), sums->excuses[excuse]);
+}
+
+/* All replicas may make one mistake. */
+static bool machine_tested(const struct octo_machine *machine)
+{
+    const struct octo_machine_tests *tests = octo_machine_tests();
+    return machine == &octo_machine_kv || user_engine() != NULL ||
+           (tests != NULL &&
+            (tests->invariant != NULL || tests->model != NULL || tests->part != NULL));
+}
+
+void sim_report_sums(const struct sim_program *program, const struct sim_sums *sums)
+{
+    const struct sim_arguments *arguments = &program->arguments;
+    fprintf(program->out, "seeds %llu..%llu: %llu runs, %llu ok, %llu broken, %llu undecided",
+            (unsigned long long)arguments->first, (unsigned long long)sums->last,
+            (unsigned long long)sums->runs, (unsigned long long)sums->ok,
+            (unsigned long long)sums->broken, (unsigned long long)sums->undecided);
+    size_print(program, &arguments->options, "nodes");
+    fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
+            arguments->scenario_name != NULL ? arguments->scenario.name
+                                             : octo_sim_faults_text(arguments->options.faults));
+    if (sums->last != arguments->last) {
+        const unsigned long long next = sums->last + 1;
+        fprintf(program->out,
+                "  stopped at the first failure, before seed %llu; --keep-going goes on\n", next);
+    }
+    sum_never(program, sums);
+    user_notices_print(sums->engine_checks, program->out);
+    if (arguments->known != NULL)
+        row(program, "known failures", sums->known);
+    if (runs_octo(program))
+        row(program, "runs of whole servers", sums->server_runs);
+    row(program, "events", sums->events);
+    row(program, "elections", sums->elections);
+    row(program, "crashes", sums->crashes);
+    row(program, "restarts", sums->restarts);
+    lie_rows(program, sums->impaired, sums->lies_told, sums->lies_ended);
+    sum_faults(program, sums);
+    operation_rows(program, sums->acked, sums->failed, sums->unknown);
+    if (!runs_octo(program)) {
+        check_rows(program, sums->engine_checks);
+    } else {
+        sum_excuses(program, sums);
+        sum_probes(program, sums);
+    }
+    sum_own_probes(program, sums);
+    case_rows(program, &sums->cases);
+    seconds_row(program, "virtual time", sums->virtual_ns);
+    seconds_row(program, "wall time", sums->wall_ns);
+    row(program, "events per second", sim_rate(sums->events, sums->wall_ns));
+    fprintf(program->out, "  %-*s %*.1f\n", LABEL_COLUMNS, "runs per second", NUMBER_COLUMNS,
+            sums->wall_ns == 0 ? 0.0 : (double)sums->runs * 1e9 / (double)sums->wall_ns);
+    if (!runs_programs(program))
+        memory_row(program, "memory, at most", sums->used_bytes);
+    if (arguments->check_determinism)
+        row(program, "runs that differed", sums->different);
+    if (!machine_tested(program->machine))
+        fprintf(program->out,
+                "  Of '%s' only that all replicas do the same was judged: an invariant or a model "
+                "says\n  what is right (sim/machine_tests.h).\n",
+                program->machine->name);
+}

@@ -1,0 +1,32 @@
+/* Confirms that a failure repeats: its replay command runs in a new process, exactly as it is
+ * printed. Private to sim/main/, tools/farm/ and sim/min/. */
+#ifndef OCTO_SIM_MAIN_RUN_CONFIRM_H
+#define OCTO_SIM_MAIN_RUN_CONFIRM_H
+
+#include "sim/sim.h"
+
+#define SIM_CONFIRM_CAUSE                                                                      \
+    "the likely cause is state outside the heap, such as a global variable that earlier runs " \
+    "have changed"
+
+enum sim_repeats {
+    SIM_REPEATS_UNTRIED,
+    SIM_REPEATS_ALIKE,
+    SIM_REPEATS_PASSES,
+    SIM_REPEATS_DIFFERS, /* It fails with another signature. */
+    SIM_REPEATS_UNKNOWN, /* It could not start, or ended without a verdict. */
+};
+
+/* sim_confirm runs a shell command without input or output, and compares its verdict with a
+ * signature. It kills the command after limit_ns of wall time, unless that is 0. */
+enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_t limit_ns);
+
+/* sim_repeats_warning returns what a report must say about such a result, or NULL. */
+const char *sim_repeats_warning(enum sim_repeats repeats);
+
+/* sim_confirm_asked says whether sim_confirm has started this process. If so, sim_confirm_answer
+ * gives it the verdict and ends the process. Otherwise that does nothing. */
+bool sim_confirm_asked(void);
+void sim_confirm_answer(const struct octo_verdict *verdict);
+
+#endif

@@ -1,0 +1,67 @@
+/* What one run came to, and how it is named. Private to sim/main/ and tools/farm/. */
+#ifndef OCTO_SIM_MAIN_RUN_OUTCOME_H
+#define OCTO_SIM_MAIN_RUN_OUTCOME_H
+
+#include "sim/faults/cases.h"
+#include "sim/main/arguments.h"
+#include "sim/main/run/world_memory.h"
+#include "sim/main/run/confirm.h"
+#include "sim/main/report/pairs.h"
+
+enum sim_exit {
+    SIM_EXIT_OK = 0,
+    SIM_EXIT_BROKEN = 1,
+    SIM_EXIT_USAGE = 2,
+    SIM_EXIT_HARNESS = 3,
+    SIM_EXIT_UNDECIDED = 4,
+    SIM_EXIT_STALE = 5,
+};
+
+/* These are the members of struct octo_sim_availability, as JSON names them. */
+#define SIM_AVAILABILITY_FIELDS(F) F(sound_ns) F(degraded_ns) F(requests) F(longest_ns) F(bound_ns)
+
+struct sim_outcome {
+    struct octo_sim_options options;
+    struct octo_sim_result result;
+    uint64_t excuses[OCTO_EXCUSE_COUNT];
+    struct case_counts cases;
+    uint64_t wall_ns;
+    uint64_t memory_hash; /* of programs, if it was asked for; otherwise 0 */
+    bool stopped;         /* by --until: the run would go on */
+    bool compared;        /* --check-determinism: all runs were equal */
+    bool outside;         /* --check-determinism: the machine has a heap of its own */
+    /* Why a replay did not do what its plan says; empty: it did, or the run is no replay. */
+    char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
+    enum sim_repeats repeats;
+    bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */
+};
+
+/* sim_outcome_take asks world how it stands. */
+void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,
+                      const struct octo_sim_options *options, uint64_t wall_ns);
+
+/* sim_outcome_make makes one whole run of options in the block. False if there can be no such
+ * world. It also fills `pairs`, unless that is NULL. */
+bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
+                      const struct octo_sim_options *options, const struct octo_machine *machine,
+                      struct sim_pairs *pairs) OCTO_MUST_USE;
+
+enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome);
+
+/* "ok", "broken", "undecided" or "stale" */
+const char *sim_outcome_text(const struct sim_outcome *outcome);
+
+uint64_t sim_outcome_faults(const struct sim_outcome *outcome); /* of all kinds */
+uint64_t sim_rate(uint64_t count, uint64_t wall_ns);            /* per second */
+
+const char *sim_excuse_text(enum octo_excuse excuse);
+
+/* sim_replay_text writes the command line that repeats a run of options, or of the plan that was
+ * given, quoted for a shell. */
+#define SIM_REPLAY_BYTES  544u
+/* The command line of a seed ends like this if and only if the run has servers. */
+#define SIM_REPLAY_SERVER " --host server"
+void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
+                     char *out);
+
+#endif

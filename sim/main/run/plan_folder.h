@@ -1,0 +1,37 @@
+/* --replay FOLDER: every plan of a folder as a regression test. Private to sim/main/ and
+ * tools/farm/. */
+#ifndef OCTO_SIM_MAIN_RUN_PLAN_FOLDER_H
+#define OCTO_SIM_MAIN_RUN_PLAN_FOLDER_H
+
+#include "sim/main/run/outcome.h"
+
+/* The paths of the files *.plan in a folder and in the folders below it, sorted. */
+struct sim_plans {
+    char **paths;
+    size_t count;
+};
+
+/* sim_plans_find returns false, with the cause in errno, if a folder cannot be read. Call
+ * sim_plans_free in either case. */
+bool sim_plans_find(struct sim_plans *plans, const char *folder) OCTO_MUST_USE;
+void sim_plans_free(struct sim_plans *plans);
+
+struct sim_trial {
+    /* SIM_EXIT_USAGE: the plan is unreadable, or of another state machine. SIM_EXIT_HARNESS: its
+     * replay gave no verdict. */
+    enum sim_exit status;
+    char signature[OCTO_SIGNATURE_BYTES]; /* with SIM_EXIT_BROKEN */
+    char former[OCTO_SIGNATURE_BYTES];
+    char why[OCTO_WHY_BYTES]; /* unless it has passed */
+};
+
+/* sim_plan_try replays a plan in a silent child process, so that no plan affects another. */
+void sim_plan_try(const struct octo_machine *machine, const char *path, struct sim_trial *trial);
+
+/* sim_is_folder says whether the path names a folder. NULL and "-" do not. */
+bool sim_is_folder(const char *path);
+
+/* sim_folder replays the folder of --replay, reports on it, and returns the exit status. */
+enum sim_exit sim_folder(const struct sim_program *program);
+
+#endif

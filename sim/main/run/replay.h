@@ -1,0 +1,11 @@
+/* Compares a replay with what its plan says. Private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_RUN_REPLAY_H
+#define OCTO_SIM_MAIN_RUN_REPLAY_H
+
+#include "sim/main/run/outcome.h"
+
+/* sim_replay_judge sets outcome->stale if the replay did not do what the plan says. */
+void sim_replay_judge(const struct sim_program *program, const struct octo_world *world,
+                      const struct octo_plan *plan, struct sim_outcome *outcome);
+
+#endif

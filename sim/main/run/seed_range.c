@@ -1,0 +1,254 @@
+#include "sim/main/run/seed_range.h"
+
+#include "sim/main/run/world_memory.h"
+#include "sim/main/run/confirm.h"
+#include "sim/main/isolation/supervisor.h"
+#include "sim/main/run/determinism.h"
+#include "sim/main/report/groups.h"
+#include "sim/main/report/json.h"
+#include "sim/main/report/report.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#define PROGRESS_NS (100 * OCTO_MS)
+
+/* In shared memory: after a crash, a new process resumes at `seed`. */
+struct many {
+    const struct sim_program *program;
+    uint64_t seed;
+    int signal; /* that killed the last run; 0: none */
+    struct sim_block block;
+    struct sim_sums sums;
+    struct sim_groups groups;
+    struct sim_outcome outcome;
+    struct sim_difference difference;
+    uint64_t begin_ns, shown_ns;
+    bool shows_progress;
+};
+
+static void progress(struct many *many, uint64_t seed)
+{
+    const uint64_t now = sim_clock_ns();
+    if (!many->shows_progress || now - many->shown_ns < PROGRESS_NS)
+        return;
+    many->shown_ns = now;
+    fprintf(stderr, "\r\033[Kseed %llu of %llu..%llu, %llu broken", (unsigned long long)seed,
+            (unsigned long long)many->program->arguments.first,
+            (unsigned long long)many->program->arguments.last,
+            (unsigned long long)many->sums.broken);
+}
+
+static void progress_clear(struct many *many)
+{
+    if (many->shows_progress && many->shown_ns != 0)
+        fprintf(stderr, "\r\033[K");
+    many->shown_ns = 0;
+}
+
+static void add_availability(struct octo_sim_availability *sums,
+                             const struct octo_sim_availability *counts)
+{
+    sums->sound_ns += counts->sound_ns;
+    sums->degraded_ns += counts->degraded_ns;
+    sums->requests += counts->requests;
+    sums->longest_ns = octo_max_u64(sums->longest_ns, counts->longest_ns);
+    sums->bound_ns = octo_max_u64(sums->bound_ns, counts->bound_ns);
+}
+
+static void add_all(uint64_t *sums, const uint64_t *values, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        sums[i] += values[i];
+}
+
+static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
+{
+    const struct octo_sim_result *result = &outcome->result;
+    const enum sim_exit status = sim_outcome_exit(outcome);
+    sums->runs++;
+    sums->server_runs += outcome->options.host == OCTO_SIM_HOST_SERVER;
+    sums->ok += status == SIM_EXIT_OK;
+    sums->broken += status == SIM_EXIT_BROKEN;
+    sums->undecided += status == SIM_EXIT_UNDECIDED;
+    sums->calm += sim_outcome_faults(outcome) == 0;
+    sums->engine_checks |= result->engine_checks;
+    sums->last = outcome->options.seed;
+    sums->events += result->events;
+    sums->virtual_ns += result->virtual_ns;
+    sums->acked += result->acked;
+    sums->failed += result->failed;
+    sums->unknown += result->unknown;
+    sums->elections += result->elections;
+    sums->crashes += result->crashes;
+    sums->restarts += result->restarts;
+    sums->impaired += result->impaired;
+    sums->lies_told += result->lies_told;
+    sums->lies_ended += result->lies_ended;
+    add_availability(&sums->availability, &result->availability);
+    add_all(sums->faults, result->faults, OCTO_FAULT_COUNT);
+    add_all(sums->probes, result->marks, OCTO_MARK_COUNT);
+    add_all(sums->own_probes, result->own_marks, OCTO_OWN_MARKS_MAX);
+    add_all(sums->excuses, outcome->excuses, OCTO_EXCUSE_COUNT);
+    add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
+    add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);
+    add_all(sums->cases.not_judged, outcome->cases.not_judged, COUNTED_CHECK_COUNT);
+    if (sums->used_bytes < result->used_bytes)
+        sums->used_bytes = result->used_bytes;
+}
+
+static bool run(struct many *many, const struct octo_sim_options *options)
+{
+    const struct sim_program *program = many->program;
+    sim_crash_expect(program, options);
+    if (program->arguments.check_determinism)
+        return sim_determinism_check(program, options, &many->block, &many->outcome,
+                                     &many->difference);
+    if (!sim_outcome_make(&many->outcome, &many->block, options, program->machine, NULL)) {
+        sim_complain(program, "cannot create a world for seed %llu",
+                     (unsigned long long)options->seed);
+        return false;
+    }
+    return true;
+}
+
+static void confirm(struct many *many)
+{
+    struct sim_outcome *const outcome = &many->outcome;
+    char command[SIM_REPLAY_BYTES], signature[OCTO_SIGNATURE_BYTES];
+
+    if (sim_outcome_exit(outcome) != SIM_EXIT_BROKEN)
+        return;
+    sim_replay_text(many->program, &outcome->options, command);
+    octo_sim_signature(&outcome->result.verdict, signature);
+    outcome->repeats = sim_confirm(command, signature, 0);
+}
+
+/* Prints what is worth a line of its own: every run as JSON, else what did not go well. */
+static void report(struct many *many, enum sim_novelty novelty)
+{
+    const struct sim_program *program = many->program;
+    const struct sim_difference *difference =
+        program->arguments.check_determinism ? &many->difference : NULL;
+    if (program->arguments.json) {
+        if (novelty == SIM_FAILURE_NEW)
+            confirm(many);
+        sim_json_run(program, &many->outcome, difference);
+        return;
+    }
+    if (difference != NULL && difference->found) {
+        progress_clear(many);
+        sim_determinism_report(program, &many->outcome, difference);
+    } else if (sim_outcome_exit(&many->outcome) != SIM_EXIT_OK &&
+               (novelty == SIM_FAILURE_NEW || !sim_groups_wanted(program))) {
+        confirm(many);
+        progress_clear(many);
+        sim_report_run(program, &many->outcome, false);
+    }
+}
+
+/* What the scenario requires of all runs together. */
+static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
+{
+    const struct octo_scenario *scenario = &program->arguments.scenario;
+    const uint32_t own = OCTO_FAULT_COUNT + OCTO_MARK_COUNT;
+    char why[OCTO_SCENARIO_ERROR_BYTES];
+
+    for (uint32_t i = 0; i < scenario->sum_count; i++) {
+        const struct octo_scenario_sum *sum = &scenario->sums[i];
+        const uint64_t count = sum->what < OCTO_FAULT_COUNT ? sums->faults[sum->what]
+                               : sum->what < own ? sums->probes[sum->what - OCTO_FAULT_COUNT]
+                                                 : sums->own_probes[sum->what - own];
+        if (octo_scenario_sum_holds(sum, octo_scenario_sum_text(sum), count, sums->runs, why))
+            continue;
+        if (sums->unmet[0] == '\0')
+            memcpy(sums->unmet, why, sizeof why);
+        if (!program->arguments.json)
+            fprintf(program->out, "%s\n", why);
+    }
+}
+
+static enum sim_exit status_of(const struct sim_sums *sums)
+{
+    if (sums->different != 0)
+        return SIM_EXIT_HARNESS;
+    if (sums->broken > sums->known || sums->unmet[0] != '\0')
+        return SIM_EXIT_BROKEN;
+    return sums->undecided != 0 ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
+}
+
+static bool run_all(struct many *many)
+{
+    const struct sim_arguments *arguments = &many->program->arguments;
+    for (;; many->seed++) {
+        struct octo_sim_options options = arguments->options;
+        octo_sim_options_seed(&options, many->seed);
+        progress(many, options.seed);
+        if (!run(many, &options) || (kinds_broke_run(&many->sums.kinds) && !run(many, &options)))
+            return false;
+        many->signal = sim_crash_settle(&many->outcome);
+        add(&many->sums, &many->outcome);
+        many->sums.different += many->difference.found;
+        const enum sim_novelty novelty = sim_outcome_exit(&many->outcome) == SIM_EXIT_BROKEN
+                                             ? sim_groups_add(&many->groups, &many->outcome)
+                                             : SIM_FAILURE_NEW;
+        many->sums.known = many->groups.known_runs;
+        many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
+        report(many, novelty);
+        if (options.seed == arguments->last)
+            return true;
+        if ((many->sums.broken > many->sums.known || many->sums.different != 0) &&
+            !arguments->keep_going)
+            return true;
+    }
+}
+
+static enum sim_exit run_and_sum(void *context)
+{
+    struct many *const many = context;
+    const struct sim_program *const program = many->program;
+    if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL)) {
+        sim_complain(program, "no address space for a world: %s", strerror(errno));
+        return SIM_EXIT_HARNESS;
+    }
+    if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */
+        (void)sim_crash_settle(&many->outcome);
+    kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
+    const bool good = run_all(many);
+    kinds_watch(NULL);
+    progress_clear(many);
+    sim_block_unmap(&many->block);
+    if (!good)
+        return SIM_EXIT_HARNESS;
+    many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
+    judge_sums(program, &many->sums);
+    if (program->arguments.json)
+        sim_json_sums(program, &many->sums);
+    else if (!program->arguments.quiet)
+        sim_report_sums(program, &many->sums);
+    if (!program->arguments.json && sim_groups_wanted(program))
+        sim_groups_report(program, &many->groups);
+    if (many->sums.last == program->arguments.last)
+        sim_groups_report_unused(program, &many->groups);
+    if (!program->arguments.keep_going)
+        sim_crash_raise(many->signal);
+    return status_of(&many->sums);
+}
+
+enum sim_exit sim_many(const struct sim_program *program)
+{
+    struct many *const many = sim_shared_map(sizeof *many);
+    if (many == NULL) {
+        sim_complain(program, "cannot map shared memory: %s", strerror(errno));
+        return SIM_EXIT_HARNESS;
+    }
+    many->program = program;
+    many->seed = program->arguments.first;
+    many->begin_ns = sim_clock_ns();
+    many->shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
+    const enum sim_exit status = sim_groups_read(program, &many->groups)
+                                     ? sim_crash_supervise(program, run_and_sum, many)
+                                     : SIM_EXIT_USAGE;
+    sim_shared_unmap(many, sizeof *many);
+    return status;
+}

@@ -1,0 +1,33 @@
+/* --seeds A..B: many runs, one after the other, in one block. Private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_RUN_SEED_RANGE_H
+#define OCTO_SIM_MAIN_RUN_SEED_RANGE_H
+
+#include "sim/main/run/outcome.h"
+#include "sim/workload/kinds.h"
+
+struct sim_sums {
+    uint64_t server_runs;
+    uint64_t runs, ok, broken, undecided, different;
+    uint64_t known;                       /* of the broken ones: --known lists them */
+    uint32_t engine_checks;               /* that any run used */
+    uint64_t calm;                        /* runs in which no fault occurred */
+    uint64_t last;                        /* seed of the last run made */
+    uint64_t events, virtual_ns, wall_ns; /* wall: from the first run's begin to the last's end */
+    uint64_t acked, failed, unknown, elections, crashes, restarts;
+    uint64_t impaired, lies_told, lies_ended;
+    uint64_t faults[OCTO_FAULT_COUNT];
+    uint64_t probes[OCTO_MARK_COUNT];
+    uint64_t own_probes[OCTO_OWN_MARKS_MAX];
+    struct command_kinds kinds;
+    uint64_t excuses[OCTO_EXCUSE_COUNT];
+    struct case_counts cases;
+    struct octo_sim_availability availability; /* The wait and the bound are maxima. */
+    size_t used_bytes;                         /* the most that any run used */
+    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* what the runs together should have shown; "": nothing
+                                            */
+};
+
+/* sim_many makes the runs, reports them, and returns the exit status. */
+enum sim_exit sim_many(const struct sim_program *program);
+
+#endif

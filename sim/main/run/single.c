@@ -1,0 +1,248 @@
+#include "sim/main/run/single.h"
+
+#include "sim/main/run/world_memory.h"
+#include "sim/main/run/confirm.h"
+#include "sim/main/isolation/supervisor.h"
+#include "sim/main/run/determinism.h"
+#include "sim/main/report/json.h"
+#include "sim/main/run/replay.h"
+#include "sim/main/report/report.h"
+#include "sim/main/run/trace_output.h"
+#include "sim/plan/values.h"
+#include "sim/scenario/programs.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+static void dump_line(void *context, uint64_t event, const char *text)
+{
+    (void)event;
+    fprintf(context, "%s\n", text);
+}
+
+static void dump(const struct sim_program *program, const struct octo_world *world)
+{
+    const struct octo_watch watch = {.context = program->out, .line = dump_line};
+    octo_world_dump(world, program->arguments.dump, &watch);
+}
+
+static void report(const struct sim_program *program, const struct sim_outcome *outcome)
+{
+    if (program->arguments.json)
+        sim_json_run(program, outcome, NULL);
+    else if (!program->arguments.quiet || sim_outcome_exit(outcome) != SIM_EXIT_OK ||
+             outcome->stale[0] != '\0')
+        sim_report_run(program, outcome, !program->arguments.quiet);
+}
+
+/* ---- Plans ------------------------------------------------------------------------------------
+ */
+
+static bool plan_load(struct sim_program *program, struct octo_plan *plan)
+{
+    const char *path = program->arguments.replay;
+    char error[OCTO_PLAN_ERROR_BYTES];
+
+    const bool read = octo_plan_load(plan, path, error);
+    program->arguments.options = plan->options;
+    if (!read || !octo_plan_fits(plan, program->machine, error)) {
+        sim_complain(program, "%s", error);
+        return false;
+    }
+    if (program->arguments.dump > plan->options.node_count) {
+        sim_complain(program, "--dump wants a node of the cluster, 1 to %u, not '%u'",
+                     plan->options.node_count, program->arguments.dump);
+        return false;
+    }
+    const struct programs *const programs = programs_of(&plan->options);
+    for (const char *line = programs != NULL ? programs->changes : NULL;
+         line != NULL && *line != '\0'; line = strchr(line, '\n') + 1)
+        sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
+                     line);
+    return sim_inspection_fits(program);
+}
+
+static bool plan_save(const struct sim_program *program, const struct octo_plan *plan)
+{
+    const char *path = program->arguments.record;
+    FILE *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "w");
+    bool wrote = file != NULL && octo_plan_write(plan, file, sim_build_text());
+    if (file != NULL && file != stdout)
+        wrote = fclose(file) == 0 && wrote;
+    if (!wrote)
+        sim_complain(program, "cannot write '%s': %s; --record wants a file that can be written",
+                     path, strerror(errno));
+    return wrote;
+}
+
+/* Lines that met nobody, and a failure that the plan promised and that did not come. */
+static void plan_report(const struct sim_program *program, const struct octo_world *world,
+                        const struct octo_plan *plan, const struct sim_outcome *outcome)
+{
+    char signature[OCTO_SIGNATURE_BYTES];
+    char text[OCTO_PLAN_LINE_BYTES];
+    uint32_t first;
+
+    const uint32_t unmatched = octo_world_unmatched(world, &first);
+    if (unmatched > 0) {
+        octo_plan_line_text(&plan->lines[first], text);
+        sim_complain(program, "%u of %u lines of the plan never matched; the first: %s%s",
+                     unmatched, plan->count, text,
+                     plan->machine[0] != '\0' ? ""
+                                              : " (the plan names no machine: is it of this one?)");
+    }
+    octo_sim_signature(&outcome->result.verdict, signature);
+    const bool fine = sim_crash_expected(&outcome->result.verdict, plan->expect) ||
+                      (plan->bug[0] != '\0' && signature[0] == '\0');
+    if (!fine && !outcome->stopped)
+        sim_complain(program, "the plan expects '%s'; this run: '%s'",
+                     plan->expect[0] == '\0' ? "ok" : plan->expect,
+                     signature[0] == '\0' ? "ok" : signature);
+}
+
+/* ---- The run ----------------------------------------------------------------------------------
+ */
+
+/* A crash that a plan expects is an ordinary failure. Any other ends the program with its signal.
+ */
+static bool is_expected(const struct octo_plan *plan, const struct sim_outcome *outcome)
+{
+    return plan != NULL && sim_crash_expected(&outcome->result.verdict, plan->expect);
+}
+
+static enum sim_exit run(const struct sim_program *program, const struct sim_block *block,
+                         struct sim_watching *watching, const struct octo_plan *plan,
+                         struct octo_plan *recording)
+{
+    const struct sim_arguments *arguments = &program->arguments;
+    struct sim_outcome outcome;
+
+    const uint64_t begin = sim_clock_ns();
+    octo_plan_record(recording);
+    struct octo_world *world =
+        plan != NULL
+            ? octo_world_create_planned(block->base, block->size, plan, program->machine)
+            : octo_world_create(block->base, block->size, &arguments->options, program->machine);
+    if (world == NULL) {
+        sim_complain(program, "cannot create a world of %u nodes and %u operations",
+                     arguments->options.node_count, arguments->options.operations);
+        return SIM_EXIT_HARNESS;
+    }
+    sim_watching_begin(watching, world, plan);
+    octo_world_run(world, arguments->until);
+    if (arguments->dump == 0)
+        octo_world_destroy(world);
+    const uint64_t wall_ns = sim_clock_ns() - begin;
+    octo_world_watch(world, NULL);
+    octo_plan_record(NULL);
+
+    sim_outcome_take(&outcome, world, &arguments->options, wall_ns);
+    const int signal = sim_crash_settle(&outcome);
+    sim_confirm_answer(&outcome.result.verdict);
+    if (plan != NULL)
+        sim_replay_judge(program, world, plan, &outcome);
+    if (!sim_watching_close(program, watching, &outcome))
+        return SIM_EXIT_USAGE;
+    if (recording != NULL) {
+        octo_plan_record_end(recording, world);
+        if (plan != NULL) {
+            memcpy(recording->bug, plan->bug, sizeof plan->bug);
+            memcpy(recording->marks, plan->marks, sizeof plan->marks);
+        }
+        const bool named =
+            octo_plan_named(recording, arguments->replay != NULL && plan != NULL ? plan->scenario
+                                       : arguments->scenario_name != NULL ? arguments->scenario_name
+                                                                          : "");
+        octo_assert(named); /* the arguments were looked at, and so was the plan */
+        if (!plan_save(program, recording))
+            return SIM_EXIT_USAGE;
+    }
+    report(program, &outcome);
+    if (plan != NULL && !arguments->branches)
+        plan_report(program, world, plan, &outcome);
+    if (arguments->dump != 0)
+        dump(program, world);
+    octo_world_destroy(world);
+    if (programs_inspection.error[0] != '\0') {
+        sim_complain(program, "%s", programs_inspection.error);
+        return SIM_EXIT_USAGE;
+    }
+    if (!is_expected(plan, &outcome))
+        sim_crash_raise(signal);
+    return sim_outcome_exit(&outcome);
+}
+
+static enum sim_exit run_compared(const struct sim_program *program, const struct sim_block *block)
+{
+    static struct sim_difference difference;
+    struct sim_outcome outcome;
+    if (!sim_determinism_check(program, &program->arguments.options, block, &outcome, &difference))
+        return SIM_EXIT_HARNESS;
+    const int signal = sim_crash_settle(&outcome);
+    if (program->arguments.json)
+        sim_json_run(program, &outcome, &difference);
+    else if (difference.found)
+        sim_determinism_report(program, &outcome, &difference);
+    else
+        report(program, &outcome);
+    if (!difference.found)
+        sim_crash_raise(signal);
+    return difference.found ? SIM_EXIT_HARNESS : sim_outcome_exit(&outcome);
+}
+
+struct single {
+    const struct sim_program *program;
+    const struct sim_block *block;
+    struct sim_watching *watching;
+    const struct octo_plan *plan;
+    struct octo_plan *recording;
+};
+
+static enum sim_exit run_supervised(void *context)
+{
+    const struct single *const single = context;
+
+    return single->program->arguments.check_determinism
+               ? run_compared(single->program, single->block)
+               : run(single->program, single->block, single->watching, single->plan,
+                     single->recording);
+}
+
+enum sim_exit sim_single(struct sim_program *program)
+{
+    struct sim_block block;
+    struct octo_plan plan = {0};
+    struct octo_plan recording = {0};
+    struct sim_watching watching;
+    const bool replay = program->arguments.replay != NULL;
+    const bool record = program->arguments.record != NULL;
+    const bool branches = program->arguments.branches;
+    octo_sim_options_seed(&program->arguments.options, program->arguments.options.seed);
+    if (replay && !plan_load(program, &plan)) {
+        octo_plan_free(&plan);
+        return SIM_EXIT_USAGE;
+    }
+    if (replay)
+        sim_crash_expect(program, &plan.options);
+    if (branches && !replay)
+        plan = (struct octo_plan){.options = program->arguments.options, .base = OCTO_BASE_SEEDED};
+    if (branches &&
+        !plan_branch(&plan, program->arguments.branch_ns, program->arguments.branch_seed)) {
+        sim_complain(program, "no memory for the branch");
+        octo_plan_free(&plan);
+        return SIM_EXIT_HARNESS;
+    }
+    if (!sim_watching_open(program, &watching))
+        return SIM_EXIT_USAGE;
+    if (!sim_block_map(&block, &program->arguments.options, plan.count, NULL)) {
+        sim_complain(program, "no address space for a world: %s", strerror(errno));
+        return SIM_EXIT_HARNESS;
+    }
+    struct single single = {program, &block, &watching, replay || branches ? &plan : NULL,
+                            record ? &recording : NULL};
+    const enum sim_exit status = sim_crash_supervise(program, run_supervised, &single);
+    sim_block_unmap(&block);
+    octo_plan_free(&plan);
+    octo_plan_free(&recording);
+    return status;
+}

@@ -1,0 +1,313 @@
+/* A run without faults lists the points at which the power can fail. Each point is then tried with
+ * several outcomes of the changes that are unsynced there. Every trial is a plan on the calm base,
+ * so a failure needs nothing of the sweep to be replayed or minimized.
+ *
+ * The power fails just before an operation. That leaves the files of a power loss just after the
+ * previous one, and the program has promised at least as much. */
+#include "sim/main/run/sweep.h"
+
+#include "oracle/verdict/verdict.h"
+#include "sim/files/volume.h"
+#include "sim/main/isolation/supervisor.h"
+#include "sim/main/report/groups.h"
+#include "sim/main/report/json.h"
+#include "sim/main/report/report.h"
+#include "sim/scenario/programs.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SINGLES_MAX 8u /* So many of the newest changes are each lost alone. */
+#define LINES_MAX   3u /* of a trial */
+#define DOWN_NS     (100 * OCTO_MS)
+
+struct sweep {
+    const struct sim_program *program;
+    struct sim_block block;
+    struct sim_groups groups;
+    struct octo_plan plan;                /* of the current trial */
+    struct octo_plan points;              /* a line that cuts the power, for each point */
+    struct octo_key changes[SINGLES_MAX]; /* at the current point, from the newest */
+    uint32_t change_count;                /* This includes those that do not fit. */
+    uint32_t newest_outcomes;             /* bits of enum fs_outcome */
+    uint64_t swept, runs, broken, undecided;
+    enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
+};
+
+static bool is_over(const struct sweep *sweep)
+{
+    return sweep->error != SIM_EXIT_OK ||
+           (sweep->broken > sweep->groups.known_runs && !sweep->program->arguments.keep_going);
+}
+
+static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    const bool added = octo_plan_add(plan, line);
+
+    octo_assert(added);
+}
+
+/* ---- What the file system asks --------------------------------------------------------------- */
+
+/* A point after an acknowledgement is needed only if no operation follows it on its node. */
+static void point_seen(void *context, const struct octo_key *key, uint32_t outcomes)
+{
+    struct octo_plan *const points = context;
+    struct octo_plan_line line = {.key = *key, .readable = true};
+    uint32_t last = points->count;
+
+    (void)outcomes;
+    if (key->purpose != OCTO_DECIDE_CRASH_AT_IO)
+        return;
+    if (key->detail != FS_DETAIL_ACK)
+        plan_line_set(&line, VALUE_HOW, 0);
+    plan_line_set(&line, VALUE_DOWN, DOWN_NS);
+    while (last > 0 && points->lines[last - 1].key.actor != key->actor)
+        last--;
+    if (last > 0 && points->lines[last - 1].key.detail == FS_DETAIL_ACK)
+        points->lines[last - 1] = line;
+    else
+        line_add(points, &line);
+}
+
+static void change_seen(void *context, const struct octo_key *key, uint32_t outcomes)
+{
+    struct sweep *const sweep = context;
+    const struct octo_key *const point = &sweep->plan.lines[0].key;
+
+    if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != point->actor ||
+        key->incarnation != point->incarnation)
+        return;
+    if (sweep->change_count == 0)
+        sweep->newest_outcomes = outcomes;
+    if (sweep->change_count < SINGLES_MAX)
+        sweep->changes[sweep->change_count] = *key;
+    sweep->change_count++;
+}
+
+/* ---- Trials ---------------------------------------------------------------------------------- */
+
+static bool plan_save(const struct sim_program *program, struct octo_plan *plan, const char *path)
+{
+    FILE *const file = fopen(path, "w");
+    const bool wrote = file != NULL && octo_plan_named(plan, program->arguments.scenario_name) &&
+                       octo_plan_write(plan, file, sim_build_text());
+
+    if (file != NULL && fclose(file) == 0 && wrote)
+        return true;
+    sim_complain(program, "cannot write '%s': %s", path, strerror(errno));
+    return false;
+}
+
+static void failure_report(struct sweep *sweep, struct sim_outcome *outcome,
+                           struct octo_plan *recording)
+{
+    struct sim_program replayer = *sweep->program;
+    char path[PATH_MAX], command[SIM_REPLAY_BYTES];
+
+    (void)snprintf(path, sizeof path, "%s/run-%" PRIu64 ".plan", replayer.arguments.sweep,
+                   sweep->runs);
+    if (!plan_save(&replayer, recording, path)) {
+        sweep->error = SIM_EXIT_USAGE;
+        return;
+    }
+    replayer.arguments.replay = path;
+    sim_replay_text(&replayer, &outcome->options, command);
+    if (sim_outcome_exit(outcome) == SIM_EXIT_BROKEN) {
+        char signature[OCTO_SIGNATURE_BYTES];
+        octo_sim_signature(&outcome->result.verdict, signature);
+        outcome->repeats = sim_confirm(command, signature, 0);
+    }
+    if (replayer.arguments.json)
+        sim_json_run(&replayer, outcome, NULL);
+    else
+        sim_report_run(&replayer, outcome, false);
+}
+
+/* A trial that misses its point has tested nothing, so it must not count as a pass. */
+static void missed_check(const struct octo_world *world, struct octo_verdict *verdict)
+{
+    uint32_t first;
+
+    if (verdict->property == OCTO_PROPERTY_NONE && !verdict->undecided &&
+        octo_world_unmatched(world, &first) > 0)
+        verdict_undecided(verdict, "the programs have not repeated their file operations; "
+                                   "--check-determinism shows where they differ");
+}
+
+/* Runs sweep->plan, unless the sweep is over. */
+static enum sim_exit trial_run(struct sweep *sweep, const struct fs_survey *survey)
+{
+    const struct sim_program *const program = sweep->program;
+    const uint64_t begin = sim_clock_ns();
+    struct octo_plan recording = {0};
+    struct sim_outcome outcome;
+
+    if (is_over(sweep))
+        return SIM_EXIT_UNDECIDED;
+    sim_crash_expect(program, &sweep->plan.options);
+    octo_plan_record(&recording);
+    struct octo_world *const world = octo_world_create_planned(sweep->block.base, sweep->block.size,
+                                                               &sweep->plan, program->machine);
+    if (world == NULL) {
+        octo_plan_record(NULL);
+        octo_plan_free(&recording);
+        sim_complain(program, "cannot create a world for seed %" PRIu64, sweep->plan.options.seed);
+        return sweep->error = SIM_EXIT_HARNESS;
+    }
+    simfs_survey = survey;
+    octo_world_run(world, UINT64_MAX);
+    simfs_survey = NULL;
+    octo_world_destroy(world);
+    octo_plan_record(NULL);
+    octo_plan_record_end(&recording, world);
+    sim_outcome_take(&outcome, world, &sweep->plan.options, sim_clock_ns() - begin);
+    missed_check(world, &outcome.result.verdict);
+
+    const enum sim_exit status = sim_outcome_exit(&outcome);
+    sweep->runs++;
+    sweep->broken += status == SIM_EXIT_BROKEN;
+    if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, &outcome) == SIM_FAILURE_NEW
+                                  : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0)
+        failure_report(sweep, &outcome, &recording);
+    octo_plan_free(&recording);
+    return status;
+}
+
+/* Runs the current point. One change has `outcome`, unless it is NULL, and the others are all kept
+ * or all lost. */
+static void state_try(struct sweep *sweep, bool others_kept, const struct octo_key *change,
+                      enum fs_outcome outcome)
+{
+    const struct octo_key *const point = &sweep->plan.lines[0].key;
+    const struct octo_plan_line others = {.key = {.purpose = OCTO_DECIDE_FILE_KEPT,
+                                                  .detail = FS_DETAIL_OTHERS,
+                                                  .actor = point->actor,
+                                                  .incarnation = point->incarnation},
+                                          .readable = true};
+
+    sweep->plan.count = 1;
+    if (others_kept)
+        line_add(&sweep->plan, &others);
+    if (change != NULL) {
+        struct octo_plan_line line = {.key = *change, .readable = true};
+        if (outcome == FS_LOST)
+            line.key.purpose = OCTO_DECIDE_FILE_LOST;
+        else
+            plan_line_set(&line, VALUE_HOW, outcome - FS_WHOLE);
+        if (outcome > FS_WHOLE)
+            plan_line_set(&line, VALUE_SEED, octo_mix(sweep->runs) % (2 * FS_TEAR_SECTORS));
+        line_add(&sweep->plan, &line);
+    }
+    (void)trial_run(sweep, NULL);
+}
+
+static void point_try(struct sweep *sweep, const struct octo_plan_line *point)
+{
+    sweep->swept++;
+    sweep->change_count = sweep->plan.count = 0;
+    line_add(&sweep->plan, point);
+    (void)trial_run(sweep, &(struct fs_survey){sweep, change_seen}); /* All are lost. */
+    if (sweep->change_count == 0)
+        return;
+    state_try(sweep, true, NULL, FS_WHOLE);
+    for (enum fs_outcome damage = FS_WHOLE + 1; damage <= FS_GARBAGE; damage++) {
+        if ((sweep->newest_outcomes >> damage & 1) != 0)
+            state_try(sweep, true, &sweep->changes[0], damage);
+    }
+    if (sweep->change_count > 2)
+        state_try(sweep, false, &sweep->changes[0], FS_WHOLE);
+    for (uint32_t i = 0; sweep->change_count > 1 && i < sweep->change_count && i < SINGLES_MAX; i++)
+        state_try(sweep, true, &sweep->changes[i], FS_LOST);
+}
+
+static void seed_sweep(struct sweep *sweep, uint64_t seed)
+{
+    const struct sim_program *const program = sweep->program;
+    const bool shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
+
+    sweep->plan.count = sweep->points.count = 0;
+    sweep->plan.options = program->arguments.options;
+    octo_sim_options_seed(&sweep->plan.options, seed);
+    sweep->plan.base = OCTO_BASE_CALM;
+    sweep->plan.quiet_ns = sweep->plan.stage_ns =
+        sweep->plan.options.tuning.engine_values[PROGRAMS_TIME];
+    const enum sim_exit listed = trial_run(sweep, &(struct fs_survey){&sweep->points, point_seen});
+    if (listed == SIM_EXIT_UNDECIDED)
+        return;
+    if (listed == SIM_EXIT_OK && sweep->points.count == 0) {
+        sim_complain(program, "nothing to sweep: within the programs' 'time', no node changes or "
+                              "syncs a file in its working directory");
+        sweep->error = SIM_EXIT_USAGE;
+    }
+    for (uint32_t i = 0; i < sweep->points.count && !is_over(sweep); i++) {
+        if (shows_progress)
+            fprintf(stderr, "seed %" PRIu64 ", point %u of %u\033[K\r", seed, i + 1,
+                    sweep->points.count);
+        point_try(sweep, &sweep->points.lines[i]);
+    }
+    if (shows_progress)
+        fputs("\033[K", stderr);
+}
+
+/* ---- The command ----------------------------------------------------------------------------- */
+
+static enum sim_exit sums_report(const struct sweep *sweep)
+{
+    const struct sim_program *const program = sweep->program;
+
+    if (program->arguments.json || !program->arguments.quiet)
+        fprintf(program->out,
+                program->arguments.json
+                    ? "{\"summary\":true,\"points\":%" PRIu64 ",\"runs\":%" PRIu64
+                      ",\"broken\":%" PRIu64 ",\"undecided\":%" PRIu64 "}\n"
+                    : "the power failed at %" PRIu64 " points in %" PRIu64 " runs: %" PRIu64
+                      " broken, %" PRIu64 " undecided\n",
+                sweep->swept, sweep->runs, sweep->broken, sweep->undecided);
+    if (!program->arguments.json && sim_groups_wanted(program))
+        sim_groups_report(program, &sweep->groups);
+    if (sweep->broken > sweep->groups.known_runs)
+        return SIM_EXIT_BROKEN;
+    /* A known failure before the first file operation leaves nothing swept. */
+    return sweep->undecided > 0 || sweep->swept == 0 ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
+}
+
+static enum sim_exit seeds_sweep(struct sweep *sweep)
+{
+    const struct sim_arguments *const arguments = &sweep->program->arguments;
+    const uint64_t last = arguments->many ? arguments->last : arguments->options.seed;
+
+    if (!sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL)) {
+        sim_complain(sweep->program, "no address space for a world: %s", strerror(errno));
+        return SIM_EXIT_HARNESS;
+    }
+    for (uint64_t seed = arguments->many ? arguments->first : last; !is_over(sweep); seed++) {
+        seed_sweep(sweep, seed);
+        if (seed == last)
+            break;
+    }
+    sim_block_unmap(&sweep->block);
+    octo_plan_free(&sweep->plan);
+    octo_plan_free(&sweep->points);
+    return sweep->error != SIM_EXIT_OK ? sweep->error : sums_report(sweep);
+}
+
+/* The folder is made first, because programs may see it in a listing of the scenario's folder. */
+enum sim_exit sim_sweep(const struct sim_program *program)
+{
+    static struct sweep sweep;
+    const char *const folder = program->arguments.sweep;
+
+    sweep = (struct sweep){.program = program};
+    if (!sim_groups_read(program, &sweep.groups))
+        return SIM_EXIT_USAGE;
+    if (mkdir(folder, 0777) != 0 && errno != EEXIST) {
+        sim_complain(program, "cannot make the folder '%s': %s", folder, strerror(errno));
+        return SIM_EXIT_USAGE;
+    }
+    return seeds_sweep(&sweep);
+}

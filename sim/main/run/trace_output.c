@@ -1,0 +1,157 @@
+#include "sim/main/run/trace_output.h"
+
+#include "sim/main/isolation/supervisor.h"
+#include "sim/world/trap.h"
+#include "sim/view/view.h"
+
+#include <errno.h>
+
+#define TRACE_BUFFER_BYTES (1u << 20)
+
+static void complain(const struct sim_program *program, const char *flag, const char *path)
+{
+    sim_complain(program, "cannot write '%s': %s; %s wants a file that can be written, or -", path,
+                 strerror(errno), flag);
+}
+
+static bool open_file(const struct sim_program *program, const char *flag, const char *path,
+                      FILE **file)
+{
+    if (path == NULL)
+        return true;
+    *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "w");
+    if (*file == NULL)
+        complain(program, flag, path);
+    return *file != NULL;
+}
+
+bool sim_watching_open(const struct sim_program *program, struct sim_watching *watching)
+{
+    static char buffer[TRACE_BUFFER_BYTES];
+    const struct sim_arguments *const arguments = &program->arguments;
+
+    *watching = (struct sim_watching){.trace = NULL};
+    if (!open_file(program, "--trace", arguments->trace, &watching->trace) ||
+        !open_file(program, "--html", arguments->html, &watching->page))
+        return false;
+    if (watching->trace != NULL) {
+        (void)setvbuf(watching->trace, buffer, _IOFBF, sizeof buffer);
+        watching->lines = sim_shared_map(sizeof *watching->lines);
+        if (watching->lines == NULL) {
+            complain(program, "--trace", arguments->trace);
+            return false;
+        }
+    }
+    if (watching->page != NULL)
+        watching->view = view_create();
+    return true;
+}
+
+/* Flushes before the buffer is full, so that the stream never writes part of a line by itself. */
+static void trace_line(struct sim_watching *watching, const char *text)
+{
+    if (watching->skip > 0) {
+        watching->skip--;
+        return;
+    }
+    fputs(text, watching->trace);
+    fputc('\n', watching->trace);
+    watching->lines->buffered++;
+    watching->unflushed += strlen(text) + 1;
+    if (watching->unflushed < TRACE_BUFFER_BYTES / 2)
+        return;
+    (void)fflush(watching->trace); /* an error is reported when the file is closed */
+    watching->lines->flushed = watching->lines->buffered;
+    watching->unflushed = 0;
+}
+
+static void take_line(void *context, uint64_t event, const char *text)
+{
+    struct sim_watching *const watching = context;
+    (void)event;
+    if (watching->trace != NULL)
+        trace_line(watching, text);
+    if (watching->view != NULL)
+        (void)view_line(watching->view, text, strlen(text)); /* what fails is told at the end */
+}
+
+void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
+                        const struct octo_plan *plan)
+{
+    const struct octo_watch watch = {.context = watching, .line = take_line};
+    struct sim_trace_lines *const lines = watching->lines;
+    /* Only a watched run calls `text` for every command, and has `describe` write text. */
+    const bool needs_text = plan != NULL && (strstr(plan->expect, " " TRAP_TEXT_CALL) != NULL ||
+                                             strstr(plan->expect, " " TRAP_DESCRIBE_CALL) != NULL);
+
+    if (lines != NULL) {
+        watching->skip = sim_crash_flushed() ? lines->buffered : lines->flushed;
+        lines->buffered = lines->flushed = watching->skip;
+    }
+    if (watching->trace != NULL || watching->page != NULL || needs_text)
+        octo_world_watch(world, &watch);
+}
+
+static void last_lines(const struct sim_program *program, struct sim_watching *watching,
+                       const struct sim_outcome *outcome)
+{
+    const struct octo_watch watch = {.context = watching, .line = take_line};
+    struct sim_program anywhere = *program; /* traces do not depend on where the program is */
+    char command[SIM_REPLAY_BYTES];
+
+    anywhere.path = program->name;
+    sim_replay_text(&anywhere, &outcome->options, command);
+    octo_sim_last_lines(&outcome->result, command, &watch);
+}
+
+static bool close_file(const struct sim_program *program, const char *flag, const char *path,
+                       FILE *file)
+{
+    errno = 0;
+    const bool wrote = fflush(file) == 0 && ferror(file) == 0;
+    if (!wrote)
+        complain(program, flag, path);
+    if (file != stdout)
+        (void)fclose(file);
+    return wrote;
+}
+
+static bool write_page(const struct sim_program *program, const struct sim_watching *watching,
+                       const struct sim_outcome *outcome)
+{
+    const struct sim_arguments *const arguments = &program->arguments;
+    char title[160];
+    (void)snprintf(title, sizeof title, "%.60s%sseed %llu, %u %s",
+                   arguments->scenario_name != NULL ? arguments->scenario.name : "",
+                   arguments->scenario_name != NULL ? ", " : "",
+                   (unsigned long long)outcome->options.seed, outcome->options.node_count,
+                   outcome->options.host == OCTO_SIM_HOST_SERVER ? "servers" : "nodes");
+    const struct view_about about = {.title = title, .whole = arguments->replay != NULL};
+    if (watching->view != NULL && view_page(watching->view, &about, watching->page))
+        return true;
+    if (ferror(watching->page) != 0)
+        return true; /* closing it tells */
+    sim_complain(program, "no page: the run is too long for one, or there is no memory");
+    return false;
+}
+
+bool sim_watching_close(const struct sim_program *program, struct sim_watching *watching,
+                        const struct sim_outcome *outcome)
+{
+    const struct sim_arguments *const arguments = &program->arguments;
+    bool good = true;
+
+    if (watching->trace == NULL && watching->page == NULL)
+        return true;
+    watching->skip = 0;
+    last_lines(program, watching, outcome);
+    if (watching->trace != NULL)
+        good = close_file(program, "--trace", arguments->trace, watching->trace);
+    if (watching->page != NULL) {
+        good = write_page(program, watching, outcome) && good;
+        good = close_file(program, "--html", arguments->html, watching->page) && good;
+    }
+    view_destroy(watching->view);
+    sim_shared_unmap(watching->lines, sizeof *watching->lines);
+    return good;
+}

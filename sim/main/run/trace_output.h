@@ -1,0 +1,36 @@
+/* The run's transitions as they come: into a trace file, into a page. Private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_RUN_TRACE_OUTPUT_H
+#define OCTO_SIM_MAIN_RUN_TRACE_OUTPUT_H
+
+#include "sim/main/run/outcome.h"
+
+struct view;
+
+/* How much of the trace is written. It is in shared memory, because a run that crashes is repeated
+ * in another process, which must not write those lines again. */
+struct sim_trace_lines {
+    uint64_t buffered, flushed; /* lines given to the stream, and those known to have left it */
+};
+
+struct sim_watching {
+    FILE *trace, *page; /* NULL: not wanted */
+    struct view *view;
+    struct sim_trace_lines *lines;
+    uint64_t skip;    /* lines that an earlier process wrote */
+    size_t unflushed; /* bytes */
+};
+
+/* sim_watching_open opens what the command line names. False: said why. */
+bool sim_watching_open(const struct sim_program *program,
+                       struct sim_watching *watching) OCTO_MUST_USE;
+
+/* sim_watching_begin: from now on, if anything is wanted. `plan` is the one being replayed, or
+ * NULL. */
+void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
+                        const struct octo_plan *plan);
+
+/* sim_watching_close ends both files. False: one could not be written, and said why. */
+bool sim_watching_close(const struct sim_program *program, struct sim_watching *watching,
+                        const struct sim_outcome *outcome) OCTO_MUST_USE;
+
+#endif
