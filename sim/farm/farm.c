@@ -1,14 +1,14 @@
 /* octo_farm_main: the whole program octo-farm, for any machine. */
 #include "sim/farm/farm.h"
 
-#include "sim/farm/baseline.h"
-#include "sim/farm/forms.h"
-#include "sim/farm/merge.h"
-#include "sim/farm/pictures.h"
-#include "sim/farm/plans.h"
-#include "sim/farm/report.h"
-#include "sim/farm/schedule.h"
-#include "sim/farm/signatures.h"
+#include "sim/farm/database/baseline.h"
+#include "sim/farm/report/formats.h"
+#include "sim/farm/database/merge.h"
+#include "sim/farm/run/minimize.h"
+#include "sim/farm/run/plans.h"
+#include "sim/farm/report/report.h"
+#include "sim/farm/run/schedule.h"
+#include "sim/farm/database/signatures.h"
 
 #include "sim/main/report/scenario_list.h"
 

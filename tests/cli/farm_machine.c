@@ -6,7 +6,7 @@
  * `octo-farm-trapped --replay PLAN` replays a plan. */
 #include "sim/sim.h"
 #include "sim/farm/farm.h"
-#include "sim/farm/host.h"
+#include "sim/farm/run/cpus.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* How a timed farm shares its time among scenarios. */
-#include "sim/farm/schedule.h"
+#include "sim/farm/run/schedule.h"
 
 #include <criterion/criterion.h>
 

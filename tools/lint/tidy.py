@@ -20,7 +20,7 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 # The other files of sim/farm/ and sim/min/, and the other folders, are older than this check.
 CHECKED = re.compile(r"(common|kernel|server|vfs|oracle|sim(?!/farm/|/min/)|shim|tests/unit|tools/(load|octod|octoctl))/|"
-                     r"sim/farm/(baseline|host|markdown|merge|never|pairs|pairs_report|plans|progress|schedule)\.c|"
+                     r"sim/farm/\w+/(baseline|coverage_gaps|cpus|markdown|merge|pairs|plans|progress|schedule)\.c|"
                      r"sim/min/(crashes|fewer|losses|no_return|operations|perturb|programs|readable|repeat|reseed)\.c|"
                      r"sim/min/(search|settings|story|waiting)\.c|"
                      r"fuzz/fuzz_plan\.c|tests/cli/min_machine\.c")

@@ -1,5 +1,5 @@
 /* The file of --known: the signatures of failures that are accepted for now. Private to sim/main/
- * and tools/farm/.
+ * and sim/farm/.
  *
  * An entry is a line with a signature, or with a shell pattern for some. Blank lines and those that
  * begin with '#' are comments. Offsets in crash sites differ between builds, and are ignored. */

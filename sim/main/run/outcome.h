@@ -1,4 +1,4 @@
-/* What one run came to, and how it is named. Private to sim/main/ and tools/farm/. */
+/* What one run came to, and how it is named. Private to sim/main/ and sim/farm/. */
 #ifndef OCTO_SIM_MAIN_RUN_OUTCOME_H
 #define OCTO_SIM_MAIN_RUN_OUTCOME_H
 

@@ -1,5 +1,5 @@
 /* --replay FOLDER: every plan of a folder as a regression test. Private to sim/main/ and
- * tools/farm/. */
+ * sim/farm/. */
 #ifndef OCTO_SIM_MAIN_RUN_PLAN_FOLDER_H
 #define OCTO_SIM_MAIN_RUN_PLAN_FOLDER_H
 

@@ -1,4 +1,4 @@
-/* The memory that a world is made in. Private to sim/main/ and tools/farm/. */
+/* The memory that a world is made in. Private to sim/main/ and sim/farm/. */
 #ifndef OCTO_SIM_MAIN_RUN_WORLD_MEMORY_H
 #define OCTO_SIM_MAIN_RUN_WORLD_MEMORY_H
 

@@ -1,0 +1,138 @@
+#include "sim/farm/database/counts.h"
+
+/* ---- Names ------------------------------------------------------------------------------------
+ */
+
+/* The names, with blanks between. */
+static void names_text(char *out, size_t capacity, size_t count, const char *(*name)(size_t))
+{
+    size_t used = 0;
+    out[0] = '\0';
+    for (size_t i = 0; i < count; i++) {
+        const int size = snprintf(out + used, capacity - used, "%s%s", i == 0 ? "" : " ", name(i));
+        octo_assert(size > 0 && (size_t)size < capacity - used);
+        used += (size_t)size;
+    }
+}
+
+static const char *fault_name(size_t at)
+{
+    return octo_fault_text((enum octo_fault)at);
+}
+
+static const char *probe_name(size_t at)
+{
+    return octo_mark_text((enum octo_mark)at);
+}
+
+static size_t own_probe_count(void)
+{
+    uint32_t count = 0;
+    while (octo_own_mark_text(count) != NULL)
+        count++;
+    return count;
+}
+
+static const char *own_probe_name(size_t at)
+{
+    return octo_own_mark_text((uint32_t)at);
+}
+
+static const char *excuse_name(size_t at)
+{
+    return sim_excuse_text((enum octo_excuse)at);
+}
+
+bool farm_counts_agree(struct farm_store *store)
+{
+    static const struct {
+        const char *key;
+        const char *(*name)(size_t);
+        size_t count;
+    } kinds[] = {
+        {"features", sim_feature_text, SIM_FEATURE_COUNT},
+        {"faults", fault_name, OCTO_FAULT_COUNT},
+        {"marks", probe_name, OCTO_MARK_COUNT},
+        {"excuses", excuse_name, OCTO_EXCUSE_COUNT},
+        {"checks", counted_check_text, COUNTED_CHECK_COUNT},
+    };
+    static char text[1 << 14];
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        names_text(text, sizeof text, kinds[i].count, kinds[i].name);
+        if (!farm_store_agree(store, kinds[i].key, text))
+            return false;
+    }
+    names_text(text, sizeof text, own_probe_count(), own_probe_name);
+    return own_probe_count() == 0 || farm_store_agree(store, "own_marks", text);
+}
+
+/* ---- Counts ------------------------------------------------------------------------------------
+ */
+
+#define COUNTS_BYTES 8192u
+
+static void add_counts(char text[COUNTS_BYTES], const uint64_t *counts, size_t count)
+{
+    size_t used = strlen(text);
+    for (size_t i = 0; i < count; i++) {
+        used += (size_t)snprintf(text + used, COUNTS_BYTES - used, "%s%llu", used == 0 ? "" : " ",
+                                 (unsigned long long)counts[i]);
+        octo_assert(used < COUNTS_BYTES);
+    }
+}
+
+static void bind_counts(sqlite3_stmt *put, int column, const uint64_t *counts, size_t count)
+{
+    char text[COUNTS_BYTES] = "";
+    add_counts(text, counts, count);
+    (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
+}
+
+/* Those of the machine's own tests come behind a '|', where who does not know them stops. */
+static void bind_probes(sqlite3_stmt *put, int column, const struct octo_sim_result *result)
+{
+    char text[COUNTS_BYTES] = "";
+    add_counts(text, result->marks, OCTO_MARK_COUNT);
+    if (own_probe_count() > 0)
+        memcpy(text + strlen(text), " |", 3);
+    add_counts(text, result->own_marks, own_probe_count());
+    (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
+}
+
+/* farm_run_cases reads this. */
+static void add_cases(char text[COUNTS_BYTES], const struct case_counts *cases)
+{
+    add_counts(text, &cases->relied_on, 1);
+    add_counts(text, &cases->failover_permille, 1);
+    for (size_t check = 0; check < COUNTED_CHECK_COUNT; check++) {
+        add_counts(text, &cases->judged[check], 1);
+        add_counts(text, &cases->exempted[check], 1);
+        add_counts(text, &cases->not_judged[check], 1);
+    }
+}
+
+/* The availability and the cases follow the faults, each behind a '|', so the table needs no
+ * further column. */
+static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
+{
+    const struct octo_sim_availability *counts = &outcome->result.availability;
+#define AVAILABILITY_VALUE(name) counts->name,
+    const uint64_t values[] = {SIM_AVAILABILITY_FIELDS(AVAILABILITY_VALUE)};
+#undef AVAILABILITY_VALUE
+    char text[COUNTS_BYTES] = "";
+
+    add_counts(text, outcome->result.faults, OCTO_FAULT_COUNT);
+    memcpy(text + strlen(text), " |", 3);
+    add_counts(text, values, sizeof values / sizeof values[0]);
+    memcpy(text + strlen(text), " |", 3);
+    add_cases(text, &outcome->cases);
+    (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
+}
+
+void farm_counts_bind(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
+{
+    bind_faults(put, column, outcome);
+    bind_probes(put, column + 1, &outcome->result);
+    bind_counts(put, column + 2, outcome->excuses, OCTO_EXCUSE_COUNT);
+}

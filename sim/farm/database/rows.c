@@ -1,0 +1,273 @@
+#include "sim/farm/database/rows.h"
+
+#include "sim/farm/database/signatures.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char *text(sqlite3_stmt *statement, int column)
+{
+    return (const char *)sqlite3_column_text(statement, column);
+}
+
+static const char *some_text(sqlite3_stmt *statement, int column)
+{
+    const char *found = text(statement, column);
+    return found == NULL ? "" : found;
+}
+
+static uint64_t number(sqlite3_stmt *statement, int column)
+{
+    return (uint64_t)sqlite3_column_int64(statement, column);
+}
+
+static bool next(struct farm_rows *rows)
+{
+    if (rows->statement != NULL && farm_store_step(rows->store, rows->statement))
+        return true;
+    farm_rows_close(rows);
+    return false;
+}
+
+void farm_rows_close(struct farm_rows *rows)
+{
+    (void)sqlite3_finalize(rows->statement);
+    rows->statement = NULL;
+}
+
+/* The columns of struct farm_notes, for a row `r` of the table run. */
+#define NOTES_COLUMNS                                                                             \
+    ", " FARM_IN_BASELINE " AS earlier, p.plan, p.page, p.reason, p.kept, p.text, " FARM_IS_KNOWN \
+    " AS known"
+#define NOTES_JOIN " LEFT JOIN temp.picture p USING(signature) "
+
+static struct farm_notes notes_at(const struct farm_rows *rows, int column)
+{
+    struct farm_notes notes = {.plan = text(rows->statement, column + 1),
+                               .picture = text(rows->statement, column + 2),
+                               .no_plan = text(rows->statement, column + 3),
+                               .kept = text(rows->statement, column + 4),
+                               .text = text(rows->statement, column + 5),
+                               .known = number(rows->statement, column + 6) != 0};
+    const bool earlier = number(rows->statement, column) != 0;
+    if (rows->store->known_of != NULL)
+        notes.status = notes.known ? "known" : earlier ? "open" : "new";
+    else if (rows->store->has_baseline)
+        notes.status = earlier ? "known" : "new";
+    return notes;
+}
+
+/* ---- Runs ------------------------------------------------------------------------------------
+ */
+
+#define NUMBER_COLUMN(name) ", r." #name
+#define RUN_COLUMNS                                                                              \
+    "SELECT r.build, r.scenario, s.fault_mix, r.verdict, r.replay, r.property, r.signature,"     \
+    " r.why, r.seed, s.nodes, s.ops, r.wall_ns, r.ended_ms, r.event, r.hash, r.faults, r.marks," \
+    " r.excuses" FARM_NUMBERS(NUMBER_COLUMN) NOTES_COLUMNS                                       \
+        " FROM run r JOIN scenario s ON s.name=r.scenario" NOTES_JOIN
+
+void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_order order)
+{
+    static const char *const queries[] = {
+        [FARM_IN_ORDER] = RUN_COLUMNS "ORDER BY r.build, r.scenario, r.seed",
+        [FARM_SLOWEST] = RUN_COLUMNS "ORDER BY r.wall_ns DESC, r.scenario, r.seed",
+    };
+    *rows = (struct farm_rows){store, farm_store_prepare(store, queries[order])};
+}
+
+/* Returns the numbers behind the bar of a column: see farm_counts_bind. */
+static const char *second_part(const char *counts)
+{
+    const char *at = strchr(counts, '|');
+    return at == NULL ? "" : at + 1;
+}
+
+/* The replay command says which host ran, so databases of earlier releases need no new column. */
+static enum octo_sim_host host_of(const char *replay)
+{
+    const size_t size = strlen(replay), end = strlen(SIM_REPLAY_SERVER);
+
+    return size >= end && strcmp(replay + size - end, SIM_REPLAY_SERVER) == 0
+               ? OCTO_SIM_HOST_SERVER
+               : OCTO_SIM_HOST_KERNEL;
+}
+
+/* It also has the sizes that the seed drew. `usual` is the scenario's, which is the highest. */
+static uint64_t size_of(const char *replay, const char *flag, uint64_t usual)
+{
+    for (const char *at = replay; (at = strstr(at, flag)) != NULL; at++)
+        usual = strtoull(at + strlen(flag), NULL, 10); /* The last one is not part of a path. */
+    return usual;
+}
+
+bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
+{
+    sqlite3_stmt *row = rows->statement;
+    int column = 18;
+    if (!next(rows))
+        return false;
+    *run = (struct farm_run){
+        .build = some_text(row, 0),
+        .scenario = some_text(row, 1),
+        .host = octo_sim_host_text(host_of(some_text(row, 4))),
+        .fault_mix = some_text(row, 2),
+        .verdict = some_text(row, 3),
+        .replay = some_text(row, 4),
+        .property = text(row, 5),
+        .signature = text(row, 6),
+        .why = text(row, 7),
+        .seed = number(row, 8),
+        .nodes = size_of(some_text(row, 4), " --nodes ", number(row, 9)),
+        .ops = size_of(some_text(row, 4), " --ops ", number(row, 10)),
+        .wall_ns = number(row, 11),
+        .ended_ms = sqlite3_column_int64(row, 12),
+        .broke = sqlite3_column_type(row, 13) != SQLITE_NULL,
+        .event = number(row, 13),
+        .ended = sqlite3_column_type(row, 14) != SQLITE_NULL,
+        .hash = text(row, 14),
+        .counts = {some_text(row, 15), some_text(row, 16), second_part(some_text(row, 16)),
+                   some_text(row, 17)},
+        .availability = second_part(some_text(row, 15)),
+        .cases = second_part(second_part(some_text(row, 15))),
+    };
+#define NUMBER_TAKE(name) run->name = number(row, column++);
+    FARM_NUMBERS(NUMBER_TAKE)
+#undef NUMBER_TAKE
+    if (run->signature != NULL)
+        run->notes = notes_at(rows, column);
+    return true;
+}
+
+uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX])
+{
+    uint32_t count = 0;
+    for (char *end; count < FARM_NAMES_MAX; at = end) {
+        values[count] = strtoull(at, &end, 10);
+        if (end == at)
+            break;
+        count++;
+    }
+    return count;
+}
+
+bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
+{
+    uint64_t values[FARM_NAMES_MAX];
+    const uint32_t count = farm_counts_split(run->cases, values);
+
+    if (count < 2)
+        return false;
+    cases->relied_on = values[0];
+    cases->failover_permille = values[1];
+    cases->count = 0;
+    for (uint32_t at = 2; at + 3 <= count && cases->count < FARM_CHECKS_MAX; at += 3)
+        cases->of[cases->count++] = (struct sim_cases){values[at], values[at + 1], values[at + 2]};
+    return true;
+}
+
+/* ---- Failures ---------------------------------------------------------------------------------
+ */
+
+/* min(seed) and min(place) are each alone in their SELECT: the columns beside them are then of the
+ * row that has the minimum. */
+void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
+{
+    static const char query[] =
+        "WITH placed AS (SELECT signature, ended_ms,"
+        " row_number() OVER (ORDER BY ended_ms, scenario, seed) AS place FROM run),"
+        " first AS (SELECT signature, min(place) AS place, ended_ms FROM placed"
+        " WHERE signature IS NOT NULL GROUP BY signature)"
+        "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"
+        " replay, min(seed), first.place, first.ended_ms" NOTES_COLUMNS
+        " FROM run r JOIN first USING(signature)" NOTES_JOIN "GROUP BY signature"
+        " ORDER BY known, earlier, property IS NOT 'machine', count(*) DESC, signature";
+    *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
+}
+
+bool farm_groups_next(struct farm_rows *rows, struct farm_group *group)
+{
+    sqlite3_stmt *row = rows->statement;
+    if (!next(rows))
+        return false;
+    *group = (struct farm_group){
+        .runs = number(row, 0),
+        .scenarios = number(row, 1),
+        .signature = some_text(row, 2),
+        .property = text(row, 3),
+        .verdict = some_text(row, 4),
+        .scenario = some_text(row, 5),
+        .why = some_text(row, 6),
+        .replay = some_text(row, 7),
+        .seed = number(row, 8),
+        .place = number(row, 9),
+        .first_ms = sqlite3_column_int64(row, 10),
+        .notes = notes_at(rows, 11),
+    };
+    return true;
+}
+
+void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store)
+{
+    static const char query[] =
+        "SELECT signature, replay, count(*), sum((scenario, seed) IN"
+        " (SELECT scenario, seed FROM run WHERE verdict='ok')), min(seed) FROM temp.baseline"
+        " WHERE plain(signature) NOT IN (SELECT plain(name) FROM (" FARM_ALL_NAMES "))"
+        " GROUP BY signature ORDER BY count(*) DESC, signature";
+    *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
+}
+
+bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *group)
+{
+    sqlite3_stmt *row = rows->statement;
+    if (!next(rows))
+        return false;
+    *group = (struct farm_former_group){
+        .signature = some_text(row, 0),
+        .replay = some_text(row, 1),
+        .runs = number(row, 2),
+        .passed = number(row, 3),
+        .status = number(row, 3) != 0 ? "fixed" : "unconfirmed",
+    };
+    return true;
+}
+
+void farm_causes_open(struct farm_rows *rows, struct farm_store *store)
+{
+    static const char query[] =
+        "SELECT ifnull(property, verdict), count(*) FROM run"
+        " WHERE signature IS NOT NULL GROUP BY 1 ORDER BY property IS NOT 'machine', 2 DESC, 1";
+    *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
+}
+
+bool farm_causes_next(struct farm_rows *rows, struct farm_cause *cause)
+{
+    sqlite3_stmt *row = rows->statement;
+    if (!next(rows))
+        return false;
+    *cause = (struct farm_cause){some_text(row, 0), number(row, 1)};
+    return true;
+}
+
+/* ---- Time ------------------------------------------------------------------------------------
+ */
+
+void farm_spans_read(const struct farm_summary *summary, struct farm_store *store,
+                     struct farm_span *spans, uint32_t count)
+{
+    sqlite3_stmt *row =
+        farm_store_prepare(store, "SELECT (ended_ms - ?1) * ?3 / (?2 - ?1 + 1), count(*),"
+                                  " sum(signature IS NOT NULL) FROM run GROUP BY 1");
+    memset(spans, 0, count * sizeof *spans);
+    if (row == NULL)
+        return;
+    (void)sqlite3_bind_int64(row, 1, summary->begin_ms);
+    (void)sqlite3_bind_int64(row, 2, summary->end_ms);
+    (void)sqlite3_bind_int64(row, 3, count);
+    while (farm_store_step(store, row)) {
+        const uint64_t at = number(row, 0);
+        if (at < count)
+            spans[at] = (struct farm_span){number(row, 1), number(row, 2)};
+    }
+    (void)sqlite3_finalize(row);
+}

@@ -1,0 +1,125 @@
+/* The rows of a database as structs, for every form of report. Private to sim/farm/. */
+#ifndef OCTO_SIM_FARM_DATABASE_ROWS_H
+#define OCTO_SIM_FARM_DATABASE_ROWS_H
+
+#include "sim/farm/database/summary.h"
+
+/* Columns that are numbers, and there if the run ended. */
+#define FARM_NUMBERS(N) \
+    N(events)           \
+    N(deliveries)       \
+    N(virtual_ns)       \
+    N(used_bytes)       \
+    N(acked)            \
+    N(failed)           \
+    N(unknown)          \
+    N(elections)        \
+    N(crashes)          \
+    N(restarts)         \
+    N(impaired)         \
+    N(lies_told)        \
+    N(lies_ended)
+
+/* What this invocation adds to a failure group. Each string may be NULL. */
+struct farm_notes {
+    bool known; /* --known lists it */
+    /* "known" if --known lists it. Otherwise "new", or "open" if the baseline has it too. Without
+     * --known, "open" is called "known", and there is no status without a baseline. */
+    const char *status;
+    const char *plan, *picture; /* the paths of the files that --pictures made */
+    const char *kept;           /* the path of its plan in the folder of --plans */
+    const char *text;           /* of its minimized plan */
+    const char *no_plan;        /* why a plan is missing */
+};
+
+/* One run. Strings live until the next row is asked for; those that may be NULL say so. */
+struct farm_run {
+    const char *build, *scenario, *host, *fault_mix, *verdict, *replay;
+    const char *property, *signature, *why; /* NULL: did not fail so */
+    struct farm_notes notes;                /* of its group */
+    uint64_t seed, nodes, ops, wall_ns;
+    int64_t ended_ms;
+    bool broke; /* event is that of the failure */
+    uint64_t event;
+    bool ended; /* neither crash nor hang nor out of memory: what follows is there */
+    const char *hash;
+    const char *counts[FARM_KIND_COUNT]; /* numbers with blanks between, as the summary's names */
+    const char *availability; /* These are numbers too. Rows of earlier releases have none. */
+    const char *cases;        /* The same holds for these; farm_run_cases reads them. */
+#define FARM_NUMBER_FIELD(name) uint64_t name;
+    FARM_NUMBERS(FARM_NUMBER_FIELD)
+#undef FARM_NUMBER_FIELD
+};
+
+enum farm_order {
+    FARM_IN_ORDER, /* scenario, seed */
+    FARM_SLOWEST,  /* by wall time */
+};
+
+struct farm_rows {
+    struct farm_store *store;
+    sqlite3_stmt *statement;
+};
+
+/* farm_rows_open begins to read all runs; farm_rows_next takes one, false after the last, when
+ * there is nothing left to close; farm_rows_close closes before that. */
+void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_order order);
+bool farm_rows_next(struct farm_rows *rows, struct farm_run *run);
+void farm_rows_close(struct farm_rows *rows);
+
+/* farm_counts_split makes numbers of the text; how many, at most FARM_NAMES_MAX. */
+uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX]);
+
+/* This is the struct case_counts of a run, in the order of the database's names of checks. */
+struct farm_run_cases {
+    uint64_t relied_on, failover_permille;
+    uint32_t count;
+    struct sim_cases of[FARM_CHECKS_MAX];
+};
+
+/* farm_run_cases returns false if the run did not end, or is of an earlier release. */
+bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases) OCTO_MUST_USE;
+
+/* Runs that failed alike: those of one signature. Strings as above. */
+struct farm_group {
+    uint64_t runs, scenarios; /* of so many scenarios */
+    const char *signature, *property, *verdict;
+    const char *scenario, *why, *replay; /* of the smallest seed */
+    uint64_t seed;
+    uint64_t place;   /* in the order of time the first of them was this run: 1, 2, ... */
+    int64_t first_ms; /* and ended at */
+    struct farm_notes notes;
+};
+
+/* Reads the groups, like runs. They are sorted by four keys: those of --known last, new ones
+ * before those of the baseline, the state machine's own properties first, then by size. */
+void farm_groups_open(struct farm_rows *rows, struct farm_store *store);
+bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);
+
+/* A group of the baseline that no run of this farm belongs to. */
+struct farm_former_group {
+    const char *signature, *replay; /* of its smallest seed */
+    const char *status;             /* "fixed" if any of its runs passed, else "unconfirmed" */
+    uint64_t runs;                  /* in the baseline */
+    uint64_t passed;                /* of those, in this farm */
+};
+void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store);
+bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *group);
+
+/* How many runs broke a property, or failed otherwise. The property `machine` comes first, then the
+ * most frequent. */
+struct farm_cause {
+    const char *cause; /* property, or "crash" ... */
+    uint64_t runs;
+};
+void farm_causes_open(struct farm_rows *rows, struct farm_store *store);
+bool farm_causes_next(struct farm_rows *rows, struct farm_cause *cause);
+
+/* Runs that ended in each of count equal spans between the summary's begin_ms and end_ms. */
+struct farm_span {
+    uint64_t runs, failed;
+};
+void farm_spans_read(const struct farm_summary *summary, struct farm_store *store,
+                     struct farm_span *spans, uint32_t count);
+
+#endif

@@ -1,0 +1,104 @@
+#include "sim/farm/database/signatures.h"
+
+#include "oracle/verdict/verdict.h"
+#include "sim/main/run/confirm.h"
+#include "sim/main/isolation/isolate.h"
+
+#define BUDGETS 4u /* A confirmation may take so many: a crash takes two runs, on a busy host. */
+
+static void is_known(sqlite3_context *context, int count, sqlite3_value **values)
+{
+    const struct farm_store *const store = sqlite3_user_data(context);
+    const char *const signature = (const char *)sqlite3_value_text(values[count - 1]);
+
+    sqlite3_result_int(context, signature != NULL && store->known_of != NULL &&
+                                    sim_known_lists(&store->known_of->known, signature));
+}
+
+static void plain(sqlite3_context *context, int count, sqlite3_value **values)
+{
+    const char *const signature = (const char *)sqlite3_value_text(values[count - 1]);
+    char text[SIM_PLAIN_BYTES];
+
+    if (signature == NULL)
+        return;
+    sim_signature_plain(signature, text);
+    sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
+}
+
+int farm_signatures_define(struct farm_store *store)
+{
+    const int code =
+        sqlite3_create_function(store->db, "is_known", 1, SQLITE_UTF8, store, is_known, NULL, NULL);
+
+    return code != SQLITE_OK ? code
+                             : sqlite3_create_function(store->db, "plain", 1, SQLITE_UTF8, NULL,
+                                                       plain, NULL, NULL);
+}
+
+static void execute(struct farm_store *store, char *statement)
+{
+    if (statement == NULL) {
+        farm_complain("no memory left");
+        store->failed = true;
+    } else {
+        store->failed |= !farm_store_execute(store, statement);
+    }
+    sqlite3_free(statement);
+}
+
+void farm_signatures_put(struct farm_store *store, const struct farm_result *result)
+{
+    struct verdict_finding finding = verdict_finding(&result->outcome.result.verdict);
+    char name[SIM_SIGNAL_BYTES];
+
+    /* Earlier releases explained only the signals that they caught. */
+    if (finding.signature[0] != '\0' && result->signal != 0 &&
+        sim_crash_cause_text(SIM_CAUSE_SIGNAL, result->signal) == NULL)
+        (void)snprintf(finding.former, sizeof finding.former, "crash: %s",
+                       sim_signal_text(result->signal, name));
+    if (strcmp(finding.signature, finding.former) != 0)
+        execute(store, sqlite3_mprintf("INSERT OR IGNORE INTO former VALUES(%Q, %Q)",
+                                       finding.signature, finding.former));
+}
+
+bool farm_signatures_merge(struct farm_store *store)
+{
+    return farm_store_has_table(store, "other", "former")
+               ? farm_store_execute(store,
+                                    "INSERT OR IGNORE INTO main.former SELECT * FROM other.former")
+               : !store->failed;
+}
+
+/* Runs that exceeded a limit of the farm have no verdict to repeat. Nor has a crash that no
+ * callback explains, but then a command that passes is still worth a warning. */
+void farm_signatures_confirm(struct farm_store *store, const struct farm_arguments *arguments,
+                             int64_t since_ms, const volatile sig_atomic_t *interrupted)
+{
+    sqlite3_stmt *const rows = farm_store_prepare(
+        store, "SELECT * FROM (SELECT signature, replay, scenario, min(seed), verdict='broken',"
+               " verdict='crash', ended_ms FROM run WHERE signature IS NOT NULL GROUP BY signature)"
+               " WHERE ended_ms>=?1");
+    sqlite3_str *const updates = sqlite3_str_new(store->db);
+
+    (void)sqlite3_bind_int64(rows, 1, since_ms);
+    while (!*interrupted && farm_store_step(store, rows)) {
+        const bool broken = sqlite3_column_int(rows, 4) != 0;
+        if (!broken && sqlite3_column_int(rows, 5) == 0)
+            continue;
+        const enum sim_repeats repeats =
+            sim_confirm((const char *)sqlite3_column_text(rows, 1),
+                        (const char *)sqlite3_column_text(rows, 0), BUDGETS * arguments->budget_ns);
+        if (!*interrupted && sim_repeats_warning(repeats) != NULL &&
+            (broken || repeats == SIM_REPEATS_PASSES))
+            sqlite3_str_appendf(
+                updates, "UPDATE run SET why=why || '; ' || %Q WHERE scenario=%Q AND seed=%lld;",
+                sim_repeats_warning(repeats), sqlite3_column_text(rows, 2),
+                sqlite3_column_int64(rows, 3));
+    }
+    (void)sqlite3_finalize(rows);
+    if (sqlite3_str_length(updates) > 0)
+        execute(store, sqlite3_str_finish(updates));
+    else
+        sqlite3_free(sqlite3_str_finish(updates));
+}

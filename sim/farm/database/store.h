@@ -1,0 +1,83 @@
+/* The database of results. Private to sim/farm/. */
+#ifndef OCTO_SIM_FARM_DATABASE_STORE_H
+#define OCTO_SIM_FARM_DATABASE_STORE_H
+
+#include "sim/farm/run/pool.h"
+
+#include <sqlite3.h>
+#include <sys/types.h>
+
+struct farm_store {
+    sqlite3 *db;
+    sqlite3_stmt *has, *put, *put_features, *put_pair, *put_kind;
+    struct sim_pairs stored; /* the pairs that this process has already written */
+    const char *path;
+    ino_t inode; /* of the file that a farm writes; 0: none */
+    bool open;   /* a transaction is under way */
+    bool failed;
+    bool has_baseline;                     /* see baseline.h */
+    const struct farm_arguments *known_of; /* NULL: there is no --known */
+};
+
+/* farm_build_text names what made the results: version, compiler and a digest of the program. */
+const char *farm_build_text(void);
+
+/* farm_store_create opens or makes the database of a farm of these arguments; it refuses that of
+ * another build, machine or other flags. farm_store_read opens one that exists. False: it has
+ * complained, the store is closed. */
+bool farm_store_create(struct farm_store *store, const struct farm_arguments *arguments,
+                       const struct octo_machine *machine) OCTO_MUST_USE;
+bool farm_store_read(struct farm_store *store, const char *path) OCTO_MUST_USE;
+
+/* farm_store_create_empty creates a database that has only the tables. It returns false after
+ * printing an error. Close the store in either case. */
+bool farm_store_create_empty(struct farm_store *store, const char *path) OCTO_MUST_USE;
+
+/* farm_store_defect checks a whole file. It returns NULL if the file is an intact database that a
+ * farm has written to, and otherwise a constant text that says what is wrong. */
+const char *farm_store_defect(const char *path);
+
+/* farm_store_know makes the SQL function is_known(signature) follow the arguments' --known. Until
+ * then it is false. The arguments must outlive the store. */
+void farm_store_know(struct farm_store *store, const struct farm_arguments *arguments);
+
+/* farm_store_has_table says whether "main" or "other" has a table. Earlier releases had fewer. */
+bool farm_store_has_table(struct farm_store *store, const char *database, const char *table);
+
+/* farm_store_attach attaches another database under the name `other`; detach it with SQL. */
+bool farm_store_attach(struct farm_store *store, const char *path) OCTO_MUST_USE;
+
+bool farm_store_has(struct farm_store *store, const char *scenario, uint64_t seed);
+
+/* farm_store_put adds a row. farm_store_commit makes all rows so far durable, and waits for other
+ * processes that are reading the database. farm_store_try_commit does not wait, and leaves the rows
+ * to the next commit instead. Errors stick in store->failed. */
+void farm_store_put(struct farm_store *store, const struct farm_arguments *arguments,
+                    const struct octo_machine *machine, const struct farm_result *result);
+void farm_store_commit(struct farm_store *store);
+void farm_store_try_commit(struct farm_store *store);
+
+/* farm_store_end notes that the farm came to its end, and was not stopped. */
+void farm_store_end(struct farm_store *store);
+
+/* farm_store_close commits. False if anything was not stored. */
+bool farm_store_close(struct farm_store *store);
+
+/* SQLite with its errors told once and kept in store->failed. farm_store_prepare: NULL on an error;
+ * finalize it. farm_store_step: true if there is a row; a statement NULL is an error. */
+bool farm_store_execute(struct farm_store *store, const char *text);
+sqlite3_stmt *farm_store_prepare(struct farm_store *store, const char *text) OCTO_MUST_USE;
+bool farm_store_step(struct farm_store *store, sqlite3_stmt *statement);
+
+/* farm_store_count returns the number that a query selects, or 0 after an error. */
+uint64_t farm_store_count(struct farm_store *store, const char *text);
+
+/* farm_store_says copies what the database says of itself under the key; "": nothing.
+ * farm_store_agree writes it, if nothing is there yet. False: it says something else. */
+void farm_store_says(struct farm_store *store, const char *key, char *out, size_t capacity);
+bool farm_store_agree(struct farm_store *store, const char *key, const char *value) OCTO_MUST_USE;
+
+/* farm_store_damaged says once what no farm wrote, and keeps it in store->failed. */
+void farm_store_damaged(struct farm_store *store, const char *what);
+
+#endif

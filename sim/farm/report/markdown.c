@@ -1,0 +1,292 @@
+/* The summary of a CI job. Whatever comes from the user or the database stands in a code block or a
+ * code span, which it cannot end, so it is never read as Markdown or HTML. */
+#include "sim/farm/report/formats.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "common/json/json.h"
+#include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/run/plans.h"
+#include "sim/farm/report/report.h"
+#include "sim/farm/database/rows.h"
+
+/* These keep a summary below 1 MiB, which is the most that GitHub shows. */
+#define GROUPS_TOLD 10u   /* with their stories */
+#define LINES_SHOWN 50u   /* of each list */
+#define BLOCK_BYTES 8192u /* of a code block */
+#define SPAN_BYTES  512u
+
+/* ---- Text ------------------------------------------------------------------------------------ */
+
+static void put_fence(FILE *out, const char *text, size_t size, size_t least)
+{
+    size_t length = least, run = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        run = text[i] == '`' ? run + 1 : 0;
+        length = run >= length ? run + 1 : length;
+    }
+    while (length-- > 0)
+        fputc('`', out);
+}
+
+static void put_letters(FILE *out, const char *text, size_t size, bool lines)
+{
+    for (size_t at = 0, letter; at < size; at += letter == 0 ? 1 : letter) {
+        letter = octo_utf8_size(text + at);
+        if (letter == 0 || ((unsigned char)text[at] < ' ' && (text[at] != '\n' || !lines)))
+            fputs(text[at] == '\n' || text[at] == '\t' ? " " : "\xef\xbf\xbd", out);
+        else
+            (void)fwrite(text + at, 1, letter, out);
+    }
+}
+
+/* A span never begins a line, where three backticks would begin a block. */
+static void put_span(FILE *out, const char *before, const char *text, const char *after)
+{
+    const size_t size = strnlen(text, SPAN_BYTES);
+    const char *const space = size == 0 || memchr(text, '`', size) != NULL ? " " : "";
+
+    octo_assert(before[0] != '\0');
+    fputs(before, out);
+    put_fence(out, text, size, 1);
+    fputs(space, out);
+    put_letters(out, text, size, false);
+    fprintf(out, "%s%s", text[size] != '\0' ? "..." : "", space);
+    put_fence(out, text, size, 1);
+    fputs(after, out);
+}
+
+/* Of a long text, the end is shown: that is where a story reaches its failure. */
+static void put_block(FILE *out, const char *text)
+{
+    const size_t whole = strlen(text);
+    const size_t size = whole < BLOCK_BYTES ? whole : BLOCK_BYTES;
+
+    text += whole - size;
+    put_fence(out, text, size, 3);
+    fputs(size < whole ? "text\n..." : "text\n", out);
+    put_letters(out, text, size, true);
+    if (size == 0 || text[size - 1] != '\n')
+        fputc('\n', out);
+    put_fence(out, text, size, 3);
+    fputs("\n\n", out);
+}
+
+/* ---- Failures -------------------------------------------------------------------------------- */
+
+static void put_story(FILE *out, const char *plan)
+{
+    char *const story = strdup(farm_plan_story(plan));
+    size_t used = 0;
+
+    for (const char *at = story; at != NULL && *at != '\0';) {
+        at += *at == '#';
+        at += *at == ' ';
+        for (bool ended = false; *at != '\0' && !ended; at++) {
+            ended = *at == '\n';
+            story[used++] = *at;
+        }
+    }
+    if (used > 0) {
+        story[used] = '\0';
+        put_block(out, story);
+    }
+    free(story);
+}
+
+static void put_plan(FILE *out, const struct farm_notes *notes,
+                     const struct farm_arguments *arguments)
+{
+    const struct sim_program program = {.path = arguments->simulator,
+                                        .arguments = {.replay = notes->kept}};
+    char replay[SIM_REPLAY_BYTES];
+
+    if (notes->kept != NULL) {
+        sim_replay_text(&program, &program.arguments.options, replay);
+        put_span(out, "Its regression test is ", notes->kept,
+                 ". Commit it, and replay it with:\n\n");
+        put_block(out, replay);
+    }
+    if (notes->text != NULL && strlen(notes->text) < BLOCK_BYTES) {
+        fputs("<details><summary>The plan</summary>\n\n", out);
+        put_block(out, notes->text);
+        fputs("</details>\n\n", out);
+    }
+}
+
+static void put_failure(FILE *out, const struct farm_group *group,
+                        const struct farm_arguments *arguments)
+{
+    put_span(out, "#### ", group->signature, "\n\n");
+    fprintf(out, "%" PRIu64 " run%s failed, first seed %" PRIu64, group->runs,
+            group->runs == 1 ? "" : "s", group->seed);
+    put_span(out, " of ", group->scenario, ":\n\n");
+    put_block(out, group->why);
+    if (group->notes.text != NULL)
+        put_story(out, group->notes.text);
+    if (group->notes.no_plan != NULL)
+        put_span(out, "It has no plan: ", group->notes.no_plan, "\n\n");
+    fputs("Replay the seed with:\n\n", out);
+    put_block(out, group->replay);
+    put_plan(out, &group->notes, arguments);
+}
+
+enum section { NEW, OPEN, KNOWN, SECTION_COUNT };
+
+static enum section section_of(const struct farm_group *group)
+{
+    if (group->notes.known)
+        return KNOWN;
+    return group->notes.status == NULL || strcmp(group->notes.status, "new") == 0 ? NEW : OPEN;
+}
+
+static void count_groups(struct farm_store *store, uint64_t counts[SECTION_COUNT])
+{
+    struct farm_rows rows;
+    struct farm_group group;
+
+    for (farm_groups_open(&rows, store); farm_groups_next(&rows, &group);)
+        counts[section_of(&group)]++;
+}
+
+static void put_rest(FILE *out, uint64_t count)
+{
+    if (count > LINES_SHOWN)
+        fprintf(out, "- and %" PRIu64 " more\n", count - LINES_SHOWN);
+    if (count > 0)
+        fputc('\n', out);
+}
+
+static void put_section(FILE *out, struct farm_store *store, enum section section,
+                        const struct farm_arguments *arguments)
+{
+    static const char *const headings[SECTION_COUNT] = {
+        "New failures", "Failures that are still open", "Known failures"};
+    struct farm_rows rows;
+    struct farm_group group;
+    uint64_t count = 0, listed = 0;
+
+    for (farm_groups_open(&rows, store); farm_groups_next(&rows, &group);) {
+        if (section_of(&group) != section)
+            continue;
+        if (count++ == 0)
+            fprintf(out, "### %s\n\n", headings[section]);
+        if (section != KNOWN && count <= GROUPS_TOLD) {
+            put_failure(out, &group, arguments);
+        } else if (listed++ < LINES_SHOWN) {
+            put_span(out, "- ", group.signature, "");
+            fprintf(out, " in %" PRIu64 " run%s", group.runs, group.runs == 1 ? "" : "s");
+            put_span(out, ": ", group.replay, "\n");
+        }
+    }
+    put_rest(out, listed);
+}
+
+static void put_former(FILE *out, struct farm_store *store)
+{
+    struct farm_rows rows;
+    struct farm_former_group group;
+    uint64_t count = 0;
+
+    for (farm_former_groups_open(&rows, store); farm_former_groups_next(&rows, &group); count++) {
+        if (count == 0)
+            fputs("### Failures of the baseline that did not recur\n\n", out);
+        if (count >= LINES_SHOWN)
+            continue;
+        put_span(out, "- ", group.signature, "");
+        fprintf(out, " is %s: %" PRIu64 " of its %" PRIu64 " runs were repeated and passed\n",
+                group.status, group.passed, group.runs);
+    }
+    put_rest(out, count);
+}
+
+static void put_unused(FILE *out, const struct farm_summary *summary)
+{
+    uint64_t count = 0;
+
+    for (struct sim_known_entry entry = {0}; sim_known_next_unused(&summary->known, &entry);
+         count++) {
+        if (count == 0)
+            put_span(out, "### Unused known failures\n\nNo run failed like these entries of ",
+                     summary->known_path, ". Remove them if their bugs are fixed.\n\n");
+        if (count >= LINES_SHOWN)
+            continue;
+        fprintf(out, "- line %u", entry.line);
+        put_span(out, ": ", entry.text, "\n");
+    }
+    put_rest(out, count);
+}
+
+/* ---- The whole ------------------------------------------------------------------------------- */
+
+static void put_reason(FILE *out, const char *text)
+{
+    put_span(out, "- **failed:** ", text, "\n");
+}
+
+static void put_head(FILE *out, const struct farm_summary *summary,
+                     const uint64_t counts[SECTION_COUNT])
+{
+    char seeds[FARM_SEEDS_TEXT_BYTES];
+    const char *const verdict = summary->status == SIM_EXIT_OK        ? " passed\n\n"
+                                : summary->status == SIM_EXIT_HARNESS ? " is incomplete\n\n"
+                                                                      : " failed\n\n";
+
+    /* octo-farm names the built-in state machine even if its scenarios run other programs. */
+    if (strcmp(summary->machine, octo_machine_kv.name) == 0)
+        fprintf(out, "## Seed farm%s", verdict);
+    else
+        put_span(out, "## Seed farm of ", summary->machine, verdict);
+    farm_cases_tell_failures(out, &summary->cases, put_reason);
+    if (summary->never.probes[0] != '\0')
+        put_span(out, "- **" FARM_NEVER_PROBES ":** ", summary->never.probes, "\n");
+    if (summary->never.commands[0] != '\0')
+        put_span(out, "- **" FARM_NEVER_COMMANDS ":** ", summary->never.commands, "\n");
+    if (summary->never.warnings[0] != '\0')
+        put_span(out, "- **warning:** ", summary->never.warnings, "\n");
+    fprintf(out, "- failures: %" PRIu64 " new, %" PRIu64 " still open, %" PRIu64 " known\n",
+            counts[NEW], counts[OPEN], counts[KNOWN]);
+    if (summary->complete)
+        fprintf(out, "- %" PRIu64 " runs\n", summary->total.runs);
+    else
+        put_span(out, "- not the whole farm: ", summary->progress, "\n");
+    fprintf(out, "- %s\n\n", farm_seeds_text(summary, seeds));
+}
+
+/* Shows a table of the text report. */
+static void put_table(FILE *out, const char *heading, const struct farm_summary *summary,
+                      void (*print)(FILE *out, const struct farm_summary *summary))
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const table = open_memstream(&text, &size);
+
+    if (table == NULL)
+        return;
+    print(table, summary);
+    if (fclose(table) == 0) {
+        fprintf(out, "### %s\n\n", heading);
+        put_block(out, text);
+    }
+    free(text);
+}
+
+void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct farm_store *store,
+                         const struct farm_arguments *arguments)
+{
+    uint64_t counts[SECTION_COUNT] = {0};
+
+    count_groups(store, counts);
+    put_head(out, summary, counts);
+    for (enum section section = NEW; section < SECTION_COUNT; section++) {
+        if (counts[section] != 0)
+            put_section(out, store, section, arguments);
+    }
+    put_unused(out, summary);
+    put_former(out, store);
+    put_table(out, "Scenarios", summary, farm_report_scenarios);
+    if (summary->cases.count != 0)
+        put_table(out, "Checks", summary, farm_cases_print);
+}

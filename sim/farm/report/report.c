@@ -1,0 +1,209 @@
+#include "sim/farm/report/report.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "sim/farm/report/formats.h"
+#include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/rows.h"
+
+#define NS_PER_SECOND ((uint64_t)1000000000)
+
+void farm_report_scenarios(FILE *out, const struct farm_summary *summary)
+{
+    fprintf(out, "%-24s %8s %8s %7s %9s %7s %6s %5s %6s %8s\n", "scenario", "runs", "ok", "broken",
+            "undecided", "excused", "crash", "hang", "memory", "s");
+    for (uint32_t i = 0; i < summary->scenario_count; i++) {
+        const struct farm_scenario *scenario = &summary->scenarios[i];
+        const struct farm_tally *tally = &scenario->tally;
+        fprintf(out,
+                "%-24s %8" PRIu64 " %8" PRIu64 " %7" PRIu64 " %9" PRIu64 " %7" PRIu64 " %6" PRIu64
+                " %5" PRIu64 " %6" PRIu64 " %8" PRIu64 "\n",
+                scenario->name, tally->runs, tally->ok, tally->broken, tally->undecided,
+                tally->excused, tally->crash, tally->hang, tally->memory,
+                tally->wall_ns / NS_PER_SECOND);
+        if (scenario->too_excused)
+            fprintf(out, "  more runs were excused than the scenario allows\n");
+        if (scenario->too_undecided)
+            fprintf(out, "  more checks were undecided than the scenario allows\n");
+        if (scenario->unmet[0] != '\0')
+            fprintf(out, "  %s\n", scenario->unmet);
+    }
+}
+
+static void print_skipped(FILE *out, const struct farm_summary *summary)
+{
+    if (summary->skipped == 0)
+        return;
+    fputs("  skipped:", out);
+    for (uint32_t i = 0; i < summary->scenario_count; i++) {
+        if (summary->scenarios[i].tally.runs == 0)
+            fprintf(out, " %s", summary->scenarios[i].name);
+    }
+    fputc('\n', out);
+}
+
+/* "name count" of what happened, then the names of what never did. */
+static void print_counts(FILE *out, const struct farm_summary *summary, enum farm_kind kind,
+                         const struct farm_counts *counts)
+{
+    const struct farm_names *names = &summary->names[kind];
+
+    bool any = false;
+    if (names->count == 0)
+        return;
+    if (kind == FARM_OWN_PROBES)
+        fprintf(out, "\nmarks of %s\n", summary->machine);
+    else
+        fprintf(out, "\n%s\n", farm_kind_text(kind));
+    for (uint32_t i = 0; i < names->count; i++) {
+        if (counts->sums[i] != 0)
+            fprintf(out, "  %-40s %12" PRIu64 "\n", names->name[i], counts->sums[i]);
+    }
+    for (uint32_t i = 0; i < names->count; i++) {
+        if (counts->sums[i] != 0)
+            continue;
+        fprintf(out, "%s %s", any ? "" : "  never:", names->name[i]);
+        any = true;
+    }
+    if (any)
+        fputc('\n', out);
+}
+
+static void print_failures(FILE *out, struct farm_store *store)
+{
+    struct farm_rows rows;
+    struct farm_group group;
+    farm_groups_open(&rows, store);
+    for (bool first = true; farm_groups_next(&rows, &group); first = false) {
+        if (first)
+            fprintf(out, "\nfailures\n");
+        fprintf(out, "  %" PRIu64 " x %s", group.runs, group.signature);
+        if (group.notes.status != NULL)
+            fprintf(out, " [%s]", group.notes.status);
+        fprintf(out, "\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.scenario, group.seed,
+                group.why, group.replay);
+        if (group.notes.plan != NULL)
+            fprintf(out, "    minimized plan: %s\n", group.notes.plan);
+        if (group.notes.kept != NULL)
+            fprintf(out, "    regression test: %s\n", group.notes.kept);
+        if (group.notes.no_plan != NULL)
+            fprintf(out, "    not minimized: %s\n", group.notes.no_plan);
+        if (group.notes.picture != NULL)
+            fprintf(out, "    picture: %s\n", group.notes.picture);
+    }
+}
+
+static void print_former_failures(FILE *out, struct farm_store *store)
+{
+    struct farm_rows rows;
+    struct farm_former_group group;
+    farm_former_groups_open(&rows, store);
+    for (bool first = true; farm_former_groups_next(&rows, &group); first = false) {
+        if (first)
+            fprintf(out, "\nfailures of the baseline that did not recur\n");
+        fprintf(out,
+                "  %s [%s]\n    %" PRIu64 " of its %" PRIu64
+                " runs were repeated and passed\n    %s\n",
+                group.signature, group.status, group.passed, group.runs, group.replay);
+    }
+}
+
+static void print_all_failures(FILE *out, struct farm_store *store)
+{
+    print_failures(out, store);
+    print_former_failures(out, store);
+}
+
+static void print_unused(FILE *out, const struct farm_summary *summary)
+{
+    for (struct sim_known_entry entry = {0}; sim_known_next_unused(&summary->known, &entry);)
+        fprintf(out, "%s:%u: unused, because no run failed like this: %s\n", summary->known_path,
+                entry.line, entry.text);
+}
+
+static void print_reason(FILE *out, const char *text)
+{
+    fprintf(out, "failed: %s\n", text);
+}
+
+static void print_text(FILE *out, const struct farm_summary *summary,
+                       const struct farm_coverage *coverage, struct farm_store *store)
+{
+    const struct farm_counts *counts = coverage->of[summary->scenario_count];
+    const bool is_own = strcmp(summary->machine, octo_machine_kv.name) != 0;
+    char seeds[FARM_SEEDS_TEXT_BYTES];
+
+    if (summary->never.probes[0] != '\0')
+        fprintf(out, FARM_NEVER_PROBES ": %s\n", summary->never.probes);
+    if (summary->never.commands[0] != '\0')
+        fprintf(out, FARM_NEVER_COMMANDS ": %s\n", summary->never.commands);
+    if (summary->never.warnings[0] != '\0')
+        fprintf(out, "warning: %s\n", summary->never.warnings);
+    print_unused(out, summary);
+    farm_report_scenarios(out, summary);
+    farm_cases_tell_failures(out, &summary->cases, print_reason);
+    if (summary->total.known != 0)
+        fprintf(out, "known failures: %" PRIu64 " of %" PRIu64 " failed runs\n",
+                summary->total.known, farm_tally_failed(&summary->total));
+    if (summary->seeds_earlier != 0)
+        fprintf(out, "%s\n", farm_seeds_text(summary, seeds));
+    if (!summary->complete)
+        fprintf(out, "\n%s\n", summary->progress);
+    print_skipped(out, summary);
+    /* What concerns a user's own state machine comes before the kernel's counters. */
+    if (is_own)
+        print_all_failures(out, store);
+    for (size_t i = 0; i < FARM_KIND_COUNT; i++)
+        print_counts(out, summary, farm_kind_order[i], &counts[farm_kind_order[i]]);
+    if (summary->cases.count != 0) {
+        fputc('\n', out);
+        farm_cases_print(out, summary);
+    }
+    if (!is_own)
+        print_all_failures(out, store);
+    fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
+}
+
+static bool writes_to_stdout(const struct farm_arguments *arguments)
+{
+    for (int form = 0; form < FARM_FORM_COUNT; form++) {
+        if (arguments->outputs[form] != NULL && strcmp(arguments->outputs[form], "-") == 0)
+            return true;
+    }
+    return false;
+}
+
+/* All forms are of one moment, though the farm may go on meanwhile: one read transaction. What
+ * could not be read makes no summary: it would look like one of runs that passed. */
+enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments *arguments)
+{
+    static struct farm_summary summary;
+    struct farm_coverage *coverage = NULL;
+    bool written = false;
+
+    if (!farm_store_execute(store, "BEGIN"))
+        return SIM_EXIT_HARNESS;
+    farm_summary_read(&summary, store);
+    if (!store->failed)
+        coverage = farm_coverage_read(&summary, store);
+    if (coverage != NULL) {
+        farm_sums_judge(&summary, coverage, store);
+        farm_cases_judge(&summary, store);
+        farm_never_read(&summary, coverage, store);
+    }
+    if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
+        summary.status = SIM_EXIT_HARNESS;
+    const enum sim_exit status = summary.status;
+    if (!store->failed) {
+        if (!arguments->quiet || status != SIM_EXIT_OK)
+            print_text(writes_to_stdout(arguments) ? stderr : stdout, &summary, coverage, store);
+        else if (summary.finished) /* A shard sees only some of the failures. */
+            print_unused(stderr, &summary);
+        written = farm_forms_write(arguments, &summary, store);
+    }
+    free(coverage);
+    farm_summary_free(&summary);
+    (void)farm_store_execute(store, "COMMIT");
+    return store->failed || !written ? SIM_EXIT_HARNESS : status;
+}

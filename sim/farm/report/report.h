@@ -1,0 +1,15 @@
+/* What a database of results comes to, as text. Private to sim/farm/. */
+#ifndef OCTO_SIM_FARM_REPORT_REPORT_H
+#define OCTO_SIM_FARM_REPORT_REPORT_H
+
+#include "sim/farm/database/summary.h"
+
+/* farm_report prints the summary unless arguments->quiet and nothing failed, writes the outputs
+ * that the arguments name, and returns the exit status. With an output on standard output the
+ * summary goes to standard error. */
+enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments *arguments);
+
+/* farm_report_scenarios prints the table of the scenarios, and what they did not meet. */
+void farm_report_scenarios(FILE *out, const struct farm_summary *summary);
+
+#endif

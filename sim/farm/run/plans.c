@@ -1,0 +1,115 @@
+#include "sim/farm/run/plans.h"
+
+#include "sim/main/run/plan_folder.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#define NAME_BYTES 72u /* of the part of a file's name that comes from the signature */
+
+bool farm_plans_check(const struct farm_arguments *arguments)
+{
+    const char *const folder = arguments->plans;
+
+    if (folder == NULL)
+        return true;
+    if (mkdir(folder, 0777) == 0 || errno == EEXIST) {
+        if (!sim_is_folder(folder))
+            errno = ENOTDIR;
+        else if (access(folder, R_OK | W_OK | X_OK) == 0)
+            return true;
+    }
+    farm_complain("cannot write plans to %s: %s", folder, strerror(errno));
+    return false;
+}
+
+char *farm_plan_read(const char *path)
+{
+    FILE *const file = fopen(path, "re");
+    char bytes[4096];
+
+    if (file == NULL)
+        return NULL;
+    sqlite3_str *const text = sqlite3_str_new(NULL);
+    for (size_t size; (size = fread(bytes, 1, sizeof bytes, file)) != 0;)
+        sqlite3_str_append(text, bytes, (int)size);
+    if (ferror(file) != 0)
+        sqlite3_str_reset(text);
+    (void)fclose(file);
+    return sqlite3_str_finish(text);
+}
+
+/* "machine: # seats are sold twice" becomes "machine-seats-are-sold-twice-". */
+static void name_make(const char *signature, char name[NAME_BYTES + 2])
+{
+    size_t used = 0;
+
+    for (const char *at = signature; *at != '\0' && used < NAME_BYTES; at++) {
+        if (isascii(*at) && isalnum(*at))
+            name[used++] = (char)tolower(*at);
+        else if (used > 0 && name[used - 1] != '-')
+            name[used++] = '-';
+    }
+    if (used > 0 && name[used - 1] != '-')
+        name[used++] = '-';
+    name[used] = '\0';
+}
+
+/* The file appears whole or not at all. */
+static bool file_write(const char *path, const char *text)
+{
+    char *const beside = sqlite3_mprintf("%s.%d.new", path, (int)getpid());
+    FILE *const file = beside != NULL ? fopen(beside, "we") : NULL;
+    bool good = file != NULL && fputs(text, file) >= 0;
+
+    good = file != NULL && fclose(file) == 0 && good && rename(beside, path) == 0;
+    if (!good)
+        farm_complain("cannot write %s: %s", path, strerror(errno));
+    if (!good && file != NULL)
+        (void)remove(beside);
+    sqlite3_free(beside);
+    return good;
+}
+
+char *farm_plan_keep(const char *folder, const char *signature, const char *text)
+{
+    char name[NAME_BYTES + 2];
+
+    name_make(signature, name);
+    char *const path =
+        sqlite3_mprintf("%s%s%s%08x.plan", folder, folder[strlen(folder) - 1] == '/' ? "" : "/",
+                        name, (unsigned)XXH64(text, strlen(text), 0));
+    if (path != NULL && file_write(path, text))
+        return path;
+    sqlite3_free(path);
+    return NULL;
+}
+
+const char *farm_plan_story(const char *text)
+{
+    const char *story = text;
+
+    for (const char *line = text; *line != '\0';) {
+        const bool is_comment = line[0] == '#' || line[0] == '\n';
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+        if (!is_comment)
+            story = line;
+    }
+    return story + strspn(story, "\n");
+}
+
+const char *farm_from_here(const char *path)
+{
+    static char relative[PATH_MAX];
+    const size_t size = getcwd(relative, sizeof relative) != NULL ? strlen(relative) : 0;
+
+    if (size < 2 || strncmp(path, relative, size) != 0 || path[size] != '/')
+        return path;
+    (void)snprintf(relative, sizeof relative, ".%s", path + size);
+    return relative;
+}

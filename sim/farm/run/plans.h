@@ -1,0 +1,26 @@
+/* --plans: the folder of regression tests in the user's repository. Private to sim/farm/. */
+#ifndef OCTO_SIM_FARM_RUN_PLANS_H
+#define OCTO_SIM_FARM_RUN_PLANS_H
+
+#include "sim/farm/database/store.h"
+
+/* farm_plans_check creates the folder of --plans if it is missing, so that a farm of hours does not
+ * end with a complaint. False: it cannot be written, and the function has complained. */
+bool farm_plans_check(const struct farm_arguments *arguments) OCTO_MUST_USE;
+
+/* farm_plan_read returns the text of a file, or NULL. Free it with sqlite3_free. */
+char *farm_plan_read(const char *path) OCTO_MUST_USE;
+
+/* farm_plan_keep writes a plan into the folder, and returns its path, or NULL after a complaint.
+ * Free it with sqlite3_free. The name consists of the signature and a hash of the text, so it never
+ * takes the place of another plan. */
+char *farm_plan_keep(const char *folder, const char *signature, const char *text) OCTO_MUST_USE;
+
+/* farm_plan_story returns the comments at the end of a plan's text, which tell its story. */
+const char *farm_plan_story(const char *text);
+
+/* farm_from_here returns "./REST" for a path below the working directory, and otherwise the path.
+ * The result is valid until the next call. */
+const char *farm_from_here(const char *path);
+
+#endif

@@ -1,0 +1,345 @@
+#include "sim/farm/run/pool.h"
+
+#include "sim/main/isolation/supervisor.h"
+#include "sim/main/isolation/isolate.h"
+#include "sim/farm/run/cpus.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define QUEUE_LENGTH 4u /* tasks a worker holds, so that it never waits for the next one */
+
+_Static_assert(FARM_JOBS_MAX <= SIM_WORKERS_MAX, "each job has a worker");
+
+struct worker {
+    uint32_t number;
+    uint64_t begin_ns;       /* when the first task of the queue began, at the latest */
+    struct farm_meter meter; /* of that task */
+    bool retried;            /* that task has already been killed once from outside */
+    uint32_t length;
+    struct farm_task queue[QUEUE_LENGTH];
+    enum farm_fate killed_for; /* 0: not by us */
+    struct farm_crash_cause {
+        enum farm_fate fate;
+        int signal;
+        uint64_t wall_ns;
+    } death;   /* in the first task of the queue, while that is being explained */
+    bool late; /* killed, but the run that it was for had ended: nobody's fate */
+};
+
+struct pool {
+    const struct farm_arguments *arguments;
+    const struct octo_machine *machine;
+    const struct farm_owner *owner;
+    struct sim_workers children;
+    struct worker workers[FARM_JOBS_MAX];
+    struct pollfd polled[FARM_JOBS_MAX];
+    struct farm_result result;
+    struct command_kinds *kinds; /* of each worker, in shared memory */
+    bool drained;                /* the owner has no more tasks */
+};
+
+/* ---- In the worker --------------------------------------------------------------------------- */
+
+static bool map_largest(const struct farm_arguments *arguments, struct sim_block *block)
+{
+    const struct octo_sim_options *largest = &arguments->scenarios[0].options;
+    for (uint32_t i = 1; i < arguments->scenario_count; i++) {
+        const struct octo_sim_options *options = &arguments->scenarios[i].options;
+        if (octo_world_bytes(options) > octo_world_bytes(largest))
+            largest = options;
+    }
+    return sim_block_map(block, largest, 0, NULL);
+}
+
+static enum farm_fate fate_of(const struct sim_outcome *outcome)
+{
+    const enum sim_exit status = sim_outcome_exit(outcome);
+    if (status == SIM_EXIT_OK)
+        return FARM_OK;
+    return status == SIM_EXIT_UNDECIDED ? FARM_UNDECIDED : FARM_BROKEN;
+}
+
+/* What a run is that used more than it may: the same whether it got to its end or was killed
+ * before, which depends on when the farm looked. The next run does not find these pages. */
+static void too_large(struct farm_result *result, const struct sim_block *block)
+{
+    result->fate = FARM_MEMORY;
+    result->outcome = (struct sim_outcome){.options = result->outcome.options,
+                                           .wall_ns = result->outcome.wall_ns};
+    (void)madvise(block->base, block->size, MADV_DONTNEED);
+}
+
+/* To explain a death, the run is made as octo-sim makes it: with a trap in place of the fatal call.
+ * The verdict is empty if there was no such call. */
+static bool run_explained(const struct pool *pool, const struct sim_block *block,
+                          const struct octo_sim_options *options, struct sim_outcome *outcome)
+{
+    static struct sim_program program;
+
+    program.machine = pool->machine;
+    kinds_watch(NULL);
+    sim_crash_probe(&program, options);
+    *outcome = (struct sim_outcome){.options = *options};
+    if (trap_get()->call.number == 0 && trap_get()->text.number == 0)
+        return true;
+    const bool made = sim_outcome_make(outcome, block, options, pool->machine, NULL);
+    (void)sim_crash_settle(outcome);
+    return made;
+}
+
+static bool run_task(const struct pool *pool, const struct sim_block *block,
+                     struct command_kinds *kinds, struct farm_result *result)
+{
+    struct octo_sim_options options = pool->arguments->scenarios[result->task.scenario].options;
+
+    octo_sim_options_seed(&options, result->task.seed);
+    if (result->task.explain)
+        return run_explained(pool, block, &options, &result->outcome);
+    kinds_watch(kinds);
+    do {
+        if (!sim_outcome_make(&result->outcome, block, &options, pool->machine, &result->pairs))
+            return false;
+    } while (kinds_broke_run(kinds));
+    result->kinds = *kinds;
+    return true;
+}
+
+/* Runs what comes over the socket until the farm is gone. */
+static void work(void *context, uint32_t number, int socket)
+{
+    const struct pool *pool = context;
+    static struct farm_result result;
+    struct sim_block block;
+    const struct rlimit none = {0, 0};
+    (void)setrlimit(RLIMIT_CORE, &none);
+    if (!map_largest(pool->arguments, &block))
+        _exit(SIM_EXIT_HARNESS);
+    while (sim_worker_receive(socket, &result.task, sizeof result.task)) {
+        if (!run_task(pool, &block, &pool->kinds[number], &result))
+            _exit(SIM_EXIT_HARNESS);
+        result.fate = fate_of(&result.outcome);
+        if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
+            too_large(&result, &block);
+        result.worker_cpu_ns = farm_cpu_ns(0);
+        sim_worker_send(socket, &result, sizeof result);
+    }
+}
+
+/* ---- In the farm ----------------------------------------------------------------------------- */
+
+/* The first task of the queue begins when the worker has used cpu_ns. */
+static void begin_task(const struct pool *pool, struct worker *worker, uint64_t cpu_ns)
+{
+    worker->begin_ns = sim_clock_ns();
+    worker->meter = farm_meter_start(pool->children.processes[worker->number], cpu_ns);
+}
+
+static bool start(struct pool *pool, struct worker *worker)
+{
+    worker->killed_for = 0;
+    worker->late = false;
+    if (!sim_worker_start(&pool->children, worker->number)) {
+        farm_complain("cannot start a worker: %s", strerror(errno));
+        return false;
+    }
+    begin_task(pool, worker, 0);
+    return true;
+}
+
+static void send_task(const struct pool *pool, const struct worker *worker, uint32_t place)
+{
+    sim_worker_send(pool->children.sockets[worker->number], &worker->queue[place],
+                    sizeof worker->queue[0]);
+}
+
+/* Fills the worker's queue. What cannot be sent is sent to its successor. */
+static void feed(struct pool *pool, struct worker *worker)
+{
+    /* Queued runs are still made when the time of --for is over, so the queue is short then. */
+    const uint32_t length = pool->arguments->for_ns != 0 ? 2 : QUEUE_LENGTH;
+    while (!pool->drained && worker->length < length) {
+        struct farm_task task = {.explain = false};
+        if (!pool->owner->next(pool->owner->context, &task)) {
+            pool->drained = true;
+            return;
+        }
+        if (worker->length == 0)
+            begin_task(pool, worker, worker->meter.begin_cpu_ns);
+        worker->queue[worker->length++] = task;
+        send_task(pool, worker, worker->length - 1);
+    }
+}
+
+static void shift(struct worker *worker)
+{
+    worker->late = worker->killed_for != 0;
+    worker->length--;
+    memmove(worker->queue, worker->queue + 1, worker->length * sizeof worker->queue[0]);
+    worker->retried = false;
+}
+
+/* What becomes of the run in which a worker ended. */
+static void blame(struct pool *pool, const struct worker *worker, struct octo_verdict verdict)
+{
+    struct farm_result *result = &pool->result;
+    *result = (struct farm_result){
+        .task = worker->queue[0], .fate = worker->death.fate, .signal = worker->death.signal};
+    result->outcome.options = pool->arguments->scenarios[result->task.scenario].options;
+    octo_sim_options_seed(&result->outcome.options, result->task.seed);
+    result->outcome.wall_ns = worker->death.wall_ns;
+    result->outcome.result.verdict = verdict;
+    pool->owner->result(pool->owner->context, result);
+}
+
+/* Only a crash or a loop in a user's callback has an explanation. */
+static bool deserves_explanation(const struct pool *pool, const struct worker *worker)
+{
+    struct sim_isolation isolation;
+    char error[SIM_ISOLATE_ERROR_BYTES];
+
+    if (!sim_isolation_read(&isolation, pool->machine, error) || !isolation.wanted)
+        return false;
+    return worker->death.fate == FARM_CRASH ||
+           (worker->death.fate == FARM_HANG &&
+            worker->meter.asleep_ns < pool->arguments->budget_ns / 2 &&
+            2 * isolation.limit_ns < pool->arguments->budget_ns);
+}
+
+/* A worker has died in the first task of its queue. */
+static void died(struct pool *pool, struct worker *worker, int status)
+{
+    if (!worker->queue[0].explain) {
+        const bool killed = worker->killed_for != 0;
+        worker->death = (struct farm_crash_cause){
+            .fate = killed ? worker->killed_for : FARM_CRASH,
+            .signal = !killed && WIFSIGNALED(status) ? WTERMSIG(status) : 0,
+            .wall_ns = sim_clock_ns() - worker->begin_ns};
+        worker->queue[0].explain = deserves_explanation(pool, worker);
+        if (worker->queue[0].explain)
+            return;
+    }
+    blame(pool, worker, (struct octo_verdict){.property = OCTO_PROPERTY_NONE});
+    shift(worker);
+}
+
+/* A scheduler that cancels a job signals its processes one by one, and may reach a worker first.
+ * That says nothing about the run, unless it happens again. */
+static bool deserves_retry(const struct worker *worker, int status)
+{
+    const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    return !worker->retried && worker->killed_for == 0 &&
+           (number == SIGKILL || number == SIGTERM || number == SIGHUP);
+}
+
+/* The worker is gone: its run, if it was in one, has a result, and the rest of its queue a new
+ * worker. */
+static bool replace(struct pool *pool, struct worker *worker)
+{
+    const int status = sim_worker_collect(&pool->children, worker->number);
+    if (WIFEXITED(status) && WEXITSTATUS(status) == SIM_EXIT_HARNESS) {
+        farm_complain("a worker cannot make worlds: is there memory left?");
+        return false;
+    }
+    if (worker->length != 0 && !worker->late && !kinds_broke_run(&pool->kinds[worker->number])) {
+        worker->retried = deserves_retry(worker, status);
+        if (!worker->retried)
+            died(pool, worker, status);
+    }
+    if (!start(pool, worker))
+        return false;
+    for (uint32_t i = 0; i < worker->length; i++)
+        send_task(pool, worker, i);
+    return true;
+}
+
+static bool hear(struct pool *pool, struct worker *worker)
+{
+    const int socket = pool->children.sockets[worker->number];
+
+    while (sim_worker_is_ready(socket, 0)) {
+        if (!sim_worker_receive(socket, &pool->result, sizeof pool->result))
+            return replace(pool, worker);
+        const uint64_t cpu_ns = pool->result.worker_cpu_ns;
+        if (pool->result.task.explain)
+            blame(pool, worker, pool->result.outcome.result.verdict);
+        else
+            pool->owner->result(pool->owner->context, &pool->result);
+        shift(worker);
+        begin_task(pool, worker, cpu_ns);
+    }
+    return true;
+}
+
+/* Ends what takes too long or too much; hear() then finds the worker gone. */
+static void watch(struct pool *pool, struct worker *worker)
+{
+    const pid_t process = pool->children.processes[worker->number];
+
+    if (worker->length == 0 || worker->killed_for != 0)
+        return;
+    if (farm_meter_read(&worker->meter) > pool->arguments->budget_ns)
+        worker->killed_for = FARM_HANG;
+    else if (farm_is_too_large(process, pool->arguments->memory_bytes))
+        worker->killed_for = FARM_MEMORY;
+    if (worker->killed_for != 0)
+        (void)kill(process, SIGKILL);
+}
+
+static bool serve(struct pool *pool)
+{
+    const uint32_t jobs = pool->arguments->jobs;
+    uint64_t looked_ns = sim_clock_ns();
+    for (;;) {
+        uint32_t busy = 0;
+        for (uint32_t i = 0; i < jobs; i++) {
+            feed(pool, &pool->workers[i]);
+            busy += pool->workers[i].length != 0;
+            pool->polled[i] = (struct pollfd){.fd = pool->children.sockets[i], .events = POLLIN};
+        }
+        if (busy == 0 || pool->owner->request(pool->owner->context) == FARM_STOP)
+            return true;
+        if (poll(pool->polled, jobs, FARM_LOOK_MS) < 0 && errno != EINTR)
+            return false;
+        for (uint32_t i = 0; i < jobs; i++) {
+            if (!hear(pool, &pool->workers[i]))
+                return false;
+        }
+        if (sim_clock_ns() - looked_ns < FARM_LOOK_MS * OCTO_MS)
+            continue;
+        looked_ns = sim_clock_ns();
+        for (uint32_t i = 0; i < jobs; i++)
+            watch(pool, &pool->workers[i]);
+    }
+}
+
+bool farm_pool_run(const struct farm_arguments *arguments, const struct octo_machine *machine,
+                   const struct farm_owner *owner)
+{
+    static struct pool pool;
+    bool good = true;
+    pool = (struct pool){.arguments = arguments,
+                         .machine = machine,
+                         .owner = owner,
+                         .children = {.work = work, .context = &pool}};
+    pool.kinds = sim_shared_map(arguments->jobs * sizeof *pool.kinds);
+    if (pool.kinds == NULL) {
+        farm_complain("cannot map shared memory: %s", strerror(errno));
+        return false;
+    }
+    for (uint32_t i = 0; i < arguments->jobs; i++)
+        pool.workers[i].number = i;
+    for (uint32_t i = 0; i < arguments->jobs && good; i++)
+        good = start(&pool, &pool.workers[i]);
+    good = good && serve(&pool);
+    for (uint32_t i = 0; i < arguments->jobs; i++)
+        (void)sim_worker_end(&pool.children, i);
+    sim_shared_unmap(pool.kinds, arguments->jobs * sizeof *pool.kinds);
+    return good;
+}
