@@ -207,6 +207,7 @@ static bool parse(struct history *history, const struct history_options *options
         return history_parse_edn(history, options);
     case HISTORY_FORMAT_LOG:
         return history_parse_log(history, options);
+    case HISTORY_FORMAT_JSON:
     case HISTORY_FORMAT_SEEN:
         break;
     }
