@@ -1,5 +1,7 @@
 octo_bench = executable('octo-bench', 'bench_reference.c', 'append.c', 'proposals.c', dependencies: sim,
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto)
+octo_bench_list_append = executable('octo-bench-list-append', 'list_append.c', dependencies: oracle,
+  c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto)
 octo_bench_resp = executable('octo-bench-resp', 'resp.c', dependencies: server,
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto)
 octo_bench_transport = executable('octo-bench-transport', 'transport.c', dependencies: server,

@@ -63,6 +63,8 @@ unit_tests = {
   'left_behind': [hook, vfs],
   'limits': [hook, kernel],
   'linearizable': [hook, oracle],
+  'list_append': [hook, oracle],
+  'list_append_random': [hook, oracle],
   'load': [kernel, declare_dependency(sources: files('../tools/load/answer.c', '../tools/load/histogram.c',
     '../tools/load/pace.c'))],
   'log': [hook, kernel],

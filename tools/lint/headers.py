@@ -31,7 +31,7 @@ LAYERS = {
     "tools": ["common/*", "kernel", "server", "server/*", "vfs", "oracle", "sim", "sim/farm", "sim/history",
               "sim/programs", "sim/view", "shim", "shim/*"],
     "examples": ["kernel", "kernel/ship", "sim", "sim/farm", "shim", "shim/journal"],
-    "bench": ["kernel", "kernel/wal", "server", "server/*", "vfs", "oracle", "sim", "shim"],
+    "bench": ["kernel", "kernel/wal", "server", "server/*", "vfs", "oracle", "oracle/history", "sim", "shim"],
     "fuzz": ["common*", "kernel*", "server*", "vfs*", "oracle*", "sim*", "shim*", "tools*"],
 }
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
