@@ -1,4 +1,4 @@
-/* octo-check: is what clients of a store saw linearizable? */
+/* octo-check: checks what the clients of a store saw against a model. */
 #include "common/command/command.h"
 #include "sim/history/history.h"
 
@@ -7,13 +7,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-enum {
-    EXIT_LINEARIZABLE = 0,
-    EXIT_BROKEN = 1,
-    EXIT_INPUT = 2,
-    EXIT_HARNESS = 3,
-    EXIT_UNDECIDED = 4
-};
+enum { EXIT_VALID = 0, EXIT_BROKEN = 1, EXIT_INPUT = 2, EXIT_HARNESS = 3, EXIT_UNDECIDED = 4 };
 
 /* Address space that the search leaves for the stack and for small allocations. */
 #define SPARE_BYTES (1u << 20)
@@ -23,16 +17,28 @@ enum {
 
 struct options {
     struct history_options history;
-    const char *format, *model, *refusal, *nil_read, *html;
+    struct octo_ops_options checks;
+    const char *format, *model, *refusal, *nil_read, *isolation, *consistency, *html;
     uint64_t steps, memory_bytes;
     bool json, quiet;
 };
 
 static const struct command_flag flags[] = {
-    {"format", 'f', "FORMAT", "octo, edn or log; by default detected from the content",
+    {"format", 'f', "FORMAT", "octo, edn, json or log; by default detected from the content",
      COMMAND_TEXT, COMMAND_INTO(struct options, format)},
-    {"model", 'm', "MODEL", "register, cas-register or kv; by default detected from the operations",
+    {"model", 'm', "MODEL",
+     "register, cas-register, kv, set, list-append, log, queue or lock; by default detected from "
+     "the operations",
      COMMAND_TEXT, COMMAND_INTO(struct options, model)},
+    {"isolation", 0, "LEVEL",
+     "for list-append: read-committed, snapshot-isolation, serializable or strict-serializable "
+     "(default)",
+     COMMAND_TEXT, COMMAND_INTO(struct options, isolation)},
+    {"consistency", 0, "LEVEL",
+     "for a set: eventual (default) counts stale reads; linearizable forbids them", COMMAND_TEXT,
+     COMMAND_INTO(struct options, consistency)},
+    {"duplicates", 0, "", "for a log or a queue: allow at-least-once delivery", COMMAND_SWITCH,
+     COMMAND_INTO(struct options, checks.duplicates)},
     {"initial", 0, "VALUE", "initial value of every key, in the file's syntax; by default none",
      COMMAND_TEXT, COMMAND_INTO(struct options, history.initial)},
     {"failed-cas", 0, "MEANING",
@@ -51,18 +57,18 @@ static const struct command_flag flags[] = {
      COMMAND_TEXT, COMMAND_INTO(struct options, html)},
     {"json", 0, "", "print one JSON object per file", COMMAND_SWITCH,
      COMMAND_INTO(struct options, json)},
-    {"quiet", 'q', "", "print nothing for linearizable histories", COMMAND_SWITCH,
+    {"quiet", 'q', "", "print nothing for valid histories", COMMAND_SWITCH,
      COMMAND_INTO(struct options, quiet)},
 };
 
 static const struct command command = {
     .name = "octo-check",
     .usage = "octo-check [FLAG]... FILE...",
-    .about = "Checks recorded client histories for linearizability: some order of all operations\n"
-             "must respect real time and explain every response. Reads histories from octo-load,\n"
-             "Jepsen (EDN and logs) and Porcupine. '-' is standard input.\n",
-    .notes = "Exit status: 0 all are linearizable; 1 one is not; 2 bad usage or bad input; 3 the\n"
-             "program failed; 4 undecided (out of steps or memory). See octo-check(1).\n",
+    .about = "Checks recorded client histories: registers for linearizability, transactions for\n"
+             "isolation, and sets, logs, queues and locks for their guarantees. Reads histories\n"
+             "from octo-sim, octo-load, Jepsen and Porcupine. '-' is standard input.\n",
+    .notes = "Exit status: 0 all are valid; 1 one is not; 2 bad usage or bad input; 3 the program\n"
+             "failed; 4 undecided (too little evidence, steps or memory). See octo-check(1).\n",
     .flags = flags,
     .flag_count = sizeof flags / sizeof flags[0],
     .words_max = 1u << 20,
@@ -70,8 +76,8 @@ static const struct command command = {
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
-static const char *const formats[] = {"", "octo", "edn", "log", NULL};
-static const char *const models[] = {"", "register", "cas-register", "kv", NULL};
+static const char *const formats[] = {"", "octo", "edn", "log", "json", NULL};
+static const char *const consistencies[] = {"", "eventual", "linearizable", NULL};
 static const char *const refusals[] = {"", "nothing", "different", NULL};
 static const char *const nil_reads[] = {"", "absent", "unwritten", "nothing", NULL};
 
@@ -96,10 +102,19 @@ static bool choose(const char *flag, const char *word, const char *const *names,
 
 static bool options_settle(struct options *options)
 {
-    uint32_t format, model, refusal, nil_read;
+    uint32_t format, model, refusal, nil_read, isolation, consistency;
+    const char *name = options->model;
 
+    if (name != NULL && (strcmp(name, "bank") == 0 || strcmp(name, "rw-register") == 0)) {
+        command_complain(&command, "the model %s cannot be checked; see --help", name);
+        return false;
+    }
+    if (name != NULL && strcmp(name, "mutex") == 0) /* Jepsen's name */
+        name = history_model_names[HISTORY_MODEL_LOCK];
     if (!choose("format", options->format, formats, &format) ||
-        !choose("model", options->model, models, &model) ||
+        !choose("model", name, history_model_names, &model) ||
+        !choose("isolation", options->isolation, history_isolation_names, &isolation) ||
+        !choose("consistency", options->consistency, consistencies, &consistency) ||
         !choose("failed-cas", options->refusal, refusals, &refusal) ||
         !choose("nil-read", options->nil_read, nil_reads, &nil_read))
         return false;
@@ -107,6 +122,9 @@ static bool options_settle(struct options *options)
     options->history.model = (enum history_model)model;
     options->history.refusal = (enum history_refusal)refusal;
     options->history.nil_read = (enum history_nil_read)nil_read;
+    options->checks.isolation =
+        isolation == 0 ? OCTO_STRICT_SERIALIZABLE : (enum octo_isolation)isolation;
+    options->checks.linearizable = strcmp(consistencies[consistency], "linearizable") == 0;
     return true;
 }
 
@@ -132,17 +150,25 @@ static int refuse(const struct options *options, const char *path, const struct 
     return history->out_of_memory ? EXIT_UNDECIDED : EXIT_INPUT;
 }
 
-static void print_json(const char *path, const struct history *history,
-                       const struct history_judgement *judgement)
+static struct octo_json json_begin(const char *path, const struct history *history, int status)
 {
-    static const char *const verdicts[] = {"", "ok", "broken", "undecided"};
+    static const char *const verdicts[] = {
+        [EXIT_VALID] = "ok", [EXIT_BROKEN] = "broken", [EXIT_UNDECIDED] = "undecided"};
     struct octo_json object = octo_json_to(stdout);
 
     octo_json_text(&object, "file", path);
-    octo_json_text(&object, "verdict", verdicts[judgement->verdict]);
+    octo_json_text(&object, "verdict", verdicts[status]);
     octo_json_text(&object, "format", formats[history->format]);
-    octo_json_text(&object, "model", models[history->model]);
+    octo_json_text(&object, "model", history_model_names[history->model]);
     octo_json_number(&object, "operations", history->count);
+    return object;
+}
+
+static void print_json(const char *path, const struct history *history,
+                       const struct history_judgement *judgement, int status)
+{
+    struct octo_json object = json_begin(path, history, status);
+
     octo_json_number(&object, "steps", judgement->steps);
     if (judgement->count > 0)
         explain_json(&object, history, judgement);
@@ -156,7 +182,7 @@ static void print_text(const char *path, const struct history *history,
     static const char *const verdicts[] = {"", "linearizable", "not linearizable", "undecided"};
 
     (void)printf("%s: %s (%s, %u operations)\n", path, verdicts[judgement->verdict],
-                 models[history->model], history->count);
+                 history_model_names[history->model], history->count);
     if (judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED)
         (void)printf("  The search ran out of steps or memory: raise --steps or %s.\n",
                      limited ? "the memory limit of the process" : "--memory");
@@ -164,15 +190,63 @@ static void print_text(const char *path, const struct history *history,
         explain_text(stdout, history, judgement);
 }
 
+/* The level at which a history is checked, or NULL if its model has only one. */
+static const char *level_of(const struct history *history, const struct octo_ops_options *checks)
+{
+    if (history->model == HISTORY_MODEL_LIST_APPEND)
+        return history_isolation_names[checks->isolation];
+    if (history->model == HISTORY_MODEL_SET)
+        return checks->linearizable ? "linearizable" : "eventual";
+    if (history->model == HISTORY_MODEL_LOCK)
+        return NULL;
+    return checks->duplicates ? "at-least-once" : "exactly-once";
+}
+
+static void print_finding_json(const char *path, const struct history *history, const char *level,
+                               const struct octo_ops_finding *finding, int status)
+{
+    struct octo_json object = json_begin(path, history, status);
+
+    octo_json_text(&object, "level", level);
+    octo_json_number(&object, "checked", finding->checked);
+    if (history->model == HISTORY_MODEL_SET)
+        octo_json_number(&object, "stale_reads", finding->stale_reads);
+    if (finding->verdict != OCTO_OPS_VALID)
+        explain_finding_json(&object, history, finding);
+    octo_json_line(&object);
+}
+
+static void print_finding(const char *path, const struct history *history, const char *level,
+                          const struct octo_ops_finding *finding)
+{
+    static const char *const verdicts[] = {"", "valid", "not valid: ", "undecided"};
+
+    (void)printf("%s: %s%s (%s%s%s, %u operations", path, verdicts[finding->verdict],
+                 finding->verdict == OCTO_OPS_VIOLATED ? finding->anomaly : "",
+                 history_model_names[history->model], level != NULL ? ", " : "",
+                 level != NULL ? level : "", history->count);
+    if (finding->stale_reads > 0 && finding->verdict == OCTO_OPS_VALID)
+        (void)printf(", %u stale read%s", finding->stale_reads,
+                     finding->stale_reads > 1 ? "s" : "");
+    (void)puts(")");
+    if (finding->verdict == OCTO_OPS_VALID)
+        return;
+    (void)printf("  %s\n", finding->why);
+    history_finding_print(stdout, history, finding, 4, NULL, NULL);
+}
+
+/* Either `judgement` or `finding` is NULL. */
 static bool write_page(const char *path, const struct options *options,
-                       const struct history *history, const struct history_judgement *judgement)
+                       const struct history *history, const struct history_judgement *judgement,
+                       const struct octo_ops_finding *finding)
 {
     const char *const slash = strrchr(path, '/');
     const struct view_about about = {.title = slash == NULL ? path : slash + 1, .whole = true};
     struct view *const view = view_create();
 
     errno = ENOMEM;
-    bool wrote = view != NULL && explain_picture(view, history, judgement);
+    bool wrote = view != NULL && (finding != NULL ? explain_finding_picture(view, history, finding)
+                                                  : explain_picture(view, history, judgement));
     FILE *const out = wrote ? fopen(options->html, "w") : NULL;
     wrote = out != NULL && view_page(view, &about, out);
     if (out != NULL)
@@ -209,26 +283,79 @@ static size_t judge(const struct history *history, const struct options *options
     return size;
 }
 
-static int check(const char *path, const struct options *options, void **memory)
+static int check_registers(const char *path, const struct options *options,
+                           const struct history *history, void **memory)
 {
-    static const int exits[] = {EXIT_HARNESS, EXIT_LINEARIZABLE, EXIT_BROKEN, EXIT_UNDECIDED};
-    struct history history = {.text = NULL};
+    static const int exits[] = {EXIT_HARNESS, EXIT_VALID, EXIT_BROKEN, EXIT_UNDECIDED};
     struct history_judgement judgement;
-
-    if (!history_load(&history, path) || !history_parse(&history, &options->history)) {
-        const int status = refuse(options, path, &history);
-        history_free(&history);
-        return status;
-    }
-    const bool limited = judge(&history, options, memory, &judgement) < options->memory_bytes;
-    if (options->json)
-        print_json(path, &history, &judgement);
-    else if (!options->quiet || judgement.verdict != OCTO_LINEARIZABLE)
-        print_text(path, &history, &judgement, limited);
+    const bool limited = judge(history, options, memory, &judgement) < options->memory_bytes;
     int status = exits[judgement.verdict];
-    if (options->html != NULL && !write_page(path, options, &history, &judgement))
+
+    if (options->json)
+        print_json(path, history, &judgement, status);
+    else if (!options->quiet || status != EXIT_VALID)
+        print_text(path, history, &judgement, limited);
+    if (options->html != NULL && !write_page(path, options, history, &judgement, NULL))
         status = EXIT_HARNESS;
     history_judgement_free(&judgement);
+    return status;
+}
+
+static int check_ops(const char *path, const struct options *options, const struct history *history)
+{
+    static const int exits[] = {EXIT_HARNESS, EXIT_VALID, EXIT_BROKEN, EXIT_UNDECIDED};
+    const char *const level = level_of(history, &options->checks);
+    struct octo_ops_finding finding;
+
+    history_find(history, &options->checks, options->memory_bytes, &finding);
+    if (finding.verdict == OCTO_OPS_VALID && finding.checked == 0) {
+        finding.verdict = OCTO_OPS_UNDECIDED;
+        (void)snprintf(finding.why, sizeof finding.why,
+                       "too few operations succeeded to show an anomaly");
+    }
+    int status = exits[finding.verdict];
+    if (options->json)
+        print_finding_json(path, history, level, &finding, status);
+    else if (!options->quiet || status != EXIT_VALID)
+        print_finding(path, history, level, &finding);
+    if (options->html != NULL && !write_page(path, options, history, NULL, &finding))
+        status = EXIT_HARNESS;
+    history_finding_free(&finding);
+    return status;
+}
+
+/* A level that the model does not have is refused, so that nobody believes that it was checked. */
+static bool flags_fit(const struct options *options, struct history *history)
+{
+    const enum history_model model = history->model;
+    const char *flag = NULL;
+
+    if (options->isolation != NULL && model != HISTORY_MODEL_LIST_APPEND)
+        flag = "isolation";
+    else if (options->consistency != NULL && model != HISTORY_MODEL_SET &&
+             (history_has_ops(history) || !options->checks.linearizable))
+        flag = "consistency";
+    else if (options->checks.duplicates && model != HISTORY_MODEL_LOG &&
+             model != HISTORY_MODEL_QUEUE)
+        flag = "duplicates";
+    if (flag != NULL)
+        (void)snprintf(history->error, sizeof history->error, "--%s does not apply to the model %s",
+                       flag, history_model_names[model]);
+    return flag == NULL;
+}
+
+static int check(const char *path, const struct options *options, void **memory)
+{
+    struct history history = {.text = NULL};
+    int status;
+
+    if (!history_load(&history, path) || !history_parse(&history, &options->history) ||
+        !flags_fit(options, &history))
+        status = refuse(options, path, &history);
+    else if (history_has_ops(&history))
+        status = check_ops(path, options, &history);
+    else
+        status = check_registers(path, options, &history, memory);
     history_free(&history);
     return status;
 }
@@ -245,7 +372,7 @@ static int check_all(const struct options *options, const struct command_given *
 {
     void *memory = mmap(NULL, KEPT_BYTES, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    int status = EXIT_LINEARIZABLE;
+    int status = EXIT_VALID;
 
     if (memory == MAP_FAILED) {
         command_complain(&command, "there is not enough memory to start");
@@ -270,7 +397,7 @@ int main(int argc, char **argv)
         return EXIT_HARNESS;
     const enum command_verdict verdict = command_parse(&command, argc, argv, &options, &given);
     if (verdict == COMMAND_SHOWN)
-        status = EXIT_LINEARIZABLE;
+        status = EXIT_VALID;
     else if (verdict == COMMAND_RUN && given.word_count == 0)
         command_complain(&command, "wants the file of a history, or '-'; see --help");
     else if (verdict == COMMAND_RUN && options.html != NULL && given.word_count > 1)

@@ -47,6 +47,8 @@ struct octo_op {
     enum octo_op_function function;
     enum octo_op_outcome outcome;
     bool final; /* A final read must contain all that was acknowledged before its invocation. */
+    bool
+        drains; /* This dequeue repeats until the queue is empty. As INFO it may remove anything. */
     uint32_t process;            /* Processes are numbered from 0, without gaps. */
     uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
     int64_t value;  /* the element that is added, sent or enqueued; the offset of a poll */

@@ -1,108 +1,11 @@
 /* Calls and answers become operations. */
 #include "sim/history/events.h"
-#include "sim/history/edn_value.h"
+#include "sim/history/finding.h"
+#include "sim/history/ops.h"
 #include "sim/history/order.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- Words ----------------------------------------------------------------------------------- */
-
-/* The name in a keyword, a symbol or a string. */
-static struct history_slice name_of(const struct history *history, struct history_slice word)
-{
-    if (word.size > 0 && history->text[word.at] == ':')
-        return (struct history_slice){word.at + 1, word.size - 1};
-    if (word.size > 1 && history->text[word.at] == '"')
-        return (struct history_slice){word.at + 1, word.size - 2};
-    return word;
-}
-
-uint8_t events_type(const struct history *history, struct history_slice word)
-{
-    static const char *const names[] = {
-        [EVENT_INVOKE] = "invoke",
-        [EVENT_OK] = "ok",
-        [EVENT_FAIL] = "fail",
-        [EVENT_INFO] = "info",
-    };
-
-    word = name_of(history, word);
-    for (int type = EVENT_INVOKE; type <= EVENT_INFO; type++) {
-        if (history_is(history, word, names[type]))
-            return (uint8_t)type;
-    }
-    return 0;
-}
-
-static const struct function {
-    const char *name;
-    uint8_t kind;
-    bool is_kv;
-} functions[] = {
-    {"read", OCTO_HISTORY_READ, false},
-    {"write", OCTO_HISTORY_WRITE, false},
-    {"cas", OCTO_HISTORY_CAS, false},
-    {"get", OCTO_HISTORY_READ, true},
-    {"put", OCTO_HISTORY_WRITE, true},
-    {"append", OCTO_HISTORY_APPEND, true},
-    {"delete", OCTO_HISTORY_DELETE, true},
-    {"set", OCTO_HISTORY_WRITE, false},
-    {"compare-and-set", OCTO_HISTORY_CAS, false},
-    {NULL, 0, false},
-};
-
-static const struct function *function_of(const struct history *history, struct history_slice word)
-{
-    const struct function *function = functions;
-
-    word = name_of(history, word);
-    while (function->name != NULL && !history_is(history, word, function->name))
-        function++;
-    return function;
-}
-
-uint8_t events_kind(const struct history *history, struct history_slice word)
-{
-    return function_of(history, word)->kind;
-}
-
-bool events_refuse_kind(struct history *history, uint32_t at, struct history_slice word)
-{
-    char shown[HISTORY_SHOWN_BYTES];
-
-    return history_refuse(history, at,
-                          "%s is no operation that can be judged: read, write, cas, get, put, "
-                          "append and delete are",
-                          word.size == 0 ? "an event without :f"
-                                         : history_shown(history, word, shown));
-}
-
-static uint64_t process_of(const struct history *history, const struct event *event)
-{
-    return octo_hash(history->text + event->process.at, event->process.size, 0);
-}
-
-bool events_add(struct history *history, struct events *events, const struct event *event,
-                struct history_slice function)
-{
-    if (event->kind == 0)
-        return table_put(&events->others, process_of(history, event), event->at + 1) ||
-               history_exhausted(history);
-    events->has_kv |= function_of(history, function)->is_kv;
-    events->has_cas |= event->kind == OCTO_HISTORY_CAS;
-    if (events->count == events->capacity) {
-        const uint32_t capacity = events->capacity + events->capacity / 4 + 1024;
-        struct event *items = realloc(events->items, capacity * sizeof *items);
-        if (items == NULL)
-            return history_exhausted(history);
-        events->items = items;
-        events->capacity = capacity;
-    }
-    events->items[events->count] = *event;
-    events->count++;
-    return true;
-}
 
 void events_drop(struct events *events)
 {
@@ -294,26 +197,15 @@ static bool wanted_set(struct pairing *pairing, const struct event *event,
 static bool call(struct pairing *pairing, const struct event *event, uint64_t moment)
 {
     struct history *history = pairing->history;
-    const uint64_t process = process_of(history, event);
+    const uint64_t process = events_process(history, event);
     const struct octo_history_operation *pending = pending_of(pairing, process);
     struct history_slice key;
     const struct history_slice value = value_split(pairing, event, &key);
     struct history_source *source = NULL;
-    const uint32_t other = table_get(&pairing->events->others, process);
-    char shown[HISTORY_SHOWN_BYTES];
 
-    if (other != 0)
-        return history_refuse(history, other - 1,
-                              "process %s is a client, but this function of it cannot be checked",
-                              history_shown(history, event->process, shown));
-    if (pending != NULL) {
-        return history_refuse(
-            history, event->at,
-            "process %s calls again, and has no answer yet to its call in line "
-            "%u: an :info must stand between them",
-            history_shown(history, event->process, shown),
-            history_line(history, history->sources[pending - history->operations].called));
-    }
+    if (pending != NULL)
+        return events_refuse_pairing(history, event,
+                                     &history->sources[pending - history->operations]);
     struct octo_history_operation *operation = history_add(history, &source);
     if (operation == NULL || !table_put(&pairing->last, process, history->count))
         return history_exhausted(history);
@@ -405,22 +297,13 @@ static bool succeed(struct pairing *pairing, const struct event *event,
 static bool answer(struct pairing *pairing, const struct event *event, uint64_t moment)
 {
     struct history *history = pairing->history;
-    struct octo_history_operation *operation = pending_of(pairing, process_of(history, event));
-    char shown[HISTORY_SHOWN_BYTES];
+    struct octo_history_operation *operation = pending_of(pairing, events_process(history, event));
 
     if (operation == NULL)
-        return history_refuse(
-            history, event->at,
-            "process %s has an answer here, but no call that waits for one: is the "
-            "beginning missing?",
-            history_shown(history, event->process, shown));
+        return events_refuse_pairing(history, event, NULL);
     struct history_source *source = &history->sources[operation - history->operations];
     if (event->kind != operation->kind)
-        return history_refuse(
-            history, event->at,
-            "process %s has an answer here to another operation than it called in "
-            "line %u",
-            history_shown(history, event->process, shown), history_line(history, source->called));
+        return events_refuse_pairing(history, event, source);
     operation->returned = event->type == EVENT_INFO ? OCTO_NEVER : moment;
     source->answered = event->at;
     if (event->type == EVENT_OK)
@@ -435,30 +318,6 @@ static bool answer(struct pairing *pairing, const struct event *event, uint64_t 
 }
 
 /* ---- All of them ----------------------------------------------------------------------------- */
-
-static void model_see(struct history *history, const struct events *events,
-                      const struct history_options *options)
-{
-    history->model = options->model;
-    if (history->model != HISTORY_MODEL_SEEN)
-        return;
-    history->model = events->has_kv    ? HISTORY_MODEL_KV
-                     : events->has_cas ? HISTORY_MODEL_CAS_REGISTER
-                                       : HISTORY_MODEL_REGISTER;
-}
-
-static bool model_check(struct history *history, const struct events *events)
-{
-    for (uint32_t i = 0; i < events->count; i++) {
-        const struct event *event = &events->items[i];
-        if (event->kind == OCTO_HISTORY_CAS && history->model == HISTORY_MODEL_REGISTER)
-            return history_refuse(history, event->at,
-                                  "a register has no cas: --model cas-register");
-        if (event->kind == OCTO_HISTORY_APPEND && history->model != HISTORY_MODEL_KV)
-            return history_refuse(history, event->at, "a register has no append: --model kv");
-    }
-    return true;
-}
 
 /* A key-value store has no difference between an empty key and none: deletes write "". What was
  * called and never answered is unknown. */
@@ -503,24 +362,20 @@ static enum history_nil_read nil_read_of(const struct history *history, enum his
 {
     if (given == HISTORY_NIL_READ_NOTHING)
         return given;
-    const bool unwritten =
-        given == HISTORY_NIL_READ_UNWRITTEN ||
-        (given == HISTORY_NIL_READ_SEEN && history->format == HISTORY_FORMAT_EDN);
+    const bool unwritten = given == HISTORY_NIL_READ_UNWRITTEN ||
+                           (given == HISTORY_NIL_READ_SEEN && history_has_maps(history));
     return unwritten && history->model != HISTORY_MODEL_KV && history->initial.text != NULL
                ? HISTORY_NIL_READ_UNWRITTEN
                : HISTORY_NIL_READ_ABSENT;
 }
 
-bool events_settle(struct history *history, struct events *events,
-                   const struct history_options *options)
+static bool registers_settle(struct history *history, const struct events *events,
+                             const struct history_options *options)
 {
     struct pairing pairing = {.history = history, .events = events};
 
-    model_see(history, events, options);
-    bool good = model_check(history, events) && events_order(history, events);
-    if (good)
-        shape_see(&pairing);
-    good = good && textual_see(&pairing) && initial_set(&pairing, options->initial);
+    shape_see(&pairing);
+    bool good = textual_see(&pairing) && initial_set(&pairing, options->initial);
     pairing.nil_read = nil_read_of(history, options->nil_read);
     pairing.refuses =
         options->refusal == HISTORY_REFUSAL_DIFFERENT ||
@@ -536,6 +391,20 @@ bool events_settle(struct history *history, struct events *events,
     table_free(&pairing.textual);
     table_free(&pairing.last);
     table_free(&pairing.written);
+    return good;
+}
+
+bool events_settle(struct history *history, struct events *events,
+                   const struct history_options *options)
+{
+    bool good =
+        events_model_settle(history, events, options->model) && events_order(history, events);
+
+    if (good && history_has_ops(history) && options->initial != NULL)
+        good = history_refuse(history, 0, "the model %s starts empty, and takes no initial value",
+                              history_model_names[history->model]);
+    good = good && (history_has_ops(history) ? ops_settle(history, events)
+                                             : registers_settle(history, events, options));
     events_drop(events);
     return good;
 }

@@ -1,5 +1,6 @@
 /* Why a history is not linearizable: an order that goes as far as any, and what stops it. */
 #include "sim/history/explain.h"
+#include "sim/history/lines.h"
 #include "sim/history/reader.h"
 
 #include <inttypes.h>
@@ -198,48 +199,6 @@ static void need_make(const struct history *history, const struct history_judgem
     free(held.bytes);
 }
 
-/* ---- Lines ----------------------------------------------------------------------------------- */
-
-/* Offsets of the ends of lines, for as many look-ups as there are operations. */
-struct lines {
-    const struct history *history;
-    uint32_t *ends; /* NULL: there was no memory for them */
-    uint32_t count;
-};
-
-static struct lines lines_make(const struct history *history)
-{
-    struct lines lines = {.history = history};
-    const char *const end = history->text + history->size;
-
-    for (const char *at = history->text; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; at++)
-        lines.count++;
-    lines.ends = malloc((lines.count + (size_t)1) * sizeof *lines.ends);
-    lines.count = 0;
-    if (lines.ends == NULL)
-        return lines;
-    for (const char *at = history->text; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; at++)
-        lines.ends[lines.count++] = (uint32_t)(at - history->text);
-    return lines;
-}
-
-static uint32_t line_of(const struct lines *lines, uint32_t offset)
-{
-    uint32_t low = 0;
-    uint32_t high = lines->count;
-
-    if (lines->ends == NULL)
-        return history_line(lines->history, offset);
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (lines->ends[middle] < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low + 1;
-}
-
 /* ---- For people ------------------------------------------------------------------------------ */
 
 static void print_operation(FILE *out, const struct history *history, const struct lines *lines,
@@ -249,9 +208,9 @@ static void print_operation(FILE *out, const struct history *history, const stru
     char client[HISTORY_SHOWN_BYTES];
     char text[TEXT_BYTES];
 
-    (void)fprintf(out, "    line %-7" PRIu32 " client %-5s %s\n", line_of(lines, source->called),
-                  history_shown(history, source->client, client),
-                  operation_text(history, number, text));
+    (void)fprintf(
+        out, "    line %-7" PRIu32 " client %-5s %s\n", history_lines_find(lines, source->called),
+        history_shown(history, source->client, client), operation_text(history, number, text));
 }
 
 static bool writes(const struct octo_history_operation *operation, struct octo_history_value value)
@@ -280,7 +239,7 @@ static void print_writers(FILE *out, const struct history *history,
             continue;
         if (found < WRITERS_MAX)
             (void)fprintf(out, "%s%" PRIu32, found == 0 ? "  Written in line " : ", ",
-                          line_of(lines, history->sources[number].called));
+                          history_lines_find(lines, history->sources[number].called));
         found++;
     }
     for (uint32_t i = 0; i < history->failure_count && found == 0; i++) {
@@ -288,7 +247,7 @@ static void print_writers(FILE *out, const struct history *history,
         if (failure->operation.key != operation->key || !writes(&failure->operation, value))
             continue;
         (void)fprintf(out, "  Written only in line %" PRIu32 ", and that failed",
-                      line_of(lines, failure->called));
+                      history_lines_find(lines, failure->called));
         found++;
     }
     if (found == 0 && appended)
@@ -307,7 +266,7 @@ static void print_hint(FILE *out, const struct history *history,
 
     if (history->format == HISTORY_FORMAT_OCTO || judgement->verdict != OCTO_NOT_LINEARIZABLE)
         return;
-    if (blocked->outcomes == OCTO_OUTCOME_MISSING && history->format == HISTORY_FORMAT_EDN)
+    if (blocked->outcomes == OCTO_OUTCOME_MISSING && history_has_maps(history))
         (void)fputs("  If nil stands for an unknown value, use --nil-read nothing.\n", out);
     if (blocked->outcomes == OCTO_OUTCOME_OK && judgement->explained == 0 &&
         history->initial.text == NULL)
@@ -321,7 +280,7 @@ void explain_text(FILE *out, const struct history *history,
     const uint32_t explained = judgement->explained;
     const uint32_t hidden = explained > SHOWN_LAST ? explained - SHOWN_LAST : 0;
     const bool keyed = source->key.size > 0;
-    struct lines lines = lines_make(history);
+    struct lines lines = history_lines_make(history);
     char key[HISTORY_SHOWN_BYTES];
     struct need need;
 
@@ -340,7 +299,7 @@ void explain_text(FILE *out, const struct history *history,
                   need.holds);
     if (source->answered != source->called)
         (void)fprintf(out, " Its answer is in line %" PRIu32 ".",
-                      line_of(&lines, source->answered));
+                      history_lines_find(&lines, source->answered));
     (void)fputc('\n', out);
     print_writers(out, history, judgement, &lines);
     print_hint(out, history, judgement);
@@ -353,7 +312,7 @@ void explain_json(struct octo_json *object, const struct history *history,
                   const struct history_judgement *judgement)
 {
     const struct history_source *source = &history->sources[judgement->blocked];
-    struct lines lines = lines_make(history);
+    struct lines lines = history_lines_make(history);
     uint64_t *order = malloc((judgement->explained + (size_t)1) * sizeof *order);
     char text[TEXT_BYTES];
     struct need need;
@@ -363,13 +322,13 @@ void explain_json(struct octo_json *object, const struct history *history,
                    source->key.size == 0 ? NULL : history_shown(history, source->key, text));
     octo_json_number(object, "key_operations", judgement->count);
     for (uint32_t i = 0; i < judgement->explained && order != NULL; i++)
-        order[i] = line_of(&lines, history->sources[judgement->order[i]].called);
+        order[i] = history_lines_find(&lines, history->sources[judgement->order[i]].called);
     octo_json_numbers(object, "order", order, order == NULL ? 0 : judgement->explained);
     octo_json_text(object, "holds", need.holds);
     octo_json_text(object, "operation", operation_text(history, judgement->blocked, text));
     octo_json_text(object, "client", history_shown(history, source->client, text));
-    octo_json_number(object, "called_line", line_of(&lines, source->called));
-    octo_json_number(object, "answered_line", line_of(&lines, source->answered));
+    octo_json_number(object, "called_line", history_lines_find(&lines, source->called));
+    octo_json_number(object, "answered_line", history_lines_find(&lines, source->answered));
     octo_json_text(object, "needs", need.needs);
     free(order);
     free(lines.ends);
@@ -423,7 +382,7 @@ bool explain_picture(struct view *view, const struct history *history,
 {
     const bool some = judgement->count > 0;
     const uint32_t count = some ? judgement->count : history->count;
-    struct lines lines = lines_make(history);
+    struct lines lines = history_lines_make(history);
     uint32_t *places = malloc((history->count + (size_t)1) * sizeof *places);
     uint32_t blocked = UINT32_MAX;
     bool good = places != NULL && lines.ends != NULL;
@@ -436,7 +395,8 @@ bool explain_picture(struct view *view, const struct history *history,
         const uint32_t number = some ? judgement->operations[i] : i;
         if (some && number == judgement->blocked)
             blocked = i;
-        good = picture_add(view, history, number, line_of(&lines, history->sources[number].called),
+        good = picture_add(view, history, number,
+                           history_lines_find(&lines, history->sources[number].called),
                            places[number]);
     }
     free(places);

@@ -1,4 +1,4 @@
-/* Why a history is not linearizable, for people and for programs. */
+/* Why a history is not valid, for people and for programs. */
 #ifndef OCTO_SIM_HISTORY_EXPLAIN_H
 #define OCTO_SIM_HISTORY_EXPLAIN_H
 
@@ -18,5 +18,12 @@ void explain_json(struct octo_json *object, const struct history *history,
  * of them. False: no memory. */
 bool explain_picture(struct view *view, const struct history *history,
                      const struct history_judgement *judgement) OCTO_MUST_USE;
+
+/* The same for a finding (finding.h). The members are anomaly, why, cycle and citations. The view
+ * gets the operations of the cited key, or of the first one, with the citations numbered. */
+void explain_finding_json(struct octo_json *object, const struct history *history,
+                          const struct octo_ops_finding *finding);
+bool explain_finding_picture(struct view *view, const struct history *history,
+                             const struct octo_ops_finding *finding) OCTO_MUST_USE;
 
 #endif

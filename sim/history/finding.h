@@ -18,7 +18,7 @@ static inline bool history_has_ops(const struct history *history)
 }
 
 /* history_find runs the checker of the history's model. An isolation of 0 means strict
- * serializability. It takes up to `memory_bytes` from the heap while it runs; if that is not
+ * serializability. It takes up to `memory_bytes` of memory while it runs; if that is not
  * enough, the verdict is undecided. The `op` of a citation is an index into history->ops and
  * history->sources. history_finding_free frees the citations. */
 void history_find(const struct history *history, const struct octo_ops_options *options,
@@ -31,8 +31,8 @@ typedef void history_locator(const void *context, const struct history_source *s
                              char text[HISTORY_LOCATION_BYTES]);
 
 /* history_finding_print writes the cited operations, each with its role or with the edge to the
- * next one, in lines that are indented by `indent` spaces. It does not write finding->why. If
- * `locate` is NULL, a location is a line number and a process. */
+ * next one, in lines that are indented by `indent` spaces. It writes at most 40, and not
+ * finding->why. If `locate` is NULL, a location is a line number and a process. */
 void history_finding_print(FILE *out, const struct history *history,
                            const struct octo_ops_finding *finding, int indent,
                            history_locator *locate, const void *context);

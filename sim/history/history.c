@@ -1,7 +1,8 @@
 /* A history from its text: which format it is in, and its operations in the order of their calls.
  */
 #include "sim/history/appends.h"
-#include "sim/history/reader.h"
+#include "sim/history/finding.h"
+#include "sim/history/ops.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,7 @@ void history_free(struct history *history)
         free(history->places);
         history->places = next;
     }
+    ops_free(history);
     free(history->text);
     free(history->operations);
     free(history->sources);
@@ -72,6 +74,15 @@ static char byte_behind(const struct history *history, uint32_t at)
     return (char)(at < history->size ? history->text[at] : '\0');
 }
 
+static bool is_json(const struct history *history, uint32_t at)
+{
+    if (history->text[at] == '[')
+        at++;
+    while (at < history->size && strchr(" \t\r\n", history->text[at]) != NULL)
+        at++;
+    return at < history->size && history->text[at] == '{' && byte_behind(history, at + 1) == '"';
+}
+
 static enum history_format format_see(const struct history *history, struct history_slice line)
 {
     static const char octo[] = "octo-history";
@@ -80,20 +91,13 @@ static enum history_format format_see(const struct history *history, struct hist
 
     if (line.size >= size && memcmp(text, octo, size) == 0)
         return HISTORY_FORMAT_OCTO;
+    if (is_json(history, line.at))
+        return HISTORY_FORMAT_JSON;
     if (text[0] == '{' || text[0] == '(' || text[0] == '#')
         return HISTORY_FORMAT_EDN;
     if (text[0] == '[' && strchr("{(#;]", byte_behind(history, line.at + 1)) != NULL)
         return HISTORY_FORMAT_EDN; /* and not "[jepsen worker 3] ..." */
     return HISTORY_FORMAT_LOG;
-}
-
-static bool is_json(const struct history *history, uint32_t at)
-{
-    if (history->text[at] == '[')
-        at++;
-    while (at < history->size && strchr(" \t\r\n", history->text[at]) != NULL)
-        at++;
-    return at < history->size && history->text[at] == '{' && byte_behind(history, at + 1) == '"';
 }
 
 /* ---- Order ----------------------------------------------------------------------------------- */
@@ -204,10 +208,10 @@ static bool parse(struct history *history, const struct history_options *options
     case HISTORY_FORMAT_OCTO:
         return history_parse_octo(history, options);
     case HISTORY_FORMAT_EDN:
+    case HISTORY_FORMAT_JSON:
         return history_parse_edn(history, options);
     case HISTORY_FORMAT_LOG:
         return history_parse_log(history, options);
-    case HISTORY_FORMAT_JSON:
     case HISTORY_FORMAT_SEEN:
         break;
     }
@@ -220,16 +224,19 @@ bool history_parse(struct history *history, const struct history_options *option
 
     if (line.size == 0)
         return history_refuse(history, 0, "is empty: nothing to judge");
-    if (is_json(history, line.at))
-        return history_refuse(history, line.at,
-                              "is JSON: octo-check reads its own format, Jepsen's EDN and its log");
     history->format =
         options->format == HISTORY_FORMAT_SEEN ? format_see(history, line) : options->format;
-    if (!parse(history, options) || !failures_keep(history))
+    if (history->format != HISTORY_FORMAT_JSON && is_json(history, line.at))
+        return history_refuse(history, line.at, "is JSON: use --format json");
+    if (history->format == HISTORY_FORMAT_OCTO && options->model >= HISTORY_MODEL_SET)
+        return history_refuse(history, line.at, "the Octo format has only the model kv");
+    if (!parse(history, options))
         return false;
     if (history->count == 0)
         return history_refuse(history, line.at, "has no operation: nothing to judge");
-    if (!compact(history) && !sort(history))
+    if (history_has_ops(history))
+        return true;
+    if (!failures_keep(history) || (!compact(history) && !sort(history)))
         return false;
     return appends_place(history) || history_exhausted(history);
 }

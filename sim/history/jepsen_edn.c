@@ -1,5 +1,6 @@
 /* Jepsen's EDN: a map an event, in one vector (history.edn of Knossos) or one after the other (of
- * Jepsen, and Porcupine's key-value histories). */
+ * Jepsen, and Porcupine's key-value histories). Jepsen's JSON is read as EDN with strings in place
+ * of keywords. */
 #include "sim/history/edn.h"
 #include "sim/history/events.h"
 
@@ -37,7 +38,8 @@ static uint64_t number_of(const struct history *history, struct history_slice fo
 
 /* The members of a map that say something here. */
 struct members {
-    struct history_slice type, function, process, client, client_id, key, value, index, time, error;
+    struct history_slice type, function, process, client, client_id, key, value, index, time, error,
+        final, first;
 };
 
 static bool members_read(struct reading *reading, struct members *members)
@@ -46,16 +48,18 @@ static bool members_read(struct reading *reading, struct members *members)
         const char *name;
         size_t member;
     } rows[] = {
-        {":type", offsetof(struct members, type)},
-        {":f", offsetof(struct members, function)},
-        {":process", offsetof(struct members, process)},
-        {":value", offsetof(struct members, value)},
-        {":key", offsetof(struct members, key)},
-        {":index", offsetof(struct members, index)},
-        {":time", offsetof(struct members, time)},
-        {":error", offsetof(struct members, error)},
-        {":clientid", offsetof(struct members, client_id)},
-        {":client", offsetof(struct members, client)},
+        {"type", offsetof(struct members, type)},
+        {"f", offsetof(struct members, function)},
+        {"process", offsetof(struct members, process)},
+        {"value", offsetof(struct members, value)},
+        {"key", offsetof(struct members, key)},
+        {"index", offsetof(struct members, index)},
+        {"time", offsetof(struct members, time)},
+        {"error", offsetof(struct members, error)},
+        {"final?", offsetof(struct members, final)},
+        {"first", offsetof(struct members, first)},
+        {"clientid", offsetof(struct members, client_id)},
+        {"client", offsetof(struct members, client)},
     };
 
     const char closing = edn_enter(&reading->edn);
@@ -69,17 +73,31 @@ static bool members_read(struct reading *reading, struct members *members)
         const enum edn_form value = edn_next(&reading->edn, &form);
         if (value == EDN_END || value == EDN_BROKEN)
             return refuse_form(reading);
+        if (!events_is_named(reading->history, name))
+            continue;
+        const struct history_slice word = events_name(reading->history, name);
         for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-            if (!history_is(reading->history, name, rows[i].name))
+            if (!history_is(reading->history, word, rows[i].name))
                 continue;
             struct history_slice *member = (void *)((char *)members + rows[i].member);
             if (member->size > 0)
-                return history_refuse(reading->history, name.at, "an event has %s twice",
+                return history_refuse(reading->history, name.at, "an event has :%s twice",
                                       rows[i].name);
             *member = form;
             break;
         }
     }
+}
+
+/* Elle's histories may omit :f and :process. A list of lists is then a transaction. */
+static bool is_transaction(const struct history *history, struct history_slice value)
+{
+    struct edn edn = {.text = history->text, .at = value.at, .end = value.at + value.size};
+
+    if (edn_peek(&edn) != EDN_LIST)
+        return false;
+    (void)edn_enter(&edn);
+    return edn_peek(&edn) == EDN_LIST;
 }
 
 static bool event_read(struct reading *reading)
@@ -102,13 +120,19 @@ static bool event_read(struct reading *reading)
         .at = at,
         .type = events_type(history, members.type),
         .has_reason = members.error.size > 0 && !history_is(history, members.error, "nil"),
+        .is_final = history_is(history, members.final, "true"),
+        .kind = members.function.size == 0 && is_transaction(history, members.value)
+                    ? EVENT_OPS + OCTO_OP_TXN
+                    : events_kind(history, members.function),
     };
-    if (event.process.size == 0)
-        return history_refuse(history, at, "an event without :process");
-    if (history_is(history, event.process, ":nemesis"))
+    const bool named = events_is_named(history, event.process);
+    if (named && history_is(history, events_name(history, event.process), "nemesis"))
         return true;
-    event.kind = events_kind(history, members.function);
-    if (event.kind == 0 && history->text[event.process.at] != ':')
+    if (event.process.size == 0 && event.kind != EVENT_OPS + OCTO_OP_TXN)
+        return history_refuse(history, at, "an event without :process");
+    event.is_first = event.type == EVENT_FAIL && members.first.size > 0;
+    event.value = event.is_first ? members.first : event.value;
+    if (event.kind == 0 && !named)
         return events_refuse_kind(history, at, members.function);
     if (event.kind != 0 && event.type == 0)
         return history_refuse(history, at, "%s is no :type: :invoke, :ok, :fail and :info are",
@@ -153,12 +177,45 @@ static bool events_read(struct reading *reading)
     }
 }
 
+/* Without its colons, and with nil for null, JSON is EDN. Every offset stays the same. */
+static bool json_convert(struct history *history)
+{
+    char *const end = history->text + history->size;
+
+    for (char *at = history->text; at < end; at++) {
+        switch (*at) {
+        case '"':
+            for (at++; at < end && *at != '"'; at++)
+                at += *at == '\\' && at + 1 < end;
+            if (at == end)
+                return true; /* The EDN reader reports it. */
+            break;
+        case ':':
+            *at = ' ';
+            break;
+        case 'n':
+            if (strncmp(at, "null", 4) == 0)
+                memcpy(at, (const char[]){'n', 'i', 'l', ' '}, 4);
+            break;
+        case ';':
+        case '#':
+        case '^':
+        case '\\':
+            return history_refuse(history, (uint32_t)(at - history->text),
+                                  "JSON has no '%c' outside of strings", *at);
+        default:
+            break;
+        }
+    }
+    return true;
+}
+
 bool history_parse_edn(struct history *history, const struct history_options *options)
 {
     struct reading reading = {.history = history,
                               .edn = {.text = history->text, .at = 0, .end = history->size}};
 
-    if (events_read(&reading))
+    if ((history->format != HISTORY_FORMAT_JSON || json_convert(history)) && events_read(&reading))
         return events_settle(history, &reading.events, options);
     events_drop(&reading.events);
     return false;

@@ -1,6 +1,6 @@
-/* Recorded histories of clients, read for the search of oracle/history/linearizable.h.
+/* Recorded histories of clients, read for the checkers in oracle/history/.
  *
- * Octo's own format (write.h), Jepsen's EDN and Jepsen's log; docs/histories.md says what each may
+ * Octo's own format (write.h), and Jepsen's EDN, JSON and log; docs/histories.md says what each may
  * contain and how it is understood.
  */
 #ifndef OCTO_SIM_HISTORY_READ_H

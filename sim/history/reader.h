@@ -18,6 +18,16 @@ bool history_exhausted(struct history *history);
 const char *history_shown(const struct history *history, struct history_slice slice,
                           char out[HISTORY_SHOWN_BYTES]);
 
+/* history_excerpt does the same for a buffer of `out_size` bytes, which is more than four. */
+void history_excerpt(const struct history *history, struct history_slice slice, char *out,
+                     size_t out_size);
+
+/* history_has_maps says whether each event is a map, as in EDN and JSON. */
+static inline bool history_has_maps(const struct history *history)
+{
+    return history->format == HISTORY_FORMAT_EDN || history->format == HISTORY_FORMAT_JSON;
+}
+
 /* history_is: whether a part of the text is this word. */
 static inline bool history_is(const struct history *history, struct history_slice slice,
                               const char *word)

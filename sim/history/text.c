@@ -57,11 +57,11 @@ bool history_exhausted(struct history *history)
     return refuse_file(history, "there is not enough memory to read the history");
 }
 
-const char *history_shown(const struct history *history, struct history_slice slice,
-                          char out[HISTORY_SHOWN_BYTES])
+void history_excerpt(const struct history *history, struct history_slice slice, char *out,
+                     size_t out_size)
 {
     static const char more[] = "...";
-    const uint32_t room = HISTORY_SHOWN_BYTES - sizeof more;
+    const size_t room = out_size - sizeof more;
     uint32_t size = (uint32_t)octo_min_u64(slice.size, room);
 
     while (size < slice.size && size > 0 &&
@@ -74,6 +74,12 @@ const char *history_shown(const struct history *history, struct history_slice sl
     memcpy(out + size, more, sizeof more);
     if (size == slice.size)
         out[size] = '\0';
+}
+
+const char *history_shown(const struct history *history, struct history_slice slice,
+                          char out[HISTORY_SHOWN_BYTES])
+{
+    history_excerpt(history, slice, out, HISTORY_SHOWN_BYTES);
     return out;
 }
 
