@@ -1,7 +1,7 @@
-/* A recorded history, of whatever format: any bytes give operations that the search takes, or one
+/* A recorded history, of whatever format: any bytes give operations that a checker takes, or one
  * line that says what is wrong. */
 #include "fuzz/replay.h"
-#include "sim/history/judge.h"
+#include "sim/history/history.h"
 
 #include <stdalign.h>
 #include <stdlib.h>
@@ -47,6 +47,42 @@ static void judge(const struct history *history)
     history_judgement_free(&judgement);
 }
 
+static void discard(void *sink, const char *bytes, size_t size)
+{
+    (void)sink;
+    (void)bytes;
+    (void)size;
+}
+
+/* The size of the input selects the options. */
+static void find(const struct history *history, size_t size)
+{
+    const struct octo_ops_options options = {.isolation = (enum octo_isolation)(size % 5),
+                                             .linearizable = size % 3 == 0,
+                                             .duplicates = size % 3 == 1};
+    struct octo_json object = {.put = discard};
+    struct octo_ops_finding finding;
+    FILE *const out = fopen("/dev/null", "w");
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct octo_op *op = &history->ops[i];
+        octo_assert(op->completed > op->invoked);
+        octo_assert((op->outcome == OCTO_OP_INFO) == (op->completed == OCTO_OP_NEVER));
+        slice_check(history, history->sources[i].value);
+        slice_check(history, history->sources[i].expected);
+    }
+    history_find(history, &options, SCRATCH_BYTES, &finding);
+    octo_assert((finding.verdict == OCTO_OPS_VALID) == (finding.why[0] == '\0'));
+    octo_assert((finding.verdict == OCTO_OPS_VIOLATED) == (finding.anomaly != NULL));
+    for (uint32_t i = 0; i < finding.citation_count; i++)
+        octo_assert(finding.citations[i].op < history->count);
+    octo_assert(out != NULL);
+    history_finding_print(out, history, &finding, 2, NULL, NULL);
+    explain_finding_json(&object, history, &finding);
+    (void)fclose(out);
+    history_finding_free(&finding);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     const struct history_options options = {.initial = size % 4 == 0 ? "0" : NULL};
@@ -56,18 +92,46 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     octo_assert(text != NULL);
     if (size > 0)
         memcpy(text, bytes, size);
-    if (history_take(&history, text, size) && history_parse(&history, &options)) {
+    if (!history_take(&history, text, size) || !history_parse(&history, &options)) {
+        octo_assert(history.error[0] != '\0');
+    } else if (history_has_ops(&history)) {
+        find(&history, size);
+    } else {
         operations_check(&history);
         judge(&history);
-    } else {
-        octo_assert(history.error[0] != '\0');
     }
     history_free(&history);
     return 0;
 }
 
+static void workload_seeds(const char *directory)
+{
+    SEED_TEXT(directory, "set",
+              "0 :invoke :add [1 :a]\n1 :invoke :add [1 2]\n0 :ok :add\n1 :info :add\n"
+              "0 :invoke :read [1 nil]\n0 :ok :read [1 #{:a 2}]\n"
+              "0 :invoke :read [1 nil] :final\n0 :ok :read [1 [2]]\n");
+    SEED_TEXT(directory, "transactions",
+              "[{\"type\":\"invoke\",\"value\":[[\"r\",1,null],[\"append\",2,1]],\"process\":0},\n"
+              "{\"type\":\"invoke\",\"value\":[[\"r\",2,null],[\"append\",1,1]],\"process\":1},\n"
+              "{\"type\":\"ok\",\"value\":[[\"r\",1,[]],[\"append\",2,1]],\"process\":0},\n"
+              "{\"type\":\"ok\",\"value\":[[\"r\",2,[1]],[\"append\",1,1]],\"process\":1,"
+              "\"final?\":true}]");
+    SEED_TEXT(directory, "polls",
+              "0 :invoke :send 7\n1 :invoke :send 8\n0 :ok :send 1\n1 :ok :send 3\n"
+              "0 :invoke :poll 0\n0 :fail :poll {:first 1}\n0 :invoke :poll 1\n"
+              "0 :ok :poll [[1 7] [3 8]]\n0 :invoke :poll 4\n0 :ok :poll []\n");
+    SEED_TEXT(directory, "queue",
+              "0 :invoke :enqueue 1\n0 :ok :enqueue 1\n0 :invoke :enqueue 2\n0 :ok :enqueue 2\n"
+              "1 :invoke :dequeue\n0 :invoke :drain\n0 :ok :drain [2]\n1 :ok :dequeue 1\n");
+    SEED_TEXT(directory, "lock",
+              "0 :invoke :acquire\n1 :invoke :acquire\n0 :ok :acquire\n0 :invoke :release\n"
+              "1 :ok :acquire\n0 :ok :release\n2 :invoke :acquire\n2 :ok :acquire 5\n"
+              "1 :invoke :release\n1 :info :release\n");
+}
+
 void fuzz_seeds(const char *directory)
 {
+    workload_seeds(directory);
     SEED_TEXT(directory, "octo",
               "octo-history 1\n# six clients\n1 1 2 set k a%20b = ok\n1 3 4 get k = -\n"
               "2 3 9 append k c = 4\n1 5 6 cas k % x = no\n2 10 - del k = ?\n"

@@ -49,6 +49,7 @@ unit_tests = {
   'server_peer_table': [hook, server],
   'server_snapshots': [hook, server],
   'history': [hook, history],
+  'history_ops': [hook, oracle],
   'identity': [hook, vfs],
   'image': [hook, oracle],
   'image_segments': [hook, oracle],
@@ -328,6 +329,8 @@ if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit
 test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
   '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
   'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], kwargs: usual)
+test('octo-check-workloads', python, args: [runner, files('cli/test_octo_check_workloads.py'), octo_check],
+  suite: 'cli', kwargs: usual)
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'slow'],
   kwargs: usual)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],

@@ -127,7 +127,7 @@ static void overlap_report(struct lock *lock, uint32_t first, uint32_t second, u
     const uint32_t release = lock->holds[first].release;
 
     octo_checker_cite(checker, first, "acquires the lock%s",
-                      release == OCTO_OP_NEVER ? ", and its process never releases it" : "");
+                      release == OCTO_OP_NEVER ? ", and no release by its process succeeds" : "");
     octo_checker_cite(checker, foreigner, "succeeds, although its process does not hold the lock");
     octo_checker_cite(checker, second, "acquires the lock too");
     octo_checker_cite(checker, release, "is the first holder's release, and begins after that");

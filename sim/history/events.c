@@ -397,8 +397,7 @@ static bool registers_settle(struct history *history, const struct events *event
 bool events_settle(struct history *history, struct events *events,
                    const struct history_options *options)
 {
-    bool good =
-        events_model_settle(history, events, options->model) && events_order(history, events);
+    bool good = events_model_settle(history, events, options) && events_order(history, events);
 
     if (good && history_has_ops(history) && options->initial != NULL)
         good = history_refuse(history, 0, "the model %s starts empty, and takes no initial value",

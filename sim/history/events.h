@@ -85,6 +85,7 @@ bool events_refuse_pairing(struct history *history, const struct event *event,
 
 /* events_model_settle sets the history's model, and removes the events of processes that are not
  * clients. It refuses the history if a client uses a function of another model. */
-bool events_model_settle(struct history *history, struct events *events, enum history_model given);
+bool events_model_settle(struct history *history, struct events *events,
+                         const struct history_options *options);
 
 #endif

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#define NO_BANKS "this is a history of a bank, which cannot be checked"
+
 /* ---- Words ----------------------------------------------------------------------------------- */
 
 uint8_t events_type(const struct history *history, struct history_slice word)
@@ -75,7 +77,7 @@ bool events_refuse_kind(struct history *history, uint32_t at, struct history_sli
     char shown[HISTORY_SHOWN_BYTES];
 
     if (history_is(history, events_name(history, word), "transfer"))
-        return history_refuse(history, at, "this is a history of a bank, which cannot be checked");
+        return history_refuse(history, at, NO_BANKS);
     return history_refuse(history, at,
                           "%s is no operation that can be judged: read, write, cas, get, put, "
                           "append, delete, txn, add, send, poll, enqueue, dequeue, drain, acquire "
@@ -175,6 +177,21 @@ static enum history_model model_detect(const struct history *history, const stru
                           : HISTORY_MODEL_REGISTER;
 }
 
+/* Reads of maps that nobody writes are the balances of a bank. */
+static bool is_bank(const struct history *history, const struct events *events)
+{
+    bool balances = false;
+
+    for (uint32_t i = 0; i < events->count; i++) {
+        const struct event *event = &events->items[i];
+        if (event->kind != OCTO_HISTORY_READ)
+            return false;
+        balances = balances || (event->type == EVENT_OK && event->value.size > 0 &&
+                                history->text[event->value.at] == '{');
+    }
+    return balances;
+}
+
 static bool is_in_model(const struct history *history, uint8_t kind)
 {
     if (!history_has_ops(history))
@@ -197,12 +214,17 @@ static bool model_refuse(struct history *history, const struct event *event)
                           history_model_names[model_of(event->kind)]);
 }
 
-bool events_model_settle(struct history *history, struct events *events, enum history_model given)
+bool events_model_settle(struct history *history, struct events *events,
+                         const struct history_options *options)
 {
     char shown[HISTORY_SHOWN_BYTES];
     uint32_t kept = 0;
 
-    history->model = given != HISTORY_MODEL_SEEN ? given : model_detect(history, events);
+    history->model =
+        options->model != HISTORY_MODEL_SEEN ? options->model : model_detect(history, events);
+    if (options->model == HISTORY_MODEL_SEEN && options->initial == NULL &&
+        is_bank(history, events))
+        return history_refuse(history, events->items[0].at, NO_BANKS);
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         const bool same_family = !history_has_ops(history) && event->kind < EVENT_OPS;
