@@ -5,11 +5,19 @@ _octo_check()
     COMPREPLY=()
     case $previous in
     -f | --format)
-        mapfile -t COMPREPLY < <(compgen -W 'octo edn log' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W 'octo edn json log' -- "$word")
         return
         ;;
     -m | --model)
-        mapfile -t COMPREPLY < <(compgen -W 'register cas-register kv' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W 'register cas-register kv set list-append log queue lock' -- "$word")
+        return
+        ;;
+    --isolation)
+        mapfile -t COMPREPLY < <(compgen -W 'read-committed snapshot-isolation serializable strict-serializable' -- "$word")
+        return
+        ;;
+    --consistency)
+        mapfile -t COMPREPLY < <(compgen -W 'eventual linearizable' -- "$word")
         return
         ;;
     --failed-cas)
@@ -29,8 +37,8 @@ _octo_check()
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '-f --format -m --model --initial --failed-cas --nil-read
-            --steps --memory --html --json -q --quiet -h --help --version' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W '-f --format -m --model --isolation --consistency --duplicates
+            --initial --failed-cas --nil-read --steps --memory --html --json -q --quiet -h --help --version' -- "$word")
     else
         compopt -o filenames
         mapfile -t COMPREPLY < <(compgen -f -- "$word")

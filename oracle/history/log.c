@@ -311,7 +311,8 @@ void octo_check_log(const struct octo_ops *history, const struct octo_ops_option
         !octo_elements_collect(&log.checker, &log.elements, OCTO_OP_SEND) || !log_init(&log) ||
         !records_collect(&log) || !octo_checker_last_read(&log.checker, OCTO_OP_POLL, &last))
         return;
-    for (uint32_t i = 0; i < history->count; i++) {
+    /* The last poll that lacks a record tells whether it is lost, or was only skipped. */
+    for (uint32_t i = history->count; i-- > 0;) {
         const struct octo_op *const op = &history->ops[i];
         if (op_succeeded(op, OCTO_OP_POLL) &&
             !poll_check(&log, i, op->final || (i == last.op && last.final)))

@@ -168,5 +168,6 @@ bool explain_finding_picture(struct view *view, const struct history *history,
     }
     free(cited);
     free(lines.ends);
-    return good && view_judge(view, results[finding->verdict], finding->why, marked);
+    return good &&
+           view_judge(view, results[finding->verdict], finding->anomaly, finding->why, marked);
 }

@@ -374,7 +374,7 @@ static bool picture_judge(struct view *view, const struct history *history,
                        " operations; what must come next needs %s, and there is %s",
                        judgement->explained, judgement->count, need.needs, need.holds);
     }
-    return view_judge(view, results[judgement->verdict], why, blocked);
+    return view_judge(view, results[judgement->verdict], "linearizable", why, blocked);
 }
 
 bool explain_picture(struct view *view, const struct history *history,

@@ -34,12 +34,13 @@ bool view_operation(struct view *view, const struct view_operation *operation)
     return true;
 }
 
-bool view_judge(struct view *view, const char *result, const char *why, uint32_t blocked)
+bool view_judge(struct view *view, const char *result, const char *property, const char *why,
+                uint32_t blocked)
 {
     const bool broken = strcmp(result, "broken") == 0;
 
-    (void)snprintf(view->verdict, sizeof view->verdict, "%s%s%s%s", result,
-                   broken ? " linearizable" : "", why[0] == '\0' ? "" : ": ", why);
+    (void)snprintf(view->verdict, sizeof view->verdict, "%s%s%s%s%s", result, broken ? " " : "",
+                   broken ? property : "", why[0] == '\0' ? "" : ": ", why);
     if (blocked >= view->lines.count)
         return !view->failed;
     view->verdict_event = view_line_at(view, blocked)->event;

@@ -40,10 +40,11 @@ struct view_operation {
 };
 
 /* view_operation takes one; they come sorted by when they were asked. view_judge says what the
- * history came to: result ("ok", "broken", "undecided"), why, and which operation, from 0, cannot
- * be placed (UINT32_MAX: none). False: no memory. */
+ * history came to: result ("ok", "broken", "undecided"), the property if it is broken, why, and
+ * which operation, from 0, cannot be placed (UINT32_MAX: none). False: no memory. */
 bool view_operation(struct view *view, const struct view_operation *operation);
-bool view_judge(struct view *view, const char *result, const char *why, uint32_t blocked);
+bool view_judge(struct view *view, const char *result, const char *property, const char *why,
+                uint32_t blocked);
 
 /* What the trace does not say. */
 struct view_about {

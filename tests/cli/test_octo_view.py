@@ -173,6 +173,11 @@ class Runs(FolderCase):
         self.assertEqual((made.head["verdict"]["result"], made.head["verdict"]["line"]), ("broken", 2))
         self.assertEqual(made.head["verdict"]["property"], "linearizable")
         self.assertIn("needs a", made.head["verdict"]["why"])
+        history.write_text("".join(f"0 :invoke {event}\n0 :ok {event}\n" for event in (":add 1", ":add 2", ":read nil")))
+        self.assertEqual(execute(CHECK, "--html", page, history).returncode, 1)
+        made = Page(page.read_text())
+        self.assertEqual(made["order.place"], (0, NONE, 1))
+        self.assertEqual((made.head["verdict"]["property"], made.head["verdict"]["line"]), ("lost", 2))
 
     def test_a_farm_links_its_failures(self):
         (self.home / "it's one.yaml").write_text("name: mine\nsummary: A test\nnodes: 3\noperations: 20\n"
