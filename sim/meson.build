@@ -56,6 +56,7 @@ sim_sources = files(
   'main/report/cases.c',
   'main/run/confirm.c',
   'main/isolation/supervisor.c',
+  'main/isolation/child.c',
   'main/isolation/crash_cause.c',
   'main/run/determinism.c',
   'main/run/plan_folder.c',

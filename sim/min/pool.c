@@ -280,7 +280,8 @@ static void work(void *context, uint32_t job, int socket)
     struct order *order = pool->orders[job];
 
     (void)signal(SIGPROF, SIG_DFL); /* ends a replay that takes too long */
-    sim_isolate_silence(&order->death);
+    sim_child_silence();
+    sim_crash_cause_watch(&order->death, NULL);
     sim_crash_cause_limit(isolation.limit_ns, false);
     sim_isolate_call(work_loop, &(struct work){pool, order, socket});
 }

@@ -4,17 +4,15 @@
  * The images are in a sparse file in memory, which the workers of a farm and the trials of a
  * minimizer inherit. Each number of nodes has a region of it, with a header and then the image of
  * each node. */
+#include "sim/main/isolation/child.h"
 #include "sim/plan.h"
 #include "sim/programs/state.h"
 #include "sim/programs/tracer/storage.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define IMAGE_BYTES (1ull << 36)
@@ -112,18 +110,16 @@ static void region_lock(const struct octo_world *world)
 /* The child holds the lock, so that nobody else writes before it has ended. */
 static void maker_run(const struct octo_world *world)
 {
-    const pid_t parent = getpid(), child = fork();
+    const pid_t child = sim_child_fork();
 
     if (child == 0) {
-        if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL) == 0 && getppid() == parent) {
-            region_lock(world);
-            if (!header_read(world, &(struct header){.written = false}))
-                images_make(world);
-        }
+        region_lock(world);
+        if (!header_read(world, &(struct header){.written = false}))
+            images_make(world);
         _exit(0);
     }
-    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR) {
-    }
+    if (child > 0)
+        (void)sim_child_wait(child);
 }
 
 /* ---- Using them ------------------------------------------------------------------------------ */

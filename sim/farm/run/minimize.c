@@ -5,11 +5,10 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "sim/main/isolation/child.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/farm/run/cpus.h"
 #include "sim/farm/run/plans.h"
@@ -88,13 +87,10 @@ typedef int (*program_main)(int argc, char **argv, const struct octo_machine *ma
 static _Noreturn void child_main(const struct maker *maker, program_main program,
                                  const struct job *job, const char *const *extra)
 {
-    const struct rlimit no_core = {0, 0};
     char *words[WORDS_MAX + EXTRA_WORDS];
 
-    (void)setrlimit(RLIMIT_CORE, &no_core);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     int count = words_split(job->replay, words);
-    if (!is_harmless(words, count) || freopen("/dev/null", "w", stdout) == NULL) {
+    if (!is_harmless(words, count)) {
         fputs("the replay command has unexpected arguments\n", stderr);
         _exit(SIM_EXIT_HARNESS);
     }
@@ -137,19 +133,17 @@ static int run_child(struct maker *maker, program_main program, const struct job
 {
     int status = 0;
     FILE *errors = tmpfile();
-    (void)fflush(NULL);
-    const pid_t child = errors == NULL ? -1 : fork();
+    const pid_t child = errors == NULL ? -1 : sim_child_fork();
     if (child == 0) {
         (void)setpgid(0, 0);
+        sim_child_silence();
         (void)dup2(fileno(errors), STDERR_FILENO);
         child_main(maker, program, job, extra);
     }
     const char *reason = child < 0 ? strerror(errno) : watch(maker, child);
     if (child > 0) {
-        (void)kill(child, SIGKILL);
         (void)kill(-child, SIGKILL); /* the minimizer's own workers */
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-            continue;
+        status = sim_child_kill(child);
     }
     if (reason == NULL && WIFSIGNALED(status))
         reason = strsignal(WTERMSIG(status));

@@ -6,14 +6,10 @@
 #include "common/command/command.h"
 
 #include <errno.h>
-#include <execinfo.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -71,45 +67,6 @@ bool sim_isolation_read(struct sim_isolation *isolation, const struct octo_machi
 
 /* ---- Children -------------------------------------------------------------------------------- */
 
-pid_t sim_isolate_fork(struct sim_crash_cause *death)
-{
-    const pid_t parent = getpid();
-    struct sigaction children;
-    void *frame;
-
-    (void)backtrace(&frame, 1); /* its first call loads a library, which a dying process cannot */
-    if (sigaction(SIGCHLD, NULL, &children) == 0 && children.sa_handler == SIG_IGN)
-        (void)signal(SIGCHLD, SIG_DFL); /* otherwise the child's status is discarded */
-    *death = (struct sim_crash_cause){.cause = 0};
-    (void)fflush(NULL);
-    const pid_t child = fork();
-    if (child == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() != parent)
-        (void)raise(SIGKILL);
-    return child;
-}
-
-int sim_isolate_wait(pid_t child)
-{
-    int status = SIGKILL; /* if another part of the program has collected it */
-
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    return status;
-}
-
-void sim_isolate_silence(struct sim_crash_cause *death)
-{
-    const struct rlimit none = {0, 0};
-    const int nowhere = open("/dev/null", O_WRONLY);
-
-    (void)setrlimit(RLIMIT_CORE, &none);
-    if (nowhere >= 0) {
-        (void)dup2(nowhere, STDOUT_FILENO);
-        (void)dup2(nowhere, STDERR_FILENO);
-    }
-    sim_crash_cause_watch(death, NULL);
-}
-
 /* The unwind information declares this frame the outermost one. An exception then finds no handler,
  * even if main has one, and terminates the process with the thrower still on the stack. */
 __attribute__((noinline)) void sim_isolate_call(void (*body)(void *context), void *context)
@@ -127,12 +84,11 @@ __attribute__((noinline)) void sim_isolate_call(void (*body)(void *context), voi
 
 bool sim_worker_start(struct sim_workers *workers, uint32_t number)
 {
-    struct sim_crash_cause unused;
     int ends[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return false;
-    const pid_t child = sim_isolate_fork(&unused);
+    const pid_t child = sim_child_fork();
     if (child == 0) {
         (void)signal(SIGINT, SIG_IGN);
         (void)signal(SIGTERM, SIG_DFL);
@@ -159,7 +115,7 @@ int sim_worker_collect(struct sim_workers *workers, uint32_t number)
     (void)close(workers->sockets[number]);
     workers->sockets[number] = -1;
     workers->processes[number] = 0;
-    return sim_isolate_wait(process);
+    return sim_child_wait(process);
 }
 
 int sim_worker_end(struct sim_workers *workers, uint32_t number)
@@ -282,16 +238,18 @@ uint64_t sim_isolate_probe(void (*body)(void *context), void *context, uint64_t 
     uint64_t longest_ns = 0;
 
     for (uint32_t attempt = 0; death != NULL && attempt < SIM_ISOLATE_ATTEMPTS; attempt++) {
-        const pid_t child = sim_isolate_fork(death);
+        *death = (struct sim_crash_cause){.cause = 0};
+        const pid_t child = sim_child_fork();
         if (child == 0) {
-            sim_isolate_silence(death);
+            sim_child_silence();
+            sim_crash_cause_watch(death, NULL);
             sim_crash_cause_limit(limit_ns, false);
             sim_isolate_call(body, context);
             _exit(0);
         }
         if (child < 0)
             break;
-        const int status = sim_isolate_wait(child);
+        const int status = sim_child_wait(child);
         longest_ns = octo_max_u64(longest_ns, death->longest_ns);
         if (!sim_isolate_learn(death, status, &traps))
             break;

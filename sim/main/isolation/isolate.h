@@ -4,9 +4,8 @@
 #ifndef OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
 #define OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
 
+#include "sim/main/isolation/child.h"
 #include "sim/main/isolation/crash_cause.h"
-
-#include <sys/types.h>
 
 #define SIM_ISOLATE_ERROR_BYTES 200u
 
@@ -22,15 +21,6 @@ struct sim_isolation {
  * `error`, if a variable has a bad value. */
 bool sim_isolation_read(struct sim_isolation *isolation, const struct octo_machine *machine,
                         char error[SIM_ISOLATE_ERROR_BYTES]) OCTO_MUST_USE;
-
-/* sim_isolate_fork is fork(), for a child that dies with its parent. *death is in shared memory,
- * and is cleared. sim_isolate_wait returns the child's wait status. */
-pid_t sim_isolate_fork(struct sim_crash_cause *death);
-int sim_isolate_wait(pid_t child);
-
-/* sim_isolate_silence prepares a child whose death is expected: it discards standard output and
- * standard error, writes no core file, and records its death in *death. */
-void sim_isolate_silence(struct sim_crash_cause *death);
 
 /* sim_isolate_call calls body. No C++ exception unwinds out of it. */
 void sim_isolate_call(void (*body)(void *context), void *context);

@@ -273,14 +273,18 @@ static void killed_tell(const struct sim_program *program, int status)
 /* A child has none of the program's other threads. If there are any, the parent returns instead. */
 static enum sim_exit supervise(const struct sim_program *program, struct work *work, bool threads)
 {
-    for (pid_t child; (child = sim_isolate_fork(&shared->death)) >= 0;) {
+    for (;;) {
+        shared->death = (struct sim_crash_cause){.cause = 0};
+        const pid_t child = sim_child_fork();
+        if (child < 0)
+            break;
         if (child == 0 && !threads)
             return work_do(work, true);
         if (child == 0) {
             const enum sim_exit status = work_do(work, true);
             _exit((int)(fflush(NULL) == 0 ? status : SIM_EXIT_HARNESS));
         }
-        const int status = sim_isolate_wait(child);
+        const int status = sim_child_wait(child);
         if (shared->returned && threads && WIFEXITED(status))
             return (enum sim_exit)WEXITSTATUS(status);
         if (shared->returned || reader_left(status))

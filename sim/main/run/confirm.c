@@ -1,17 +1,15 @@
 #include "sim/main/run/confirm.h"
 
 #include "sim/main/run/world_memory.h"
-#include "sim/main/isolation/isolate.h"
+#include "sim/main/isolation/child.h"
 #include "sim/main/report/known.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #define VARIABLE "OCTO_CONFIRM_FD" /* The answer, a whole signature, goes to this descriptor. */
@@ -32,16 +30,13 @@ static void path_extend(void)
 
 static _Noreturn void command_run(const char *command, int answers)
 {
-    const struct rlimit none = {0, 0};
     const int kept = fcntl(answers, F_DUPFD, STDERR_FILENO + 1);
-    const int nowhere = open("/dev/null", O_RDWR);
     char number[16];
     char *line;
 
     path_extend();
-    (void)setrlimit(RLIMIT_CORE, &none);
-    for (int stream = STDIN_FILENO; stream <= STDERR_FILENO && nowhere >= 0; stream++)
-        (void)dup2(nowhere, stream);
+    sim_child_silence();
+    (void)dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
     (void)snprintf(number, sizeof number, "%d", kept);
     if (setenv(VARIABLE, number, 1) == 0 && asprintf(&line, "exec %s", command) >= 0)
         (void)execl("/bin/sh", "sh", "-c", line, (char *)NULL);
@@ -66,21 +61,18 @@ static bool answer_read(int answers, uint64_t limit_ns, char answer[OCTO_SIGNATU
 enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_t limit_ns)
 {
     char answer[OCTO_SIGNATURE_BYTES + 1] = "";
-    struct sim_crash_cause unused;
     int ends[2];
 
     if (pipe2(ends, O_CLOEXEC) != 0)
         return SIM_REPEATS_UNKNOWN;
-    const pid_t child = sim_isolate_fork(&unused);
+    const pid_t child = sim_child_fork();
     if (child == 0)
         command_run(command, ends[1]);
     (void)close(ends[1]);
     const bool answered = child > 0 && answer_read(ends[0], limit_ns, answer);
     (void)close(ends[0]);
-    if (child > 0 && !answered)
-        (void)kill(child, SIGKILL);
     if (child > 0)
-        (void)sim_isolate_wait(child);
+        (void)(answered ? sim_child_wait : sim_child_kill)(child);
     if (!answered)
         return SIM_REPEATS_UNKNOWN;
     if (answer[0] == '\0')

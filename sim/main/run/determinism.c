@@ -2,6 +2,7 @@
 
 #include "sim/machine/guard.h"
 #include "sim/main/isolation/supervisor.h"
+#include "sim/main/isolation/child.h"
 #include "sim/main/run/own_process.h"
 #include "sim/plan.h"
 #include "sim/scenario/programs.h"
@@ -10,7 +11,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Set in the second process: "file-descriptor seed address". */
@@ -263,8 +263,7 @@ static bool witness_start(const struct sim_program *program, struct witness *wit
         sim_complain(program, "cannot make a pipe: %s", strerror(errno));
         return false;
     }
-    (void)fflush(NULL);
-    witness->process = fork();
+    witness->process = sim_child_fork();
     if (witness->process == 0) {
         char text[96];
         (void)close(ends[0]);
@@ -289,10 +288,8 @@ static bool witness_start(const struct sim_program *program, struct witness *wit
 /* Closing the pipe early ends a witness that still writes. */
 static void witness_end(struct witness *witness)
 {
-    int status;
     (void)fclose(witness->pipe);
-    while (waitpid(witness->process, &status, 0) < 0 && errno == EINTR) {
-    }
+    (void)sim_child_wait(witness->process);
 }
 
 static bool witness_read(struct witness *witness, struct moment *moment, struct capture *capture)

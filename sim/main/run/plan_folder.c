@@ -148,13 +148,10 @@ static void attempt_make(const struct octo_machine *machine, const char *path,
 void sim_plan_try(const struct octo_machine *machine, const char *path, struct sim_trial *trial)
 {
     struct sim_trial *const shared = sim_shared_map(sizeof *shared);
-    struct sim_crash_cause unused;
-    const pid_t child = shared != NULL ? sim_isolate_fork(&unused) : -1;
+    const pid_t child = shared != NULL ? sim_child_fork() : -1;
 
     if (child == 0) {
-        const int nowhere = open("/dev/null", O_WRONLY);
-        (void)dup2(nowhere, STDOUT_FILENO);
-        (void)dup2(nowhere, STDERR_FILENO);
+        sim_child_silence();
         trial_end(shared, SIM_EXIT_HARNESS, "the replay ended its process without a verdict");
         attempt_make(machine, path, shared);
         _exit(0);
@@ -162,7 +159,7 @@ void sim_plan_try(const struct octo_machine *machine, const char *path, struct s
     *trial = (struct sim_trial){.status = SIM_EXIT_HARNESS};
     if (child < 0) {
         trial_end(trial, SIM_EXIT_HARNESS, strerror(errno));
-    } else if (WIFSIGNALED(sim_isolate_wait(child))) {
+    } else if (WIFSIGNALED(sim_child_wait(child))) {
         trial_end(trial, SIM_EXIT_HARNESS, "a signal killed the replay");
     } else {
         *trial = *shared;
