@@ -1,12 +1,11 @@
 /* The fault budget: which nodes may lose data. They are never a majority. */
+#include "sim/plan/key_words.h"
 #include "sim/world/world.h"
 
-#define BUDGET_COUNT 1u /* This is a detail of DAMAGE decisions. */
-
-static uint64_t budget_bits(struct octo_world *world, uint8_t detail, uint64_t identity)
+static uint64_t budget_bits(struct octo_world *world, uint64_t identity)
 {
     const struct octo_key key = {
-        .purpose = OCTO_DECIDE_DAMAGE, .detail = detail, .identity = {identity, 0}};
+        .purpose = OCTO_DECIDE_DAMAGE, .detail = DAMAGE_BUDGET, .identity = {identity, 0}};
     return world_decide(world, &key);
 }
 
@@ -27,9 +26,9 @@ void budget_draw(struct octo_world *world)
         return;
     uint32_t left = most;
     if (!on[OCTO_FAULT_DISK_SWAP])
-        left = 1 + (uint32_t)octo_range(budget_bits(world, BUDGET_COUNT, 0), most);
+        left = 1 + (uint32_t)octo_range(budget_bits(world, 0), most);
     for (octo_node_id id = 1; id <= nodes && left > 0; id++) {
-        if (octo_range(budget_bits(world, BUDGET_COUNT, id), nodes - id + 1) >= left)
+        if (octo_range(budget_bits(world, id), nodes - id + 1) >= left)
             continue;
         world->budget.impaired |= 1u << id;
         left--;

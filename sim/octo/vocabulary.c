@@ -109,7 +109,7 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                         [31] = "upgrade"};
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};
     static const char *const actions[DETAILS_NAMED] = {
-        NULL, "query", "mistake", "without-faults", [6] = "can-stop", [7] = "stays-down"};
+        NULL, "query", "mistake", "without-faults", "init", "backup", "can-stop", "stays-down"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",
                                                       "greeting",
@@ -163,6 +163,8 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
         return user_detail(detail);
     if (purpose == OCTO_DECIDE_FEATURE)
         return feature_detail(detail);
+    if (purpose == OCTO_DECIDE_MEMBERS) /* See sim/octo/kernel/membership.c. */
+        return detail == 1 ? "pace" : detail == 2 ? "change" : NULL;
     if (purpose == OCTO_DECIDE_AIMED)
         return detail != 0 && detail <= OCTO_MARK_COUNT
                    ? octo_mark_text((enum octo_mark)(detail - 1))

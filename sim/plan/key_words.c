@@ -3,6 +3,7 @@
 
 #include "sim/files/words.h"
 #include "sim/plan/vocabulary.h"
+#include "sim/workload/clients.h"
 #include "vfs/vfs.h"
 
 bool plan_key_is_window(const struct octo_key *key)
@@ -85,6 +86,29 @@ static const char *packet_word(uint8_t detail)
     return detail < sizeof words / sizeof words[0] ? words[detail] : NULL;
 }
 
+static const char *other_word(uint8_t purpose, uint8_t detail)
+{
+    static const struct {
+        uint8_t purpose, detail;
+        const char *word;
+    } words[] = {
+        {OCTO_DECIDE_BRANCH, PLAN_BRANCH_SCHEDULE_SEED, "luck"},
+        {OCTO_DECIDE_CLIENT_COMMAND, OCTO_COMMAND_REDIS, "redis"},
+        {OCTO_PLAN_OP, OCTO_COMMAND_REDIS, "redis"},
+        {OCTO_DECIDE_CLIENT_THINK, CLIENT_PAUSING, "back-off"},
+        {OCTO_DECIDE_CLOCK, CLOCK_OFFSET, "offset"},
+        {OCTO_DECIDE_CLOCK, CLOCK_DRIFT, "drift"},
+        {OCTO_DECIDE_CLOCK, CLOCK_STEP, "step"},
+        {OCTO_DECIDE_DAMAGE, DAMAGE_BUDGET, "fault-budget"},
+    };
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (words[i].purpose == purpose && words[i].detail == detail)
+            return words[i].word;
+    }
+    return vocabulary_detail(purpose, detail);
+}
+
 const char *plan_key_detail_word(const struct octo_key *key, uint8_t detail)
 {
     const char *word = NULL;
@@ -100,14 +124,9 @@ const char *plan_key_detail_word(const struct octo_key *key, uint8_t detail)
         word = simfs_detail_text(detail);
     else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
         word = octo_disk_kind_text((enum octo_disk_kind)detail);
-    else if (key->purpose == OCTO_DECIDE_BRANCH)
-        word = detail == PLAN_BRANCH_SCHEDULE_SEED ? "luck" : NULL;
     else if (key->purpose == OCTO_DECIDE_CRASH)
         word = crash_word(detail);
-    else if ((key->purpose == OCTO_DECIDE_CLIENT_COMMAND || key->purpose == OCTO_PLAN_OP) &&
-             detail == OCTO_COMMAND_REDIS)
-        word = "redis";
     else
-        word = vocabulary_detail(key->purpose, detail);
+        word = other_word(key->purpose, detail);
     return detail == 0 || word == NULL || strcmp(word, "unknown") == 0 ? NULL : word;
 }

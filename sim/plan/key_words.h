@@ -4,6 +4,11 @@
 
 #include "sim/decision.h"
 
+/* These are the details of CLOCK decisions, and that of the DAMAGE decisions which select the nodes
+ * that may lose data. */
+enum { CLOCK_OFFSET = 1, CLOCK_DRIFT = 2, CLOCK_STEP = 3 };
+enum { DAMAGE_BUDGET = 1 };
+
 bool plan_key_is_window(const struct octo_key *key);
 bool plan_key_is_message(const struct octo_key *key);
 bool plan_key_is_disk(const struct octo_key *key);

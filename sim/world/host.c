@@ -1,13 +1,10 @@
 /* This starts, stops and pauses the nodes, and keeps their clocks and timers. */
 #include "sim/faults/exempt.h"
+#include "sim/plan/key_words.h"
 #include "sim/world/socket.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or runs back below it */
 #define PPM            1000000
-
-#define CLOCK_OFFSET 1u /* a CLOCK decision's detail */
-#define CLOCK_DRIFT  2u
-#define CLOCK_STEP   3u
 
 #define STEPS_PPM 60000u /* of a window: somebody sets the node's wall clock */
 

@@ -226,6 +226,26 @@ Test(plan, lines_about_named_files_survive_text)
     }
 }
 
+Test(plan, subtypes_are_written_as_names_and_read_as_numbers_too)
+{
+    static const char *const texts[][2] = {
+        {"damage what=1 of=1 seed=8", "damage what=fault-budget of=1 seed=8"},
+        {"operator by=n3 life=1 what=4 seed=8", "operator by=n3 life=1 what=init seed=8"},
+        {"operator by=n3 life=1 what=5 seed=8", "operator by=n3 life=1 what=backup seed=8"},
+        {"clock by=n1 life=1 what=1 offset=1ms", "clock by=n1 life=1 what=offset offset=1ms"},
+        {"client-think by=c1 what=3 delay=1ms", "client-think by=c1 what=back-off delay=1ms"},
+        {"members what=2 of=12 seed=8", "members what=change of=12 seed=8"},
+    };
+
+    for (size_t i = 0; i < 2 * (sizeof texts / sizeof texts[0]); i++) {
+        struct octo_plan_line line;
+        char text[OCTO_PLAN_LINE_BYTES], error[OCTO_PLAN_ERROR_BYTES];
+        cr_assert(octo_plan_line_parse(texts[i / 2][i % 2], &line, error), "%s", error);
+        octo_plan_line_text(&line, text);
+        cr_assert_str_eq(text, texts[i / 2][1]);
+    }
+}
+
 Test(plan, bad_text_is_refused_with_its_line)
 {
     static const struct {
