@@ -7,6 +7,8 @@
 #include <string.h>
 #include <yaml.h>
 
+#define TAB_COLUMNS ((size_t)8)
+
 bool entries_refuse(const struct entries *entries, uint32_t line, const char *format, ...)
 {
     va_list list;
@@ -253,26 +255,61 @@ static bool parse(struct reader *reader, yaml_parser_t *parser)
     return true;
 }
 
-/* There is one level of sections: whatever stands before a line, blanks or tabs, says no more than
- * that it is in one. NULL: no memory. */
-static char *indents_even(const char *text, size_t size, size_t *even_size)
+/* Returns the number of bytes that indent a line, up to the column `most`, and sets *column. */
+static size_t indent_size(const char *line, size_t size, size_t most, size_t *column)
 {
-    char *even = malloc(2 * size + 2);
-    size_t used = 0;
+    size_t at = 0;
 
-    for (size_t at = 0; even != NULL && at < size;) {
-        const size_t from = at;
-        while (at < size && (text[at] == ' ' || text[at] == '\t'))
-            at++;
-        for (uint32_t i = 0; i < 2 && at > from; i++)
-            even[used++] = ' ';
-        for (bool ended = false; at < size && !ended; at++) {
-            ended = text[at] == '\n';
-            even[used++] = text[at];
+    for (*column = 0; at < size && *column < most && (line[at] == ' ' || line[at] == '\t'); at++)
+        *column += line[at] == ' ' ? 1 : TAB_COLUMNS - *column % TAB_COLUMNS;
+    return at;
+}
+
+/* Whether the line's value is the header of a block scalar, as in "node: |" or "node: >- # why". */
+static bool block_begins(const char *line, size_t size)
+{
+    const char *const colon = memchr(line, ':', size);
+    size_t at = colon != NULL && line[0] != '#' ? (size_t)(colon - line) + 1 : size;
+
+    while (at < size && (line[at] == ' ' || line[at] == '\t'))
+        at++;
+    return at < size && (line[at] == '|' || line[at] == '>');
+}
+
+/* Returns a copy of the text that is indented with spaces alone, or NULL without memory. With
+ * `even`, all indented lines get the same depth, because there is only one level of sections. A
+ * block scalar stays below its key, and keeps whatever lies beyond the indentation of its first
+ * line, tabs included. */
+static char *indents_replace(const char *text, size_t size, bool even, size_t *copy_size)
+{
+    char *const copy = malloc(2 * TAB_COLUMNS * size + 1);
+    size_t used = 0, key_column = 0, key_spaces = 0, block_column = SIZE_MAX;
+    bool in_block = false;
+
+    for (size_t at = 0, length; copy != NULL && at < size; at += length) {
+        const char *const line = text + at, *const end = memchr(line, '\n', size - at);
+        size_t column, spaces;
+
+        length = end != NULL ? (size_t)(end - line) + 1 : size - at;
+        const size_t skipped =
+            indent_size(line, length, in_block ? block_column : SIZE_MAX, &column);
+        if (skipped == length || line[skipped] == '\n' || line[skipped] == '\r') {
+            spaces = 0;
+        } else if (in_block && column > key_column) {
+            block_column = block_column == SIZE_MAX ? column : block_column;
+            spaces = key_spaces + 1;
+        } else {
+            key_column = column;
+            key_spaces = spaces = even && column > 0 ? 2 : column;
+            in_block = block_begins(line + skipped, length - skipped);
+            block_column = SIZE_MAX;
         }
+        memset(copy + used, ' ', spaces);
+        memcpy(copy + used + spaces, line + skipped, length - skipped);
+        used += spaces + length - skipped;
     }
-    *even_size = used;
-    return even;
+    *copy_size = used;
+    return copy;
 }
 
 /* The byte offset of a parser position in UTF-8 text, or size if there is no such position. The
@@ -360,16 +397,19 @@ static bool text_read(struct entries *entries, const char *text, size_t size, bo
 static bool indented_read(struct entries *entries, const char *text, size_t size)
 {
     char first[ENTRIES_ERROR_BYTES];
-    size_t even_size = 0;
     bool no_yaml = false;
     bool good = text_read(entries, text, size, &no_yaml);
 
     if (good || !no_yaml)
         return good;
     memcpy(first, entries->error, sizeof first);
-    char *even = indents_even(text, size, &even_size);
-    good = even != NULL && text_read(entries, even, even_size, &no_yaml);
-    free(even);
+    /* A value without a block header may go on in a deeper line, which even indents would hide. */
+    for (uint32_t attempt = 0; attempt < 2 && !good; attempt++) {
+        size_t copy_size = 0;
+        char *const copy = indents_replace(text, size, attempt == 0, &copy_size);
+        good = copy != NULL && text_read(entries, copy, copy_size, &no_yaml);
+        free(copy);
+    }
     if (!good)
         memcpy(entries->error, first, sizeof first);
     return good;

@@ -179,6 +179,26 @@ Test(command, a_switch_is_read_as_yaml_writers_spell_it, .init = cr_redirect_std
     }
 }
 
+Test(command, a_value_of_several_lines_may_be_indented_with_tabs)
+{
+    static const char *const rows[][2] = {
+        {"long:\n\tnode: |\n\t\tif a: b\n\n\t\t\tc\n\t\t  d\n\tnext: 1\n", "if a: b\n\n\tc\n  d\n"},
+        {"long:\r\n\tnode: | # why\r\n\t  a\r\n\t  b\r\n\tnext: 1\r\n", "a\nb\n"},
+        {"long:\n\tnode: >-\n\t\ta\n\t\tb\n  next: 1", "a b"},
+        {"long:\n  node: |\n\ta\n\t# b\n  next: 1\n", "a\n# b\n"},
+        {"long:\n\tnode: a\n\t\tb\n\tnext: 1\n", "a b"},
+    };
+    static struct entries entries = {.lists = true, .long_section = "long"};
+    char error[ENTRIES_ERROR_BYTES];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        cr_assert(read(rows[i][0], strlen(rows[i][0]), &entries, error), "%zu: %s", i, error);
+        cr_assert_eq(entries.count, 3, "%zu", i);
+        cr_assert_str_eq(entry_text(&entries.items[1]), rows[i][1]);
+        cr_assert_str_eq(entries.items[2].key, "next");
+    }
+}
+
 /* As editors save it: with a byte-order mark, or in UTF-16. */
 Test(command, a_file_is_read_in_the_encoding_that_its_mark_names)
 {
