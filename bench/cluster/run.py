@@ -8,14 +8,17 @@ import pathlib
 import platform
 import shutil
 import signal
+import statistics
 import sys
 import tempfile
+import time
 from typing import Iterator
 
 import load
 import systems
 
 SLOW_US = 2000
+BUSY_CORES = 0.15  # A computer on which other work uses more than this is busy.
 BEGIN, END = "<!-- results -->", "<!-- end of results -->"
 
 
@@ -46,15 +49,20 @@ def parse() -> argparse.Namespace:
                         "measured; a folder is made in it, and removed (default: the system's for temporary files)")
     parser.add_argument("--clients", default="1,16,64,256", metavar="N,...", help="(default: %(default)s)")
     parser.add_argument("--seconds", type=int, default=4, metavar="N", help="of each measurement (default: 4)")
+    parser.add_argument("--rounds", type=int, metavar="N",
+                        help="measure so often, in turns, and report medians (default: 1, or 3 with --update)")
     parser.add_argument("--only", default="", metavar="WORD", help="tables whose title contains it")
     parser.add_argument("--json", action="store_true", help="an object for each measurement, a line each")
     parser.add_argument("--update", type=pathlib.Path, metavar="FILE",
-                        help=f"put the report into this page, between {BEGIN} and {END}")
+                        help=f"put the report into this page, between {BEGIN} and {END}; this is refused "
+                        "on a busy computer")
     arguments = parser.parse_args()
+    if arguments.rounds is None:
+        arguments.rounds = 1 if arguments.update is None else 3
     if not all(word.isdecimal() and 1 <= int(word) <= 10000 for word in arguments.clients.split(",")):
         parser.error("--clients: numbers from 1 to 10000, with commas in between")
-    if arguments.seconds < 1:
-        parser.error("--seconds: at least 1")
+    if arguments.seconds < 1 or arguments.rounds < 1:
+        parser.error("--seconds and --rounds: at least 1")
     if not any(arguments.only in table.title for table in TABLES):
         parser.error("--only: no table's title contains it")
     if arguments.update is not None and (arguments.json or BEGIN not in arguments.update.read_text()):
@@ -72,7 +80,28 @@ def machine() -> str:
     """What it was measured on."""
     lines = pathlib.Path("/proc/cpuinfo").read_text().splitlines()
     model = next((line.split(":")[1].strip() for line in lines if line.startswith("model name")), platform.machine())
-    return f"{model}, {os.cpu_count()} cores, Linux {platform.release()}; load {os.getloadavg()[0]:.1f} before"
+    return f"{model}, {os.cpu_count()} cores, Linux {platform.release()}"
+
+
+def busy_cores() -> float:
+    """How many cores are in use during the next second, including the time that a hypervisor takes away."""
+    def ticks() -> int:
+        user, nice, system, _, _, irq, soft_irq, steal = map(int, pathlib.Path("/proc/stat").read_text().split()[1:9])
+        return user + nice + system + irq + soft_irq + steal
+    before, begin = ticks(), time.monotonic()
+    time.sleep(1)
+    return (ticks() - before) / os.sysconf("SC_CLK_TCK") / (time.monotonic() - begin)
+
+
+def require_quiet(arguments: argparse.Namespace) -> None:
+    """Ends the program if it is to update a page, and the computer stays busy for three seconds."""
+    if arguments.update is not None and all(busy_cores() > BUSY_CORES for _ in range(3)):
+        print(f"run.py: the computer is busy with other work, so {arguments.update} is not updated", file=sys.stderr)
+        sys.exit(1)
+
+
+def median(results: list[load.Result]) -> load.Result:
+    return load.Result(*map(statistics.median, zip(*map(dataclasses.astuple, results))))
 
 
 def row(clients: int, results: dict[str, load.Result]) -> str:
@@ -93,14 +122,15 @@ def measurements(arguments: argparse.Namespace, running: list[systems.System], t
         yield "| clients | " + " | ".join(f"{name}/s | p50 ms | p99 ms | CPU us" for name in names) + " | octod:etcd |"
         yield "|" + "---:|" * (4 * len(names) + 2)
     for clients in map(int, arguments.clients.split(",")):
-        results = {}
-        for system in running:
-            results[system.name] = load.measure(system, arguments.build / "tools/octo-load", table.operation, clients,
-                                                arguments.seconds, table.spread)
-            if arguments.json:
-                yield json.dumps({"system": system.name, "clients": clients, **dataclasses.asdict(table),
-                                  **dataclasses.asdict(results[system.name])})
-        if not arguments.json:
+        rounds = [[load.measure(system, arguments.build / "tools/octo-load", table.operation, clients,
+                                arguments.seconds, table.spread) for system in running]
+                  for _ in range(arguments.rounds)]
+        results = {name: median([each[number] for each in rounds]) for number, name in enumerate(names)}
+        if arguments.json:
+            for name, result in results.items():
+                yield json.dumps({"system": name, "clients": clients, **dataclasses.asdict(table),
+                                  **dataclasses.asdict(result)})
+        else:
             yield row(clients, results)
 
 
@@ -116,6 +146,7 @@ def phase(arguments: argparse.Namespace, slow_us: int, tables: list[Table]) -> I
             for table in tables:
                 shown = running if not table.spread else running[:2]
                 yield from measurements(arguments, shown, table)
+                require_quiet(arguments)
         finally:
             for system in reversed(running):
                 system.stop()
@@ -123,8 +154,9 @@ def phase(arguments: argparse.Namespace, slow_us: int, tables: list[Table]) -> I
 
 def report(arguments: argparse.Namespace) -> Iterator[str]:
     tables = [table for table in TABLES if arguments.only in table.title]
+    require_quiet(arguments)
     if not arguments.json:
-        yield machine()
+        yield f"{machine()}; medians of {arguments.rounds} x {arguments.seconds} s; {busy_cores():.2f} cores busy before"
     for slow_us in sorted({table.slow_us for table in tables}):
         yield from phase(arguments, slow_us, [table for table in tables if table.slow_us == slow_us])
 

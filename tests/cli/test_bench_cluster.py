@@ -8,6 +8,7 @@ Skipped where etcd or h2load is not installed.
 import json
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -34,6 +35,16 @@ def main():
         assert line["p50_us"] >= line["slow_us"], line
     refused = execute(program, "--build", build, "--clients", "none")
     assert refused.returncode == 2 and "--clients" in refused.stderr, refused
+    with tempfile.NamedTemporaryFile("w+") as page:
+        text = "<!-- results -->\nold\n<!-- end of results -->\n"
+        print(text, end="", file=page, flush=True)
+        with subprocess.Popen([sys.executable, "-c", "while True: pass"]) as other_work:
+            try:
+                refused = execute(program, "--build", build, "--update", page.name)
+            finally:
+                other_work.kill()
+        assert refused.returncode == 1 and "busy" in refused.stderr, refused
+        assert pathlib.Path(page.name).read_text() == text
     return 0
 
 
