@@ -61,8 +61,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	repeated. Default: all.
 
 *--host* _HOST_
-	Run the scenarios under this host instead of their own: _kernel_, _server_, or _any_
-	to let each seed choose (see *octo-sim*(1)). A scenario that needs the other host is
+	Run the scenarios with this engine instead of their own: _kernel_, _server_, or _any_
+	to let each seed choose (see *octo-sim*(1)). A scenario that needs the other engine is
 	an error if it was named, and is left out of _all_.
 
 *--seeds* _A..B_

@@ -55,7 +55,7 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 
 *--seed*, *--scenario*, *--host*, *--nodes*, *--ops*, *--faults*, *--io-errors*, *--crash-cycles*, *--machine-memory*, *--file-system*, *--unbounded*
 	Select the run to minimize, as in *octo-sim*(1). They cannot be combined with
-	a plan. The minimized run has the same host as the given one.
+	a plan. The minimized run has the same engine as the given one.
 
 *-o*, *--output* _PLAN_
 	Write the plan to this file instead of standard output.

@@ -27,8 +27,10 @@ partitions, message delays, lost or torn sectors and failed fsyncs. Checkers cal
 _oracles_ verify the properties of the protocol throughout the run. The run ends
 when all client operations have finished and the cluster has healed.
 
-The same seed produces the same run and the same trace hash on every computer and with
-every compiler. A run of programs also depends on their files and the processor.
+The same seed produces the same run and the same trace hash with every compiler and on
+every computer, given the same release of Octo. There are two exceptions. A run with QUIC
+also depends on the versions of its libraries. A run of programs also depends on their
+files and the processor, and does not repeat if a program uses RDRAND.
 
 The first line of the report is the verdict:
 
@@ -83,15 +85,15 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	print one object per line.
 
 *--host* _HOST_
-	Select what runs on each node. _HOST_ is one of:
+	Select the engine, which is what runs on each node. _HOST_ is one of:
 
 	- *server*: the whole server of *octod*(1) and libocto, with its client
 	  connections, peers, administration commands and restarts.
 	- *kernel*: the bare replica, which the simulator drives directly.
 	- *any*: each seed chooses, and a little over half of the seeds choose *server*.
 
-	The default is *any*, or the host of the scenario. If only one host supports a
-	flag or a setting of the scenario, *any* selects that host, and naming the other
+	The default is *any*, or the engine that the scenario names. If only one supports a
+	flag or a setting of the scenario, *any* selects that engine, and naming the other
 	one is an error.
 
 *--nodes* _N_
@@ -128,13 +130,13 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--machine-memory* _SIZE_
 	Give the state machine on every node at least this much memory: 64KiB to
-	256MiB. Without this flag, the machine and the seed decide.
+	256MiB. Without this flag, the state machine and the seed decide.
 
 *--unbounded*
 	Disable the fault budget, so that any node, or even a majority, may lose any
 	data. The cluster is then not required to make progress or to keep data of
 	which every copy was lost. The oracles check only that no node gives a wrong
-	answer, crashes or diverges. This flag needs the host *kernel*.
+	answer, crashes or diverges. This flag needs *--host kernel*.
 
 *--trace* _FILE_
 	Write a trace with one line per transition. The columns are fixed, so two

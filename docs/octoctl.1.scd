@@ -36,7 +36,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 # DESCRIPTION
 
-*octoctl* administers nodes on the local host. A node is identified by its data
+*octoctl* administers nodes on the local computer. A node is identified by its data
 directory, _DIR_.
 
 # COMMANDS
@@ -88,7 +88,7 @@ directory, _DIR_.
 	*add* adds a learner, which receives all data but does not vote, and prints
 	its ID. _ADDRESS_ is its peer address, _KEY_ is its public key file, and
 	_CLIENTS_ is its client address. Afterwards, run *init --joins* on the new
-	host to create its data directory.
+	computer to create its data directory.
 
 	*promote* makes a learner a voter, provided that it has caught up.
 
@@ -129,14 +129,14 @@ directory, _DIR_.
 
 *restore*
 	Create the data directory of a new node from a backup. Run it once on each
-	host, in place of *init*, with the same backup file. The restored nodes form a
+	computer, in place of *init*, with the same backup file. The restored nodes form a
 	new cluster with the keys, values and expiry times of the backup. That cluster
 	rejects nodes of the old cluster, nodes created with a plain *init*, and nodes
 	restored from other backups.
 
 	The founding members of the new cluster are the members in the backup, and
 	the command prints them. *--founders* names other voters; give the same list
-	on every host. The command refuses a node that is no founder. Unless it takes
+	on every computer. The command refuses a node that is no founder. Unless it takes
 	their addresses from the backup, it also refuses a configuration that lists
 	other nodes than the backup's voters. The message says what to add.
 
@@ -147,7 +147,7 @@ directory, _DIR_.
 *recover*
 	Recover from the permanent loss of a majority of the nodes. Each _PLACE_ is
 	the directory of a stopped surviving node, or a backup of a survivor on
-	another host. The command reports what each survivor holds, picks the one with
+	another computer. The command reports what each survivor holds, picks the one with
 	the most recent log, and writes a backup of it for *restore*.
 
 	Writes that only the lost nodes had acknowledged are lost. Writes that were in

@@ -75,7 +75,7 @@ follows as the next argument or after *=*.
 *--client-listen* _HOST:PORT_
 	The address for client connections. The default is 127.0.0.1:7001. Any
 	address other than loopback requires *--password-file*. If _HOST_ is a name,
-	the node listens at each of its addresses that this host has. The same holds
+	the node listens at each of its addresses that this computer has. The same holds
 	for *--sentinel-listen* and *--metrics-listen*.
 
 *--sentinel-listen* _HOST:PORT_
@@ -95,7 +95,7 @@ follows as the next argument or after *=*.
 
 *--metrics-listen* _HOST:PORT_
 	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
-	without a host listens on loopback. The endpoints are disabled by default.
+	that is only a port listens on loopback. The endpoints are disabled by default.
 	@manual@/docs/running.md describes the metrics and provides alerting rules.
 
 *--key-file* _FILE_
@@ -280,13 +280,13 @@ nodes:
   3: 10.0.0.3:7101
 ```
 
-On each host, generate _key_ and _key.pub_:
+On each computer, generate _key_ and _key.pub_:
 
 ```
 $ octoctl keygen /etc/octo/key
 ```
 
-Copy the three _key.pub_ files to every host as _/etc/octo/keys/1.pub_, _2.pub_
+Copy the three _key.pub_ files to every computer as _/etc/octo/keys/1.pub_, _2.pub_
 and _3.pub_. Then initialize and start each node:
 
 ```
