@@ -306,6 +306,8 @@ test('programs-calls', python, args: [runner, files('programs/test_calls.py'), m
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

@@ -6,6 +6,7 @@
  * stay the same when earlier operations are removed. */
 #include "sim/files/volume.h"
 #include "sim/plan/table.h"
+#include "sim/world/vacuous.h"
 
 #include <inttypes.h>
 
@@ -58,7 +59,8 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);
     survey_tell(&key, 0);
-    if (!world_chance(world, &key, crash_ppm(volume, detail), false, &bits))
+    if (!world_chance(world, &key, crash_ppm(volume, detail),
+                      vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO), &bits))
         return false;
     crash->after = detail == FS_DETAIL_ACK || world_value(world, VALUE_HOW, bits & 1) != 0;
     crash->down =

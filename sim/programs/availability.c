@@ -18,8 +18,15 @@ octo_time_ns programs_answer_bound(const struct octo_world *world)
 
 bool programs_check_waited(struct octo_world *world, octo_time_ns waited)
 {
-    if (operations_judge(world)) /* A violation in the history says more. */
-        claim_broken(world, waited, claimed_ns(world));
+    struct octo_verdict *const verdict = &run_of(world)->verdict;
+    char complaint[COMPLAINT_BYTES];
+
+    if (!operations_judge(world)) /* A violation in the history says more. */
+        return false;
+    claim_broken(world, waited, claimed_ns(world));
+    if (verdict->property == OCTO_PROPERTY_AVAILABILITY &&
+        *service_complaint(world, complaint) != 0)
+        verdict_extend(verdict, OCTO_PROPERTY_AVAILABILITY, "", complaint);
     return false;
 }
 

@@ -3,6 +3,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/programs/state.h"
 #include "sim/workload/clients.h"
+#include "sim/world/vacuous.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -14,7 +15,6 @@
 #define CLIENT_STOP_NS OCTO_SECOND
 #define OBSERVED_NS    (2 * OCTO_SECOND) /* Clients go on for this long after the recovery. */
 #define SETUP_NS       (600 * OCTO_SECOND)
-#define REFUSED_NS     (500 * OCTO_MS) /* An exit may be due to a refusal this long before it. */
 #define RESTART_NS     (500 * OCTO_MS) /* after an exit that is due to a disk error */
 
 static void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
@@ -23,6 +23,8 @@ static void command_start(struct octo_world *world, uint32_t computer, enum prog
 
     run->computers[computer].incarnation++;
     run->computers[computer].last_line[0] = '\0';
+    run->computers[computer].exception = (struct exception){.at = 0};
+    run->computers[computer].operates |= command == PROGRAMS_CLIENT;
     run->computers[computer].command = command;
     run->computers[computer].started = world->now;
     char *text;
@@ -65,12 +67,14 @@ static const char *setup_name(const struct octo_world *world)
 
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
+/* Clients do not wait for a node that a step holds back. It runs its setup when it can. */
 static void work_begin_maybe(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!run->computers[id].set_up)
+        if (!run->computers[id].set_up && !steps_affect(world, id, OCTO_SIM_STOP) &&
+            !host_is_paused(world, id))
             return;
     }
     phase_begin(world, PHASE_WORK);
@@ -84,7 +88,8 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
 {
     struct programs_run *const run = run_of(world);
 
-    world->swarm.faults_from_ns = world->swarm.faults_to_ns;
+    if (run->phase == PHASE_SETUP)
+        world->swarm.faults_from_ns = world->swarm.faults_to_ns;
     linux_wipe(run->model, id); /* A step may have interrupted an earlier attempt. */
     if (has(world, PROGRAMS_SETUP_ONCE) && !setup_load(world, id))
         return false;
@@ -153,16 +158,12 @@ static void node_stopped(struct octo_world *world, octo_node_id id, const char *
              OCTO_ITEM_START, id, world->hosts[id].incarnation);
 }
 
-/* A restart that the scenario turns on is forced in the second half of the faults. */
 static void terminate_maybe(struct octo_world *world, uint64_t tick)
 {
     const struct octo_swarm *const swarm = &world->swarm;
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_ENGINE, .detail = ENGINE_RESTART, .identity = {tick}};
-    const bool due =
-        world->options.tuning.kinds[OCTO_FAULT_TERMINATE] == OCTO_SIM_KIND_ON &&
-        world->faults[OCTO_FAULT_TERMINATE] < world_required(world, OCTO_FAULT_TERMINATE) &&
-        2 * world->now >= swarm->faults_from_ns + swarm->faults_to_ns;
+    const bool due = vacuous_fault_due(world, OCTO_FAULT_TERMINATE);
     uint64_t bits;
 
     if (world_faults_off(world) || !world_chance(world, &key, swarm->terminate_ppm, due, &bits))
@@ -174,7 +175,8 @@ static void terminate_maybe(struct octo_world *world, uint64_t tick)
             ? leader
             : 1 + (octo_node_id)octo_range(octo_mix(target), world->options.node_count);
     struct computer_state *const computer_state = &run_of(world)->computers[id];
-    if (!world->hosts[id].up || host_is_paused(world, id) || computer_state->stop_by != 0)
+    if (!world->hosts[id].up || host_is_paused(world, id) || computer_state->stop_by != 0 ||
+        !computer_state->set_up)
         return;
     record_fault(world, OCTO_FAULT_TERMINATE, id, 0, world->hosts[id].incarnation);
     computer_state->stop_by = world->now + NODE_STOP_NS;
@@ -190,45 +192,6 @@ static bool is_crash(int status)
 
     return signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS || signal == SIGILL ||
            signal == SIGFPE || signal == SIGTRAP;
-}
-
-/* A program that needs what the model lacks fails at its first start, and that is no violation. */
-static void exit_break(struct octo_world *world, const struct linux_exit *exit,
-                       enum octo_property property, const char *who)
-{
-    const struct programs_run *const run = run_of(world);
-    const char *const line = run->computers[exit->computer].last_line;
-    const char *const refused = linux_refused(run->model, exit->computer,
-                                              world->now - octo_min_u64(world->now, REFUSED_NS));
-    const char *const signal =
-        WIFSIGNALED(exit->status) ? sigabbrev_np(WTERMSIG(exit->status)) : NULL;
-    char how[48];
-
-    if (signal != NULL)
-        (void)snprintf(how, sizeof how, "dies of SIG%s", signal);
-    else
-        (void)snprintf(how, sizeof how, "%s %d",
-                       WIFSIGNALED(exit->status) ? "dies of signal" : "exits with status",
-                       WIFSIGNALED(exit->status) ? WTERMSIG(exit->status)
-                                                 : WEXITSTATUS(exit->status));
-    output_trace(world, exit->computer, "exit", "%s %s", who, how);
-    output_trace(world, exit->computer, "cites", "output");
-    const bool restarted =
-        exit->computer <= LINUX_CLIENT && world->hosts[exit->computer].incarnation > 1;
-    const bool lacks = *refused != '\0' && !restarted && property == OCTO_PROPERTY_CRASH &&
-                       (signal == NULL || WTERMSIG(exit->status) == SIGABRT);
-    char why[OCTO_WHY_BYTES];
-    (void)snprintf(
-        why, sizeof why, "%s on %s %s%s%s; %s%s", who, linux_name(run->model, exit->computer), how,
-        lacks ? " after it was refused what is not simulated: " : "", lacks ? refused : "",
-        *line != '\0' ? "its last line: " : "it has printed nothing", line);
-    if (lacks)
-        world->engine->checks->undecided(world, why);
-    else if (property == OCTO_PROPERTY_ALWAYS && *line != '\0') /* A check says why it fails. */
-        world_break(world, property, "%s on %s %s" SAY_NOTE("; its last line") ": %s", who,
-                    linux_name(run->model, exit->computer), how, line);
-    else
-        world_break(world, property, "%s", why);
 }
 
 /* Returns whether the command has ended in a way that is allowed. A program may give up after an
@@ -296,7 +259,9 @@ static void command_ended(struct octo_world *world, uint32_t computer)
     if (computer <= LINUX_CLIENT && (!world->hosts[computer].up || computer_state->powerless))
         return;
     linux_kill(run->model, computer);
-    if (computer > LINUX_CLIENT) {
+    if (computer > LINUX_CLIENT && run->stall[0] != '\0') {
+        world_break(world, OCTO_PROPERTY_LIVENESS, "%s; the command 'check' passes", run->stall);
+    } else if (computer > LINUX_CLIENT) {
         check_passed(world, PROGRAMS_CHECKED_COMMAND);
         phase_begin(world, PHASE_DONE);
     } else if (run->programs->makes_images) {
@@ -306,7 +271,8 @@ static void command_ended(struct octo_world *world, uint32_t computer)
         computer_state->set_up = true;
         linux_sync(run->model, computer);
         command_start(world, computer, PROGRAMS_NODE);
-        work_begin_maybe(world);
+        if (run->phase == PHASE_SETUP)
+            work_begin_maybe(world);
     } else if (computer_state->stop_by != 0) {
         node_stopped(world, computer, "it has stopped in good order");
     } else if (is_rotten(world, computer) && world->quiet &&
@@ -340,8 +306,7 @@ static bool nodes_are_back(const struct octo_world *world)
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!world->hosts[id].up || run_of(world)->computers[id].stop_by != 0 ||
-            run_of(world)->computers[id].command == PROGRAMS_CHECK_NODE ||
-            host_is_paused(world, id))
+            run_of(world)->computers[id].command != PROGRAMS_NODE || host_is_paused(world, id))
             return false;
     }
     return true;
@@ -372,8 +337,20 @@ static bool nodes_checked(struct octo_world *world)
     return false;
 }
 
+/* Writes a clause about the last line of a command that does not end, or "". */
+static const char *last_line_clause(const struct octo_world *world, uint32_t computer,
+                                    char text[OCTO_WHY_BYTES])
+{
+    const char *const line = run_of(world)->computers[computer].last_line;
+
+    (void)snprintf(text, OCTO_WHY_BYTES, "%s%s", *line != '\0' ? "; its last line: " : "", line);
+    return text;
+}
+
 static void node_checks_look(struct octo_world *world)
 {
+    char line[OCTO_WHY_BYTES];
+
     for (octo_node_id id = 1; id <= world->options.node_count && world->quiet; id++) {
         const struct computer_state *const computer_state = &run_of(world)->computers[id];
         const octo_time_ns lasted =
@@ -381,8 +358,8 @@ static void node_checks_look(struct octo_world *world)
         if (computer_state->command == PROGRAMS_CHECK_NODE && lasted > recovery_ns(world))
             world_break(world, OCTO_PROPERTY_LIVENESS,
                         "the command 'check-node' does not end; it has run on n%u for %" PRIu64
-                        " ms",
-                        id, lasted / (uint64_t)OCTO_MS);
+                        " ms%s",
+                        id, lasted / (uint64_t)OCTO_MS, last_line_clause(world, id, line));
     }
 }
 
@@ -397,7 +374,31 @@ static bool progress_is_due(const struct octo_world *world)
            (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
 }
 
+static void clients_stop(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    phase_begin(world, PHASE_STOPPING);
+    for (uint32_t i = 0; i < run->clients; i++)
+        linux_signal(run->model, FIRST_CLIENT + i, SIGTERM);
+}
+
 /* A violation in the history says more than a lack of progress. */
+void commands_stalled(struct octo_world *world, const char *why)
+{
+    struct programs_run *const run = run_of(world);
+    char complaint[COMPLAINT_BYTES];
+
+    if (!operations_judge(world))
+        return;
+    (void)snprintf(run->stall, sizeof run->stall, "%.280s%s", why,
+                   service_complaint(world, complaint));
+    if (has(world, PROGRAMS_CHECK))
+        clients_stop(world);
+    else
+        world_break(world, OCTO_PROPERTY_LIVENESS, "%s", run->stall);
+}
+
 static void recovery_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
@@ -410,22 +411,20 @@ static void recovery_look(struct octo_world *world)
          (run->recovered_at == 0 || world->now < run->recovered_at + OBSERVED_NS)))
         return;
     if (overdue && clients_run(run) && progress_is_due(world)) {
-        if (world->clients->begun == 0)
-            world_break(world, OCTO_PROPERTY_LIVENESS,
-                        "no client has printed an operation; only lines such as "
-                        "'0 :invoke :read nil' and '0 :ok :read nil' show progress");
-        else if (operations_judge(world))
-            world_break(world, OCTO_PROPERTY_LIVENESS,
-                        "no operation succeeds after healing; %" PRIu64
-                        " ms have passed, and %u of %u operations succeeded before",
-                        (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked,
-                        world->clients->begun);
+        char why[OCTO_WHY_BYTES];
+        (void)snprintf(why, sizeof why,
+                       "no operation succeeds after healing; %" PRIu64
+                       " ms have passed, and %u of %u operations succeeded before",
+                       (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked,
+                       world->clients->begun);
+        commands_stalled(world, world->clients->begun > 0
+                                    ? why
+                                    : "no client has printed an operation; only lines such as "
+                                      "'0 :invoke :read nil' and '0 :ok :read nil' show progress");
         return;
     }
     run->checks |= (uint32_t)(run->recovered_at != 0) << PROGRAMS_CHECKED_PROGRESS;
-    phase_begin(world, PHASE_STOPPING);
-    for (uint32_t i = 0; i < run->clients; i++)
-        linux_signal(run->model, FIRST_CLIENT + i, SIGTERM);
+    clients_stop(world);
 }
 
 static void check_begin(struct octo_world *world)
@@ -441,21 +440,43 @@ static void check_begin(struct octo_world *world)
     }
 }
 
+static void check_overdue(struct octo_world *world, octo_time_ns lasted)
+{
+    const char *const stall = run_of(world)->stall;
+    char line[OCTO_WHY_BYTES];
+
+    if (operations_judge(world))
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    "%s%sthe command 'check' does not end; it has run for %" PRIu64 " ms%s", stall,
+                    *stall != '\0' ? "; " : "", lasted / (uint64_t)OCTO_MS,
+                    last_line_clause(world, FIRST_CLIENT, line));
+}
+
+static bool setup_overdue(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct computer_state *const node = &run_of(world)->computers[id];
+        if (!node->set_up && world->hosts[id].up && world->now - node->started > SETUP_NS)
+            return true;
+    }
+    return false;
+}
+
 static void phase_look(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
     const octo_time_ns lasted = world->now - run->phase_since;
 
-    if (run->phase == PHASE_SETUP && lasted > SETUP_NS)
+    if (setup_overdue(world))
         world->engine->checks->undecided(world, "the setup has not ended after 600 s");
+    else if (run->phase == PHASE_SETUP)
+        work_begin_maybe(world);
     else if (run->phase == PHASE_WORK && world->quiet)
         recovery_look(world);
     else if (run->phase == PHASE_STOPPING && (lasted >= CLIENT_STOP_NS || !clients_run(run)))
         check_begin(world);
-    else if (run->phase == PHASE_CHECK && lasted > recovery_ns(world) && operations_judge(world))
-        world_break(world, OCTO_PROPERTY_LIVENESS,
-                    "the command 'check' does not end; it has run for %" PRIu64 " ms",
-                    lasted / (uint64_t)OCTO_MS);
+    else if (run->phase == PHASE_CHECK && lasted > recovery_ns(world))
+        check_overdue(world, lasted);
 }
 
 void commands_begin(struct octo_world *world)

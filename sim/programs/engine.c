@@ -48,6 +48,8 @@ static void undecided(struct octo_world *world, const char *why)
 {
     struct octo_verdict *const first = &run_of(world)->verdict;
 
+    if (run_of(world)->stall[0] != '\0') /* That came before the limit. */
+        violated(world, OCTO_PROPERTY_LIVENESS, run_of(world)->stall);
     world->over = true;
     if (first->property != OCTO_PROPERTY_NONE || first->undecided)
         return;
@@ -55,8 +57,35 @@ static void undecided(struct octo_world *world, const char *why)
     reason_copy(first->undecided_why, why);
 }
 
+/* A run without any fault has not tested what its scenario asks for. But a program that works alone
+ * may be done before a fault with a low rate hits it, so that is only reported. */
+static void faults_judge(struct octo_world *world)
+{
+    const struct programs *const programs = run_of(world)->programs;
+    enum octo_fault missed = OCTO_FAULT_COUNT;
+
+    if (programs->texts[PROGRAMS_CHECK_NODE] != NULL &&
+        !run_of(world)->computers[FIRST_CLIENT].operates)
+        return;
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (world->faults[fault] > 0)
+            return;
+        if (missed == OCTO_FAULT_COUNT && swarm_has_rate(fault) && world->swarm.on[fault] &&
+            fault != OCTO_FAULT_PAUSE && service_fault_missed(world, fault))
+            missed = fault;
+    }
+    if (missed != OCTO_FAULT_COUNT)
+        world_break(
+            world, OCTO_PROPERTY_NON_VACUOUS,
+            "no fault occurred, although the scenario turns %s on; the programs did nothing "
+            "that it could hit in the second half of the faults",
+            octo_fault_text(missed));
+}
+
 static bool check_end(struct octo_world *world, bool rests)
 {
+    char complaint[COMPLAINT_BYTES];
+
     (void)rests;
     /* A node may stay down on a rotten disk. The world counts the nodes that are not held. */
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -68,8 +97,9 @@ static bool check_end(struct octo_world *world, bool rests)
         return false;
     if (world->clients->acked == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "no operation succeeded; the clients printed %u :invoke and no :ok",
-                    world->clients->begun);
+                    "no operation succeeded; the clients printed %u :invoke and no :ok%s",
+                    world->clients->begun, service_complaint(world, complaint));
+    faults_judge(world);
     return !world->over;
 }
 
@@ -136,7 +166,7 @@ static void shown_choose(struct programs_run *run)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {output_line, command_exited, input,
-                                                   node_power_fails};
+                                                   node_power_fails, service_received};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,
@@ -331,8 +361,8 @@ void programs_use(void)
 {
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
-    static const struct programs_support support = {tracer_unsupported, &plain,       &led, digest,
-                                                    tracer_processor,   setup_prepare};
+    static const struct programs_support support = {
+        tracer_unsupported, &plain, &led, digest, tracer_processor, setup_prepare, service_observe};
 
     programs_support_use(&support);
 }

@@ -101,8 +101,9 @@ static void event_add(struct octo_world *world, const struct history_process *pr
 
     history->events = grown(history->events, &history->event_capacity, history->event_count + 1,
                             sizeof *history->events);
-    history->events[history->event_count++] = (struct history_event){
-        world->now, (uint32_t)history->size, process->pending - 1, process->computer};
+    history->events[history->event_count++] =
+        (struct history_event){world->now, world->events, (uint32_t)history->size,
+                               process->pending - 1, process->computer};
     history->text = grown(history->text, &history->capacity, history->size + most, 1);
     history->size +=
         (size_t)snprintf(history->text + history->size, most, "%u %s %s\n", process->number,
@@ -113,6 +114,33 @@ static void event_add(struct octo_world *world, const struct history_process *pr
 static uint32_t lane_of(uint32_t computer)
 {
     return computer > LINUX_CLIENT ? computer - LINUX_CLIENT : 100 + computer;
+}
+
+/* Finds the value of an operation, unless it has none, and returns the error message after it. */
+static const char *error_of(const struct printed *printed, struct history_slice *value)
+{
+    const char *const rest = printed->function + printed->function_size;
+    struct edn edn = {.text = rest, .end = (uint32_t)strlen(rest)};
+    const enum edn_form form = edn_next(&edn, value);
+
+    if (form == EDN_BROKEN || form == EDN_END ||
+        (rest[value->at] == ':' && printed->type > TYPE_OK))
+        *value = (struct history_slice){0, 0};
+    const char *const error = rest + value->at + value->size;
+    return error + strspn(error, " ");
+}
+
+/* The node that has served a printed operation is the last one that its client has heard from. */
+static void event_credit(struct octo_world *world, const struct printed *printed,
+                         const struct history_event *invocation)
+{
+    struct history_slice value;
+
+    if (printed->type == TYPE_OK)
+        service_succeeded(world, invocation->computer,
+                          service_heard(world, invocation->computer, invocation->event));
+    else if (printed->type != TYPE_INVOKE)
+        service_failed(world, invocation->computer, error_of(printed, &value));
 }
 
 static void event_count(struct octo_world *world, const struct printed *printed,
@@ -185,6 +213,7 @@ bool operations_take(struct octo_world *world, uint32_t computer, const char *te
     }
     event_add(world, process, &printed);
     event_count(world, &printed, &run->history.events[process->pending - 1]);
+    event_credit(world, &printed, &run->history.events[process->pending - 1]);
     text_request(world, computer <= LINUX_CLIENT ? computer : 0, invokes ? "request" : "  reply",
                  "client=%u sequence=%u %sprocess=%u | %s", lane_of(computer), process->pending,
                  outcomes[printed.type], process->number, printed.function + 1);
@@ -303,6 +332,20 @@ static bool history_read(struct octo_world *world, struct history *history)
                    (int)octo_min_u64(strcspn(line, "\n"), SHOWN_BYTES), line, history->error);
 }
 
+/* Only an operation that observes a write can contradict another one. */
+static bool has_evidence(const struct history *history)
+{
+    bool writes = false, observes = false;
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct octo_history_operation *const operation = &history->operations[i];
+        writes |= operation->kind != OCTO_HISTORY_READ;
+        observes |= operation->returned != OCTO_NEVER &&
+                    (operation->kind == OCTO_HISTORY_READ || operation->kind == OCTO_HISTORY_CAS);
+    }
+    return writes && observes;
+}
+
 static void history_search(struct octo_world *world, const struct history *history)
 {
     struct programs_run *const run = run_of(world);
@@ -316,7 +359,7 @@ static void history_search(struct octo_world *world, const struct history *histo
     octo_memory_unpoison(memory, SEARCH_BYTES);
     free(memory);
     if (judgement.verdict == OCTO_LINEARIZABLE)
-        run->checks |= (uint32_t)(history->count > 0) << PROGRAMS_CHECKED_LINEARIZABLE;
+        run->checks |= (uint32_t)has_evidence(history) << PROGRAMS_CHECKED_LINEARIZABLE;
     else if (judgement.verdict != OCTO_NOT_LINEARIZABLE || judgement.count == 0)
         (void)give_up(world,
                       "the search for an order of the %u operations ran out of steps or memory; "
@@ -361,18 +404,13 @@ static void event_write(const struct printed_history *history, size_t index, FIL
     *end = '\0';
     const bool parsed = printed_parse(line, &printed);
     octo_assert(parsed);
-    const char *rest = printed.function + printed.function_size;
-    struct edn edn = {.text = rest, .end = (uint32_t)(end - rest)};
-    const enum edn_form form = edn_next(&edn, &value);
-    const bool valued =
-        form != EDN_BROKEN && form != EDN_END && (rest[value.at] != ':' || printed.type <= TYPE_OK);
+    const char *const rest = error_of(&printed, &value);
+    const bool valued = value.size > 0;
     fprintf(file,
             "{:index %zu, :time %" PRIu64 ", :process %" PRIu64 ", :type %s, :f %.*s, :value %.*s",
             index, history->events[index].time, printed.process, type_words[printed.type],
             printed.function_size, printed.function, valued ? (int)value.size : 3,
-            valued ? rest + value.at : "nil");
-    rest += valued ? value.at + value.size : 0;
-    rest += strspn(rest, " ");
+            valued ? printed.function + printed.function_size + value.at : "nil");
     fputs(*rest != '\0' ? ", :error \"" : "", file);
     for (const char *at = rest; *at != '\0'; at++)
         fprintf(file, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);

@@ -107,7 +107,10 @@ static const char *after(const char *text, const char *words)
 static void probe_count(struct programs_run *run, const char *name)
 {
     const size_t size = strcspn(name, " ");
+    char word[OBSERVATION_NAME_BYTES];
 
+    (void)snprintf(word, sizeof word, "%.*s", (int)size, name);
+    observations_add(&run->reached, OBSERVED_PROBE, word, 1);
     for (uint32_t i = 0; octo_own_mark_text(i) != NULL; i++)
         run->probes[i] +=
             strncmp(octo_own_mark_text(i), name, size) == 0 && octo_own_mark_text(i)[size] == '\0';
@@ -147,7 +150,10 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     line_clean(text, size);
     if (*text == '\0' || operations_take(world, computer, text))
         return;
-    (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%s", text);
+    (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
+                   (int)LAST_LINE_BYTES - 1, text);
+    run->computers[computer].last_line_at = world->now;
+    exception_follow(&run->computers[computer].exception, text, world->now);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
     const char *const probe = after(text, "octo: reached ");

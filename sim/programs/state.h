@@ -2,12 +2,14 @@
 #ifndef OCTO_SIM_PROGRAMS_STATE_H
 #define OCTO_SIM_PROGRAMS_STATE_H
 
+#include "sim/programs/exceptions.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/scenario/programs.h"
 
 _Static_assert(PROGRAMS_CLIENTS_MAX <= LINUX_CLIENTS_MAX, "every client has a computer");
 
 #define LAST_LINE_BYTES 280u
+#define COMPLAINT_BYTES 224u
 #define FIRST_CLIENT    (LINUX_CLIENT + 1) /* This is its computer. */
 
 enum programs_item { ITEM_LOOK = OCTO_ITEM_ENGINE + LINUX_ITEMS, ITEM_ENDED, ITEM_POWER };
@@ -30,12 +32,20 @@ struct computer_state {
     octo_time_ns down_ns;       /* It is started again after this long. */
     uint32_t incarnation;       /* This counts the commands that it has started. */
     char last_line[LAST_LINE_BYTES];
-    FILE *log; /* for programs_inspection.keep */
+    octo_time_ns last_line_at;
+    struct exception exception;
+    bool operates;        /* It is a client that has been started to make operations. */
+    bool served;          /* It has made or answered an operation that succeeded. */
+    bool connected;       /* It has exchanged data with another computer. */
+    octo_node_id heard;   /* The latest data from a node came from this one, */
+    uint64_t heard_event; /* at this event. */
+    FILE *log;            /* for programs_inspection.keep */
 };
 
 /* A line that a client has printed about an operation. */
 struct history_event {
     octo_time_ns time;
+    uint64_t event;     /* of the world */
     uint32_t at;        /* in the text of the history */
     uint32_t operation; /* the number of its invocation among the events */
     uint32_t computer;
@@ -77,8 +87,12 @@ struct programs_run {
     octo_node_id leader;
     uint32_t checks; /* bits of enum programs_check */
     uint64_t output_bytes;
-    char shown[2048]; /* as in struct linux_settings */
-    uint64_t probes[OCTO_OWN_MARKS_MAX];
+    char shown[2048];                    /* as in struct linux_settings */
+    uint64_t probes[OCTO_OWN_MARKS_MAX]; /* those that the scenario requires */
+    struct observations reached;         /* all probes */
+    char last_error[COMPLAINT_BYTES];    /* of an operation, as service_complaint returns it */
+    octo_time_ns last_error_at;
+    char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct computer_state computers[LINUX_COMPUTERS];
     struct printed_history history;
 };
@@ -107,6 +121,33 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
 void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
 void commands_item(struct octo_world *world, const struct octo_item *item);
 void command_exited(struct octo_world *world, const struct linux_exit *exit);
+
+/* commands_stalled reports a violation of liveness, with the clients' last error. The run goes on
+ * until `check` has ended, because that may say what is lost. */
+void commands_stalled(struct octo_world *world, const char *why);
+
+/* ---- exits.c --------------------------------------------------------------------------------- */
+
+/* exit_break ends the run because `who`, a program or a command, has failed. */
+void exit_break(struct octo_world *world, const struct linux_exit *exit,
+                enum octo_property property, const char *who);
+
+/* ---- service.c: which clients and nodes take part -------------------------------------------- */
+
+/* An operation of a computer has succeeded at `node`, which is 0 if it is not known. Or it has not,
+ * and `error` is one clean line that says why, or "". */
+void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id node);
+void service_failed(struct octo_world *world, uint32_t computer, const char *error);
+/* service_received is the observer's `received`. service_heard returns the node from which a
+ * computer has last got data, or 0 if that was not after the event `since`. */
+void service_received(struct octo_world *world, uint32_t computer, uint32_t sender);
+octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since);
+/* service_complaint returns a clause for the end of a reason, "; the last error, of c1 ...", or
+ * "". */
+const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES]);
+/* service_fault_missed says whether the scenario asks for a kind that has not occurred. */
+bool service_fault_missed(const struct octo_world *world, enum octo_fault fault);
+void service_observe(const struct octo_world *world, struct observations *out);
 
 /* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 

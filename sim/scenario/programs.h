@@ -7,6 +7,7 @@
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
 #include "sim/scenario.h"
+#include "sim/workload/observations.h"
 
 #define PROGRAMS_CLIENTS_MAX 64u
 
@@ -70,7 +71,7 @@ bool programs_fit(const struct octo_sim_options *options,
  * text, what it needs). */
 /* clang-format off */
 #define PROGRAMS_CHECKS(C) \
-    C(LINEARIZABLE, "linearizability", "clients that print their operations") \
+    C(LINEARIZABLE, "linearizability", "clients that print writes and reads") \
     C(PROGRESS, "progress", "a client that still works after the faults") \
     C(COMMAND, "the final check", "the command 'check'") \
     C(NODE, "the check of each restart", "the command 'check-node'") \
@@ -92,6 +93,8 @@ struct programs_support {
     uint64_t (*processor)(void);
     /* This creates `images`, before any process is forked. It may be NULL. */
     bool (*prepare)(struct programs *programs);
+    /* This tells what a world has shown so far. The world may have been destroyed. */
+    void (*observe)(const struct octo_world *world, struct observations *observations);
 };
 
 void programs_support_use(const struct programs_support *support);

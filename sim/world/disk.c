@@ -1,5 +1,6 @@
 /* The disk of a host: how long its operations take, and which of them fail. */
 #include "sim/faults/exempt.h"
+#include "sim/world/vacuous.h"
 
 #define HUNG_NS            (50 * OCTO_MS) /* A hung disk is checked again after this long. */
 #define SLOW_TIMES         20u
@@ -210,7 +211,11 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
         return 0; /* before a key is made */
     const struct octo_key key = question_key(world, id, question);
     uint64_t bits;
-    if (!world_chance(world, &key, ppm, false, &bits))
+    const bool due =
+        (kind == OCTO_CHANCE_WRITE_ERROR &&
+         vacuous_fault_due(world, OCTO_FAULT_DISK_WRITE_ERROR)) ||
+        (kind == OCTO_CHANCE_SYNC_ERROR && vacuous_fault_due(world, OCTO_FAULT_DISK_SYNC_ERROR));
+    if (!world_chance(world, &key, ppm, due, &bits))
         return 0;
     return answer_faulted(world, id, bits, question);
 }

@@ -7,6 +7,7 @@
 #include "sim/world/network.h"
 
 #include "sim/world/socket.h"
+#include "sim/world/vacuous.h"
 
 #define CHUNK_SLOTS 256u
 #define CHUNKS_MAX  64u
@@ -219,8 +220,14 @@ bool network_fault_occurs(struct octo_world *world, struct octo_key *key,
 {
     if (ppm == 0 || world_faults_off(world))
         return false;
+    const enum octo_fault fault =
+        purpose == OCTO_DECIDE_MESSAGE_LOST         ? OCTO_FAULT_MESSAGE_LOST
+        : purpose == OCTO_DECIDE_MESSAGE_DELAYED    ? OCTO_FAULT_MESSAGE_DELAYED
+        : purpose == OCTO_DECIDE_MESSAGE_DUPLICATED ? OCTO_FAULT_MESSAGE_DUPLICATED
+        : purpose == OCTO_DECIDE_MESSAGE_CORRUPTED  ? OCTO_FAULT_MESSAGE_CORRUPTED
+                                                    : OCTO_FAULT_CONNECTION_RESET;
     key->purpose = (uint8_t)purpose;
-    return world_chance(world, key, ppm, false, bits);
+    return world_chance(world, key, ppm, vacuous_fault_due(world, fault), bits);
 }
 
 uint32_t network_loss(const struct octo_world *world, const struct octo_key *key)

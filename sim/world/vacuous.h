@@ -8,6 +8,17 @@
  * look, and leaves out the intervals in which no fault can occur. */
 void vacuous_chances_follow(struct octo_world *world);
 
+/* vacuous_fault_due says whether a kind with a rate is forced at its next opportunity. The runs of
+ * programs last for a fixed time, and may offer few. So a kind that their scenario turns on is
+ * forced in the second half of the faults, until it has occurred as often as is required. */
+static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_fault fault)
+{
+    return world->options.host == OCTO_SIM_HOST_PROGRAMS &&
+           world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON &&
+           world->faults[fault] < world_required(world, fault) &&
+           2 * world->now >= world->swarm.faults_from_ns + world->swarm.faults_to_ns;
+}
+
 /* Whether anything that the scenario requires has not come about yet. */
 bool vacuous_required_missing(const struct octo_world *world);
 

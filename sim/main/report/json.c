@@ -1,4 +1,5 @@
 #include "sim/main/report/json.h"
+#include "sim/main/report/observations.h"
 
 #include "oracle/verdict/verdict.h"
 #include "sim/engine/registry.h"
@@ -172,6 +173,8 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
     octo_json_number(&object, "lies_ended", result->lies_ended);
     put_maps(&object, result->faults, result->marks, outcome->excuses);
     put_own_probes(&object, result->own_marks);
+    if (outcome->options.host == OCTO_SIM_HOST_PROGRAMS)
+        sim_observations_json(&object, &outcome->observations);
     put_availability(&object, &result->availability);
     put_cases(&object, &outcome->cases);
     octo_json_number(&object, "failover_permille", outcome->cases.failover_permille);
@@ -214,6 +217,8 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     put_maps(&object, sums->faults, sums->probes, sums->excuses);
     put_own_probes(&object, sums->own_probes);
     put_commands(&object, &sums->kinds);
+    if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
+        sim_observations_json(&object, &sums->observations);
     put_availability(&object, &sums->availability);
     put_cases(&object, &sums->cases);
     octo_json_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);

@@ -2,6 +2,7 @@
 
 #include "sim/engine/registry.h"
 #include "sim/main/report/cases.h"
+#include "sim/main/report/observations.h"
 #include "sim/main/report/summary.h"
 #include "sim/scenario/programs.h"
 
@@ -232,6 +233,8 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         fprintf(program->out, "  stale     %s\n", outcome->stale);
     failure_lines(program, outcome);
     user_notices_print(result->engine_checks, program->out);
+    if (sim_outcome_exit(outcome) == SIM_EXIT_OK)
+        sim_observations_warn(program->out, &outcome->observations, 0);
     if (!statistics)
         return;
     const bool counters = program->arguments.counters;
@@ -241,6 +244,7 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         counter_rows(program, outcome);
     else
         sim_summary_print(program->out, outcome);
+    sim_observations_probes(program->out, &outcome->observations);
     if (passed && !runs_octo(program))
         check_rows(program, result->engine_checks);
     else if (passed && !counters)
@@ -397,6 +401,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
                 "  stopped at the first failure, before seed %llu; --keep-going goes on\n", next);
     }
     sum_never(program, sums);
+    sim_observations_warn(program->out, &sums->observations, sums->runs);
     user_notices_print(sums->engine_checks, program->out);
     if (arguments->known != NULL)
         row(program, "known failures", sums->known);
@@ -416,6 +421,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         sum_probes(program, sums);
     }
     sum_own_probes(program, sums);
+    sim_observations_probes(program->out, &sums->observations);
     case_rows(program, &sums->cases);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);

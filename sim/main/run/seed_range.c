@@ -89,6 +89,7 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     add_all(sums->faults, result->faults, OCTO_FAULT_COUNT);
     add_all(sums->probes, result->marks, OCTO_MARK_COUNT);
     add_all(sums->own_probes, result->own_marks, OCTO_OWN_MARKS_MAX);
+    observations_merge(&sums->observations, &outcome->observations);
     add_all(sums->excuses, outcome->excuses, OCTO_EXCUSE_COUNT);
     add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
     add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);

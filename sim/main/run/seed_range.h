@@ -19,6 +19,7 @@ struct sim_sums {
     uint64_t probes[OCTO_MARK_COUNT];
     uint64_t own_probes[OCTO_OWN_MARKS_MAX];
     struct command_kinds kinds;
+    struct observations observations;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */

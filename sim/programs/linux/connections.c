@@ -365,6 +365,9 @@ void connection_item(struct linux_model *model, const struct octo_item *item)
         world->streamed += segment->kind == SEGMENT_DATA;
         traffic_trace(end->computer, end->other->computer, true, segment_names[segment->kind],
                       segment->size);
+        if (segment->kind == SEGMENT_DATA && end->socket != NULL)
+            model->settings.observer->received(world, end->computer->number,
+                                               end->other->computer->number);
         segment_arrive(end, segment);
     }
     end->queued = false;

@@ -36,6 +36,9 @@ static void datagram_arrive(struct linux_model *model, const struct datagram *da
         socket == NULL ? endpoint_at(datagram->sender, SOCK_DGRAM, from, &datagram->to) : NULL;
 
     if (socket != NULL && socket->received.size < socket->receive_bytes) {
+        if (datagram->sender != datagram->receiver)
+            model->settings.observer->received(model->world, datagram->receiver->number,
+                                               datagram->sender->number);
         message_deliver(socket, datagram->chunk);
         return;
     }

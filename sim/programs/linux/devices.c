@@ -57,6 +57,16 @@ void terminal_flush(struct process *process)
         line_end(process);
 }
 
+static void line_grow(struct linux_model *model, struct byte_string *line)
+{
+    line->capacity = line->capacity == 0 ? PAGE_BYTES : 4 * line->capacity;
+    char *const bytes = model_alloc(model, line->capacity + 1);
+    if (line->size > 0)
+        memcpy(bytes, line->bytes, line->size);
+    model_free(model, line->bytes);
+    line->bytes = bytes;
+}
+
 /* Each process has its own unfinished line, so the lines of two processes do not mix. */
 static int64_t terminal_write(struct file *file, struct transfer *transfer)
 {
@@ -64,12 +74,20 @@ static int64_t terminal_write(struct file *file, struct transfer *transfer)
     struct byte_string *const line = &process->output;
 
     if (line->bytes == NULL)
-        line->bytes = model_alloc(file->computer->model, LINUX_LINE_BYTES + 1);
+        line_grow(file->computer->model, line);
     for (size_t i = 0; i < transfer->size; i++) {
-        if (transfer->bytes[i] != '\n')
-            line->bytes[line->size++] = (char)transfer->bytes[i];
-        if (transfer->bytes[i] == '\n' || line->size == LINUX_LINE_BYTES)
+        if (transfer->bytes[i] == '\n') {
             line_end(process);
+            continue;
+        }
+        if (line->size == (size_t)LINUX_LINE_MIB << 20) {
+            (void)model_undecided(transfer->thread, "exceeds the limit of %u MiB in a line",
+                                  LINUX_LINE_MIB);
+            break;
+        }
+        if (line->size == line->capacity)
+            line_grow(file->computer->model, line);
+        line->bytes[line->size++] = (char)transfer->bytes[i];
     }
     return (int64_t)transfer->size;
 }

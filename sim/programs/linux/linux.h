@@ -13,7 +13,7 @@
 #include "sim/world/world.h"
 
 #define LINUX_CLIENTS_MAX 64u
-#define LINUX_LINE_BYTES  65536u        /* A longer line of output is split. */
+#define LINUX_LINE_MIB    64u           /* A longer line of output makes the run undecided. */
 #define LINUX_ITEMS       8u            /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
 #define LINUX_FILES       "/octo/files" /* Programs see the scenario's folder here. */
 #define LINUX_TOOLS       "/octo/bin" /* They see the folder of the simulator's own program here. */
@@ -44,6 +44,8 @@ struct linux_observer {
     void (*input)(struct octo_world *world, const char *path);
     /* The power of a node fails at a file operation. Nothing runs there until linux_power_off. */
     void (*power_fails)(struct octo_world *world, octo_node_id id, octo_time_ns down);
+    /* Bytes from another computer have reached a socket. */
+    void (*received)(struct octo_world *world, uint32_t computer, uint32_t sender);
 };
 
 struct linux_settings {

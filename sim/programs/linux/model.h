@@ -105,7 +105,7 @@ struct pending_signal {
 
 struct byte_string {
     char *bytes;
-    size_t size;
+    size_t size, capacity;
 };
 
 struct process {

@@ -1,0 +1,16 @@
+/* The observations of runs of programs, as text and as JSON. Private to sim/main/ and sim/farm/. */
+#ifndef OCTO_SIM_MAIN_REPORT_OBSERVATIONS_H
+#define OCTO_SIM_MAIN_REPORT_OBSERVATIONS_H
+
+#include "common/json/json.h"
+#include "sim/workload/observations.h"
+
+/* sim_observations_warn prints a line for each kind of thing that was left untested. `runs` is the
+ * number of runs that were summed, or 0 for a single one. */
+void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs);
+void sim_observations_probes(FILE *out, const struct observations *all);
+
+/* sim_observations_json adds a map from names to counts for each kind. */
+void sim_observations_json(struct octo_json *object, const struct observations *all);
+
+#endif

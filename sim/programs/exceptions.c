@@ -1,0 +1,89 @@
+/* This finds the exception or panic in the output of a program. Runtimes print a stack trace after
+ * it, so the last line of a program that fails seldom says why. */
+#include "sim/programs/exceptions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.$"
+
+static bool begins(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool ends(const char *word, size_t size, const char *suffix)
+{
+    return size >= strlen(suffix) && begins(word + size - strlen(suffix), suffix);
+}
+
+/* Java, .NET, Python and Node.js print the name of a class, and then a colon or nothing. A name
+ * without a package counts only at the start of a line, because loggers print "Error:" too. */
+static const char *class_find(const char *line)
+{
+    for (const char *at = line; *at != '\0';) {
+        const size_t size = strspn(at, NAME_LETTERS);
+        if ((ends(at, size, "Exception") || ends(at, size, "Error")) &&
+            (at[size] == ':' || at[size] == '\0' || begins(at + size, " (")) &&
+            (at == line || memchr(at, '.', size) != NULL))
+            return at;
+        at += size > 0 ? size : 1;
+    }
+    return NULL;
+}
+
+/* These are the words of Go, Rust, the JVM's own crashes and PostgreSQL. */
+static const char *panic_find(const char *line)
+{
+    static const char *const starts[] = {"panic: ", "fatal error: ", "#  SIG", "#  Internal Error"};
+    static const char *const words[] = {"panicked at ", "PANIC: "};
+
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        if (begins(line, starts[i]))
+            return line + strspn(line, "# ");
+    }
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strstr(line, words[i]) != NULL)
+            return strstr(line, words[i]);
+    }
+    return NULL;
+}
+
+/* The name of a panic is its message up to the details, which follow a colon or a bracket. */
+static size_t panic_name_size(const char *text)
+{
+    const size_t word = strcspn(text, ":;([");
+
+    return text[word] == ':' ? word + 1 + strcspn(text + word + 1, ":;([") : word;
+}
+
+static bool is_frame(const char *line)
+{
+    return line[0] == ' ' || begins(line, "Caused by: ") || begins(line, "note: run with ") ||
+           begins(line, "note: Some details ") || begins(line, "exit status ") ||
+           begins(line, "Node.js v");
+}
+
+void exception_follow(struct exception *exception, const char *line, octo_time_ns now)
+{
+    const size_t used = strlen(exception->text);
+    const char *const panic = line[0] != ' ' ? panic_find(line) : NULL;
+    const char *const found = line[0] != ' ' && panic == NULL ? class_find(line) : panic;
+
+    exception->in_trace = found == NULL && used > 0 && is_frame(line);
+    if (exception->continues) { /* Rust prints the message on the next line. */
+        (void)snprintf(exception->text + used, sizeof exception->text - used, " %s", line);
+        exception->continues = false;
+        return;
+    }
+    if (found == NULL)
+        return;
+    (void)snprintf(exception->text, sizeof exception->text, "%s", found);
+    size_t size =
+        panic != NULL ? panic_name_size(exception->text) : strspn(exception->text, NAME_LETTERS);
+    while (exception->text[size - 1] == ' ')
+        size--;
+    exception->name_size = (int)size;
+    exception->continues = panic != NULL && ends(found, strlen(found), ":");
+    exception->at = now;
+}

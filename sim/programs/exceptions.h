@@ -1,0 +1,20 @@
+/* The latest exception or panic that a computer has printed. Private to sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_EXCEPTIONS_H
+#define OCTO_SIM_PROGRAMS_EXCEPTIONS_H
+
+#include "sim/sim.h"
+
+/* A zeroed one is empty. */
+struct exception {
+    char text[200];  /* "java.io.IOException: No snapshot found", without a logger's prefix */
+    int name_size;   /* This much of it is the same for every occurrence of one bug. */
+    octo_time_ns at; /* when it was printed */
+    bool in_trace;   /* The latest line belongs to a stack trace. */
+    bool continues;  /* The next line is its message. */
+};
+
+/* exception_follow reads a line that has no control characters, and is not empty. Of a chain of
+ * causes, the last one stays. */
+void exception_follow(struct exception *exception, const char *line, octo_time_ns now);
+
+#endif

@@ -1,0 +1,89 @@
+/* This reports a command that has ended in a way that is not allowed. */
+#include "sim/programs/state.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#define REFUSED_NS   (500 * OCTO_MS)   /* An exit may be due to a refusal this long before it. */
+#define EXCEPTION_NS (5 * OCTO_SECOND) /* The same holds for an exception. */
+
+/* Returns the exception that a computer has printed just now, or NULL. */
+static const struct exception *exception_of(const struct octo_world *world, uint32_t computer)
+{
+    const struct exception *const exception = &run_of(world)->computers[computer].exception;
+
+    return exception->text[0] != '\0' && world->now <= exception->at + EXCEPTION_NS ? exception
+                                                                                    : NULL;
+}
+
+/* Writes how a command has ended, and why. A check says that in its last line, unless that belongs
+ * to a stack trace. The signature of a crash has the name of the exception. */
+static void exit_explain(const struct octo_world *world, uint32_t computer, bool check,
+                         char text[VERDICT_REPORT_BYTES])
+{
+    const char *const line = run_of(world)->computers[computer].last_line;
+    const struct exception *const exception = exception_of(world, computer);
+
+    if (*line == '\0')
+        (void)snprintf(text, VERDICT_REPORT_BYTES, "; it has printed nothing");
+    else if (exception == NULL || (check && !exception->in_trace))
+        (void)snprintf(text, VERDICT_REPORT_BYTES,
+                       check ? SAY_NOTE("; its last line") ": %s" : "; its last line: %s", line);
+    else if (check)
+        (void)snprintf(text, VERDICT_REPORT_BYTES, SAY_CAUSE(": %s") SAY_FORMER(": %s"),
+                       exception->text, line);
+    else if (strstr(line, exception->text) != NULL)
+        (void)snprintf(text, VERDICT_REPORT_BYTES, SAY_CAUSE(" after %.*s") "; its last line: %s",
+                       exception->name_size, exception->text, line);
+    else
+        (void)snprintf(text, VERDICT_REPORT_BYTES,
+                       SAY_CAUSE(" after %.*s") SAY_NOTE("%s") "; its last line: %s",
+                       exception->name_size, exception->text,
+                       exception->text + exception->name_size, line);
+}
+
+/* A program that needs what the model lacks fails at its first start, and that is no violation. */
+void exit_break(struct octo_world *world, const struct linux_exit *exit,
+                enum octo_property property, const char *who)
+{
+    const struct programs_run *const run = run_of(world);
+    const char *const line = run->computers[exit->computer].last_line;
+    const char *const refused = linux_refused(run->model, exit->computer,
+                                              world->now - octo_min_u64(world->now, REFUSED_NS));
+    const char *const signal =
+        WIFSIGNALED(exit->status) ? sigabbrev_np(WTERMSIG(exit->status)) : NULL;
+    char how[48];
+
+    if (signal != NULL)
+        (void)snprintf(how, sizeof how, "dies of SIG%s", signal);
+    else
+        (void)snprintf(how, sizeof how, "%s %d",
+                       WIFSIGNALED(exit->status) ? "dies of signal" : "exits with status",
+                       WIFSIGNALED(exit->status) ? WTERMSIG(exit->status)
+                                                 : WEXITSTATUS(exit->status));
+    output_trace(world, exit->computer, "exit", "%s %s", who, how);
+    output_trace(world, exit->computer, "cites", "output");
+    const bool restarted =
+        exit->computer <= LINUX_CLIENT && world->hosts[exit->computer].incarnation > 1;
+    const bool lacks = *refused != '\0' && !restarted && property == OCTO_PROPERTY_CRASH &&
+                       (signal == NULL || WTERMSIG(exit->status) == SIGABRT);
+    const char *const name = linux_name(run->model, exit->computer);
+    const struct exception *const exception = exception_of(world, exit->computer);
+    char why[VERDICT_REPORT_BYTES];
+    if (lacks) {
+        (void)snprintf(why, sizeof why,
+                       "%s on %s %s after it was refused what is not simulated: %s; %s%s", who,
+                       name, how, refused,
+                       exception != NULL ? "it reports "
+                       : *line != '\0'   ? "its last line: "
+                                         : "it has printed nothing",
+                       exception != NULL ? exception->text : line);
+        world->engine->checks->undecided(world, why);
+        return;
+    }
+    exit_explain(world, exit->computer, property == OCTO_PROPERTY_ALWAYS, why);
+    if (run->stall[0] != '\0' && exit->computer == FIRST_CLIENT)
+        world_break(world, OCTO_PROPERTY_LIVENESS, "%s; %s %s%s", run->stall, who, how, why);
+    else
+        world_break(world, property, "%s on %s %s%s", who, name, how, why);
+}

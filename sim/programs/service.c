@@ -1,0 +1,118 @@
+/* This follows which clients and nodes take part in a run, and why operations fail, so that a
+ * report can say what a run that passes has not tested. */
+#include "sim/programs/state.h"
+
+#include <inttypes.h>
+
+#define ERROR_SHOWN 160
+
+void service_received(struct octo_world *world, uint32_t computer, uint32_t sender)
+{
+    struct computer_state *const computers = run_of(world)->computers;
+
+    computers[computer].connected = computers[sender].connected = true;
+    if (sender > LINUX_CLIENT)
+        return;
+    computers[computer].heard = sender;
+    computers[computer].heard_event = world->events;
+}
+
+octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since)
+{
+    const struct computer_state *const state = &run_of(world)->computers[computer];
+
+    return state->heard_event > since ? state->heard : 0;
+}
+
+void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id node)
+{
+    struct computer_state *const computers = run_of(world)->computers;
+
+    octo_assert(node <= world->options.node_count);
+    computers[computer].served = true;
+    computers[node].served |= node != 0;
+}
+
+void service_failed(struct octo_world *world, uint32_t computer, const char *error)
+{
+    struct programs_run *const run = run_of(world);
+
+    if (*error == '\0')
+        return;
+    (void)snprintf(
+        run->last_error, sizeof run->last_error, "; the last error, of %s at %" PRIu64 " ms: %.*s",
+        linux_name(run->model, computer), world->now / (uint64_t)OCTO_MS, ERROR_SHOWN, error);
+    run->last_error_at = world->now;
+}
+
+/* A client that prints no error with its operations often logs it. */
+const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES])
+{
+    const struct programs_run *const run = run_of(world);
+    uint32_t latest = FIRST_CLIENT;
+
+    for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
+        if (run->computers[i].last_line[0] != '\0' &&
+            (run->computers[latest].last_line[0] == '\0' ||
+             run->computers[i].last_line_at > run->computers[latest].last_line_at))
+            latest = i;
+    }
+    const struct computer_state *const client = &run->computers[latest];
+    const bool recent =
+        run->last_error[0] != '\0' &&
+        run->last_error_at >= octo_min_u64(client->last_line_at, world->quiet_since);
+    if (recent || client->last_line[0] == '\0')
+        (void)snprintf(text, COMPLAINT_BYTES, "%s", run->last_error);
+    else
+        (void)snprintf(text, COMPLAINT_BYTES, "; the last line of %s, at %" PRIu64 " ms: %.*s",
+                       linux_name(run->model, latest), client->last_line_at / (uint64_t)OCTO_MS,
+                       ERROR_SHOWN, client->last_line);
+    return text;
+}
+
+bool service_fault_missed(const struct octo_world *world, enum octo_fault fault)
+{
+    const bool error = fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR;
+
+    return world->faults[fault] == 0 && !plan_calm(world) &&
+           (world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON ||
+            (error && world->options.io_error_ppm > 0));
+}
+
+/* The model, which knows the names, is gone when a run is reported. */
+static void computer_observe(struct observations *out, enum observation_kind kind,
+                             uint32_t computer)
+{
+    char name[16];
+
+    (void)snprintf(name, sizeof name, "%c%u", computer > LINUX_CLIENT ? 'c' : 'n',
+                   computer > LINUX_CLIENT ? computer - LINUX_CLIENT : computer);
+    observations_add(out, kind, name, 1);
+}
+
+/* A run that ends early has had no time to use every computer and fault. */
+void service_observe(const struct octo_world *world, struct observations *out)
+{
+    const struct programs_run *const run = run_of(world);
+    bool operates = false; /* Without operations, checks judge the run. */
+
+    *out = run->reached;
+    if (run->phase != PHASE_DONE)
+        return;
+    for (uint32_t i = 0; i < LINUX_COMPUTERS; i++)
+        operates |= run->computers[i].served;
+    for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
+        if (!run->computers[i].served && run->computers[i].operates)
+            computer_observe(out, OBSERVED_IDLE_CLIENT, i);
+    }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (!run->computers[id].served && operates)
+            computer_observe(out, OBSERVED_IDLE_NODE, id);
+        if (!run->computers[id].connected && world->options.node_count > 1)
+            computer_observe(out, OBSERVED_ISOLATED_NODE, id);
+    }
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (service_fault_missed(world, fault))
+            observations_add(out, OBSERVED_MISSED_FAULT, octo_fault_text(fault), 1);
+    }
+}

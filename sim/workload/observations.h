@@ -1,0 +1,54 @@
+/* What a run of programs shows besides its verdict: the probes that they print, and what the run
+ * left untested. Private to sim/ and to the farm. */
+#ifndef OCTO_SIM_WORKLOAD_OBSERVATIONS_H
+#define OCTO_SIM_WORKLOAD_OBSERVATIONS_H
+
+#include <stdint.h>
+
+#define OBSERVATION_NAME_BYTES 64u
+#define OBSERVED_PROBES_MAX    128u
+#define OBSERVATIONS_MAX       256u       /* The probes leave space for all computers and faults. */
+#define OBSERVED_OTHER_PROBES  "(others)" /* counts the probes beyond OBSERVED_PROBES_MAX */
+
+/* The table lists (name, key in JSON and in a farm's database, heading in reports). */
+/* clang-format off */
+#define OBSERVATION_KINDS(K) \
+    K(PROBE, "probes", "probes reached") \
+    K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
+    K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
+    K(ISOLATED_NODE, "isolated_nodes", "nodes that exchanged no data with another computer") \
+    K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred")
+/* clang-format on */
+
+enum observation_kind {
+#define OBSERVATION_ENUM(name, key, heading) OBSERVED_##name,
+    OBSERVATION_KINDS(OBSERVATION_ENUM)
+#undef OBSERVATION_ENUM
+        OBSERVATION_KIND_COUNT,
+};
+
+struct observation {
+    enum observation_kind kind;
+    char name[OBSERVATION_NAME_BYTES]; /* of a probe, a computer or a fault */
+    uint64_t count;                    /* the hits of a probe; for other kinds, the runs */
+};
+
+/* This has no pointers, because processes share it. A zeroed one is empty. The items are sorted by
+ * kind and name, with n2 before n10. */
+struct observations {
+    uint32_t count;
+    struct observation items[OBSERVATIONS_MAX];
+};
+
+/* observations_add adds to the count of a name, which is cut to fit. */
+void observations_add(struct observations *all, enum observation_kind kind, const char *name,
+                      uint64_t count);
+void observations_merge(struct observations *all, const struct observations *more);
+/* observations_of returns the first item of a kind, and in *count how many there are. */
+const struct observation *observations_of(const struct observations *all,
+                                          enum observation_kind kind, uint32_t *count);
+
+const char *observation_key(enum observation_kind kind);
+const char *observation_heading(enum observation_kind kind);
+
+#endif
