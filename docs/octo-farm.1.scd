@@ -170,7 +170,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	_known_ counts the runs that *--known* lists, and _unused_known_ maps line numbers to the
 	entries that matched none. _seeds_covered_ counts the distinct seeds of the farm and its
 	baselines, and _seeds_new_ those of the farm alone. _never_hit_ and _never_succeeded_ are
-	texts that list probes and kinds of command, and _warnings_ is the text of an engine's warnings.
+	texts that list probes and kinds of command, and _warnings_ is the text of the warnings about an
+	engine or programs. Programs also have _probes_ and the other objects that *octo-sim*(1) lists.
 	_checks_ maps each check to its cases, _exempted_percent_, _relying_runs_ and _failed_.
 	_failover_ has _runs_, _median_permille_, _limit_permille_ and _failed_.
 

@@ -62,6 +62,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	- liveness exemptions (_excuses_)
 	- coverage probes (_marks_), which count how often rare code paths ran
 
+	If *SIGTERM*, *SIGINT* or *SIGHUP* ends the search, or a *--sweep*, it prints the
+	summary of the runs that have ended, and dies of that signal. In JSON, that
+	summary has _interrupted_: true.
+
 *--keep-going*
 	With *--seeds* or *--sweep*, continue after a failure.
 
@@ -71,8 +75,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	signature, and with the entries that matched none.
 
 *--scenario* _NAME|FILE_
-	Run a built-in scenario or a scenario file. An argument that contains _/_ or
-	ends in _.yaml_ is a file name. A scenario sets the cluster size, the workload,
+	Run a built-in scenario or a scenario file. An argument that contains a slash or
+	a dot is a file name. A scenario sets the cluster size, the workload,
 	the faults and all other parameters. Other flags override it, regardless of
 	their position on the command line.
 
@@ -112,6 +116,9 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	- *disk*: only crashes and disk faults are enabled. Disk faults are failed and
 	  short reads; failed writes and fsyncs; torn, lost and misdirected writes; bit
 	  rot; and full, slow, wiped and swapped disks.
+
+	The flag replaces only the key _mix_ of a scenario. Its _faults_ and _steps_
+	still apply, and with *none* a note on standard error lists them.
 
 *--io-errors* _PERCENT_
 	Make reads, writes and fsyncs fail at this rate, and tear unsynced sectors on
@@ -308,6 +315,10 @@ _faults_, _marks_, _excuses_
 	Objects that map a name to a count, for injected faults, coverage probes and
 	liveness exemptions. If the state machine defines its own coverage probes, they
 	appear in _own_marks_.
+
+_probes_, _idle_clients_, _idle_nodes_, _isolated_nodes_, _missed_faults_
+	Only for programs: objects that map each probe to its hits, and the subject of each
+	warning to its runs (@manual@/docs/programs.md).
 
 _availability_
 	An object that shows how much of the run this property has checked: the virtual

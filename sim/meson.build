@@ -66,6 +66,7 @@ sim_sources = files(
   'main/report/known.c',
   'main/main.c',
   'main/run/seed_range.c',
+  'main/run/interruption.c',
   'main/run/outcome.c',
   'main/report/observations.c',
   'main/report/pairs.c',

@@ -14,11 +14,9 @@
 
 const char *farm_called = "octo-farm";
 
-const char *farm_anywhere(const char *path)
+const char *farm_anywhere(const char *path, const char *signs)
 {
-    const size_t size = strlen(path);
-    const bool file = strchr(path, '/') != NULL ||
-                      (size > 5 && strcmp(path + size - 5, ".yaml") == 0); /* scenario.c */
+    const bool file = strpbrk(path, signs) != NULL;
     char *folder = file && path[0] != '/' ? getcwd(NULL, 0) : NULL;
     char *whole = NULL;
 
@@ -397,7 +395,7 @@ static bool finish(struct farm_arguments *arguments)
     }
     for (uint32_t i = 0; i < arguments->scenario_count && !arguments->relative_paths; i++) {
         if (arguments->given[i] != NULL)
-            arguments->given[i] = farm_anywhere(arguments->given[i]);
+            arguments->given[i] = farm_anywhere(arguments->given[i], "/.");
     }
     if (arguments->scenario_count == 0 && !scenario_add_all(arguments))
         return false;

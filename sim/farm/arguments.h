@@ -75,8 +75,8 @@ uint64_t farm_seeds_share(uint64_t whole, uint32_t shard, uint32_t shards);
 extern const char *farm_called; /* how the program was started: "octo-farm", or "PROGRAM farm" */
 #define farm_complain(...) octo_complain_as(farm_called, __VA_ARGS__)
 
-/* farm_anywhere makes of a file's path one that is right in every folder; what is no path stays. It
- * lasts as long as the program. */
-const char *farm_anywhere(const char *path) OCTO_MUST_USE;
+/* farm_anywhere makes of a file's path one that is right in every folder; a word without one of
+ * `signs` is no path, and stays. It lasts as long as the program. */
+const char *farm_anywhere(const char *path, const char *signs) OCTO_MUST_USE;
 
 #endif

@@ -198,7 +198,7 @@ int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
     static struct farm_arguments arguments;
     if (!farm_arguments_parse(&arguments, argc, argv, machine))
         return SIM_EXIT_USAGE;
-    arguments.simulator = arguments.relative_paths ? simulator : farm_anywhere(simulator);
+    arguments.simulator = arguments.relative_paths ? simulator : farm_anywhere(simulator, "/");
     enum sim_exit status = dispatch(&arguments, machine);
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {

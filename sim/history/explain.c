@@ -1,6 +1,7 @@
 /* Why a history is not linearizable: an order that goes as far as any, and what stops it. */
 #include "sim/history/explain.h"
 #include "sim/history/lines.h"
+#include "sim/history/lost_append.h"
 #include "sim/history/reader.h"
 
 #include <inttypes.h>
@@ -258,6 +259,25 @@ static void print_writers(FILE *out, const struct history *history,
                                         : "");
 }
 
+static void print_lost(FILE *out, const struct history *history,
+                       const struct history_judgement *judgement, const struct lines *lines)
+{
+    const struct history_source *const sources = history->sources;
+    char value[HISTORY_SHOWN_BYTES];
+    struct lost_append lost;
+
+    if (!lost_append_find(history, judgement, &lost))
+        return;
+    (void)fprintf(out,
+                  "  The append of %s in line %" PRIu32 " is lost: %s in line %" PRIu32
+                  ", and the later read in line %" PRIu32 " lacks it.\n",
+                  history_shown(history, sources[lost.append].value, value),
+                  history_lines_find(lines, sources[lost.append].called),
+                  lost.witness == lost.append ? "it is acknowledged" : "a read has it",
+                  history_lines_find(lines, sources[lost.witness].answered),
+                  history_lines_find(lines, sources[lost.read].answered));
+}
+
 /* Names the flag for a convention of Jepsen tests that would explain the violation. */
 static void print_hint(FILE *out, const struct history *history,
                        const struct history_judgement *judgement)
@@ -302,6 +322,7 @@ void explain_text(FILE *out, const struct history *history,
                       history_lines_find(&lines, source->answered));
     (void)fputc('\n', out);
     print_writers(out, history, judgement, &lines);
+    print_lost(out, history, judgement, &lines);
     print_hint(out, history, judgement);
     free(lines.ends);
 }

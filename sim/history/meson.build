@@ -14,6 +14,7 @@ history_sources = files(
   'octo.c',
   'judge.c',
   'lines.c',
+  'lost_append.c',
   'models.c',
   'op_values.c',
   'ops.c',

@@ -277,7 +277,10 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
              (arguments->trace != NULL || arguments->html != NULL || looks))
         text = "--check-determinism goes without --trace, --html, --until and --dump";
     else if ((arguments->history != NULL || arguments->keep != NULL) &&
-             (arguments->many || arguments->check_determinism || sim_is_folder(arguments->replay)))
+             arguments->check_determinism)
+        text = "--check-determinism goes without --history and --keep";
+    else if ((arguments->history != NULL || arguments->keep != NULL) &&
+             (arguments->many || sim_is_folder(arguments->replay)))
         text = "--history and --keep are for one run: give --seed or --replay PLAN";
     else if (arguments->json && arguments->dump != 0)
         text = "--dump is for people: it goes without --json";
@@ -371,6 +374,10 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
         sim_complain(program, "%s", error);
         return false;
     }
-    return is_consistent(program, given) &&
-           (arguments->replay != NULL || sim_inspection_fits(program));
+    if (!is_consistent(program, given))
+        return false;
+    char note[SIM_FAULTS_NOTE_BYTES];
+    if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
+        sim_complain(program, "%s", note);
+    return arguments->replay != NULL || sim_inspection_fits(program);
 }

@@ -3,6 +3,7 @@
 #include "sim/main/arguments.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
+#include "sim/main/run/interruption.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/seed_range.h"
 #include "sim/main/report/scenario_list.h"
@@ -42,9 +43,12 @@ static enum sim_exit dispatch(struct sim_program *program)
         (arguments->record != NULL && strcmp(arguments->record, "-") == 0))
         program->out = stderr;
     program->colour = wants_colour(program->out);
+    if (arguments->sweep != NULL || arguments->many)
+        sim_interruption_watch(program);
     const enum sim_exit done = arguments->sweep != NULL ? sim_sweep(program)
                                : arguments->many        ? sim_many(program)
                                                         : sim_single(program);
+    sim_interruption_unwatch();
     if (!arguments->quiet && program->machine->query != NULL && program->machine->reads == NULL)
         sim_complain(program,
                      "note: the machine's 'query' is never called: 'reads' has to say which "

@@ -1,5 +1,7 @@
 #include "sim/main/run_flags.h"
 
+#include <stdio.h>
+
 _Static_assert(OCTO_SIM_NODES_MAX == 15, "the row of --nodes names the limit");
 
 bool sim_host_take(void *host, const char *value)
@@ -48,4 +50,36 @@ bool sim_machine_memory_take(void *member, const char *value)
 bool sim_file_system_take(void *profile, const char *value)
 {
     return octo_fs_profile_parse(value, profile);
+}
+
+static void note_add(char note[SIM_FAULTS_NOTE_BYTES], uint32_t *count, const char *what)
+{
+    const size_t used = strlen(note);
+
+    (void)snprintf(note + used, SIM_FAULTS_NOTE_BYTES - used, "%s%s", (*count)++ > 0 ? ", " : "",
+                   what);
+}
+
+bool sim_faults_note(const struct octo_sim_options *options, uint32_t given,
+                     char note[SIM_FAULTS_NOTE_BYTES])
+{
+    const struct octo_sim_tuning *const tuning = &options->tuning;
+    bool lossy = false;
+    uint32_t count = 0;
+
+    (void)snprintf(note, SIM_FAULTS_NOTE_BYTES,
+                   "note: --faults none replaces only the scenario's 'mix'; its file still has: ");
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (tuning->kinds[fault] == OCTO_SIM_KIND_ON)
+            note_add(note, &count, octo_fault_text(fault));
+    }
+    for (octo_node_id a = 0; a <= OCTO_SIM_NODES_MAX; a++) {
+        for (octo_node_id b = a; b <= OCTO_SIM_NODES_MAX; b++)
+            lossy |= tuning->links[a][b].loss_ppm > 0;
+    }
+    if (lossy)
+        note_add(note, &count, "lossy-links");
+    if (tuning->step_count > 0)
+        note_add(note, &count, "steps");
+    return (given & SIM_GIVEN_FAULTS) != 0 && options->faults == OCTO_SIM_FAULTS_NONE && count > 0;
 }

@@ -5,9 +5,10 @@
 #include "common/command/command.h"
 #include "sim/sim.h"
 
-/* Groups of flags. A plan replaces both. */
-#define SIM_GIVEN_SEED (1u << 0)
-#define SIM_GIVEN_RUN  (1u << 1)
+/* Groups of flags. A plan replaces all. */
+#define SIM_GIVEN_SEED   (1u << 0)
+#define SIM_GIVEN_RUN    (1u << 1)
+#define SIM_GIVEN_FAULTS (1u << 2)
 
 /* The rows need a macro INTO(field), for a struct with a member `struct octo_sim_options options`.
  */
@@ -28,7 +29,7 @@
      .groups = SIM_GIVEN_RUN},                                                                     \
     {"faults", 0, "MIX", "swarm: each seed draws its faults, a fifth draw none (default); none; "  \
      "all; disk: disks and crashes only", COMMAND_CUSTOM, INTO(options.faults),                    \
-     .take = sim_faults_take, .wants = "swarm, none, all or disk", .groups = SIM_GIVEN_RUN},       \
+     .take = sim_faults_take, .wants = "swarm, none, all or disk", .groups = SIM_GIVEN_FAULTS},    \
     {"io-errors", 0, "PERCENT",                                                                    \
      "reads, writes and syncs fail at this rate, unsynced sectors tear: 1 to 50", COMMAND_NUMBER,  \
      INTO(options.io_error_ppm), 1, 50, .scale = 10000, .groups = SIM_GIVEN_RUN},                  \
@@ -53,5 +54,11 @@ bool sim_ops_take(void *member, const char *value);
 bool sim_faults_take(void *faults, const char *value);
 bool sim_machine_memory_take(void *member, const char *value);
 bool sim_file_system_take(void *profile, const char *value);
+
+/* --faults replaces only the key `mix` of a scenario. sim_faults_note returns true, and says so, if
+ * `given` has that flag, its value is none, and the options still ask for faults. */
+#define SIM_FAULTS_NOTE_BYTES 512u
+bool sim_faults_note(const struct octo_sim_options *options, uint32_t given,
+                     char note[SIM_FAULTS_NOTE_BYTES]);
 
 #endif

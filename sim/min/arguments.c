@@ -57,7 +57,7 @@ static _Noreturn void refuse(const char *format, const char *word)
 }
 
 /* Applies every flag over the present options. Returns whether one says which run it is. */
-static bool take_all(struct arguments *arguments, int argc, char **argv)
+static uint32_t take_all(struct arguments *arguments, int argc, char **argv)
 {
     const struct command command = {
         .name = min_called,
@@ -77,7 +77,7 @@ static bool take_all(struct arguments *arguments, int argc, char **argv)
 
     if (verdict != COMMAND_RUN)
         exit(verdict == COMMAND_SHOWN ? EXIT_OK : EXIT_USAGE);
-    return given.groups != 0;
+    return given.groups;
 }
 
 /* Returns whether this is a user's program. */
@@ -106,7 +106,7 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
                            .seconds = SECONDS_DEFAULT};
     arguments->users = name_take(argc, argv, machine);
     arguments->options.host = OCTO_SIM_HOST_USUAL;
-    if (take_all(arguments, argc, argv) && arguments->plan != NULL)
+    if (take_all(arguments, argc, argv) != 0 && arguments->plan != NULL)
         refuse("%s",
                "the plan says which run it is: it goes without --seed, --nodes, --ops and the "
                "like");
@@ -120,7 +120,10 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
         if (!octo_scenario_load(arguments->scenario, &scenario, error))
             refuse("%s", error);
         arguments->options = scenario.options;
-        (void)take_all(arguments, argc, argv);
+        const uint32_t given = take_all(arguments, argc, argv);
+        char note[SIM_FAULTS_NOTE_BYTES];
+        if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
+            fprintf(stderr, "%s: %s\n", min_called, note);
     }
     if (!octo_sim_host_narrow(&arguments->options, error))
         refuse("%s", error);

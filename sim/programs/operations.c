@@ -3,6 +3,7 @@
  * The order of the lines is the order of the history, because one thread runs at a time. */
 #include "sim/history/edn.h"
 #include "sim/history/judge.h"
+#include "sim/history/lost_append.h"
 #include "sim/programs/state.h"
 #include "sim/workload/clients.h"
 #include "sim/workload/kinds.h"
@@ -263,6 +264,30 @@ static void operation_cite(const struct octo_world *world, const struct history_
                  event->operation + 1);
 }
 
+/* Returns false if no append is lost. The search may be blocked by an innocent operation, which is
+ * what earlier releases named in the signature. */
+static bool loss_report(struct octo_world *world, const struct history *history,
+                        const struct history_judgement *judgement, const char *blocked)
+{
+    char texts[3][SHOWN_BYTES + 48];
+    struct lost_append lost;
+
+    if (!lost_append_find(history, judgement, &lost))
+        return false;
+    const uint32_t cited[3] = {lost.append, lost.witness, lost.read};
+    for (size_t i = 0; i < 3; i++) {
+        operation_cite(world, &history->sources[cited[i]]);
+        (void)operation_say(run_of(world), &history->sources[cited[i]], texts[i]);
+    }
+    const bool seen = lost.witness != lost.append;
+    world_break(world, OCTO_PROPERTY_LINEARIZABLE,
+                "no order of the operations explains " SAY_CAUSE("a read")
+                    SAY_FORMER("%s") "; %s is lost: %s%s, and the later %s lacks it",
+                blocked, texts[0], seen ? texts[1] : "it was acknowledged", seen ? " has it" : "",
+                texts[2]);
+    return true;
+}
+
 /* The trace cites the operation that cannot be explained last. */
 static void violation_report(struct octo_world *world, const struct history *history,
                              const struct history_judgement *judgement)
@@ -274,6 +299,8 @@ static void violation_report(struct octo_world *world, const struct history *his
     char first[SHOWN_BYTES + 48], second[SHOWN_BYTES + 48];
 
     octo_assert(history->sources != NULL);
+    if (loss_report(world, history, judgement, kinds[blocked->kind]))
+        return;
     for (uint32_t i = 0; i < judgement->explained; i++) {
         const uint32_t number = judgement->order[i];
         const struct octo_history_operation *const operation = &history->operations[number];

@@ -128,10 +128,10 @@ void octo_scenario_at(uint32_t number, struct octo_scenario *scenario)
     octo_assert(good); /* tests load every one */
 }
 
+/* The names of built-in scenarios have no dot. */
 static bool is_path(const char *name)
 {
-    const size_t size = strlen(name);
-    return strchr(name, '/') != NULL || (size > 5 && strcmp(name + size - 5, ".yaml") == 0);
+    return strpbrk(name, "/.") != NULL;
 }
 
 static bool named_load(const char *name, struct octo_scenario *scenario, char *error)

@@ -246,7 +246,8 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         struct octo_sim_step step = {.at = at};
         if (!take_step(&sentence, &step))
             return false;
-        if (step.action == OCTO_SIM_UPGRADE && !tuning_has(tuning, OCTO_TUNE_RELEASE))
+        if (step.action == OCTO_SIM_UPGRADE && !tuning_has(tuning, OCTO_TUNE_RELEASE) &&
+            options->host != OCTO_SIM_HOST_PROGRAMS)
             return entries_refuse(entries, entry->line,
                                   "'upgrade' wants older nodes: 'release: 1' under 'consensus'");
         if (tuning->step_count == OCTO_SIM_STEPS_MAX)

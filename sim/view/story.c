@@ -141,7 +141,10 @@ bool view_story(struct view *view, const char *why, FILE *out)
     if (story == NULL)
         return false;
     restore_print(story, out);
-    if (story->incomplete)
+    if (story->untold_faults > 0)
+        fprintf(out, "  (The story leaves out %u of the %u faults. The trace has every event.)\n",
+                story->untold_faults, story->faults);
+    else if (story->incomplete)
         fputs("  (More distant causes are left out. The trace has every event.)\n", out);
     for (uint32_t i = 0; i < story->count; i++) {
         const struct sentence *const sentence = &story->sentences[i];

@@ -214,8 +214,9 @@ struct story {
     /* The result */
     struct sentence sentences[VIEW_STORY_LINES];
     uint32_t count;
-    bool incomplete;    /* there were more causes than lines */
-    uint32_t operation; /* the client operation at fault, or VIEW_NONE */
+    bool incomplete;                /* there were more causes than lines */
+    uint32_t faults, untold_faults; /* in a run of programs */
+    uint32_t operation;             /* the client operation at fault, or VIEW_NONE */
 };
 
 /* story_create works out the story of a view that has ended. It has no sentences if the run broke

@@ -76,7 +76,7 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
 {
     for (uint32_t line = telling->focus + 1; line-- > 0 && most > 0;) {
         const struct line_row *const row = view_line_at(telling->story->view, line);
-        if (row->time == 0 ||
+        if (telling->told[line] || (row->time == 0 && row->what != WHAT_FAULT) ||
             (row->what != WHAT_FAULT && row->what != WHAT_BOOT && row->what != WHAT_CALM &&
              row->what != WHAT_OTHER && row->what != WHAT_OTHER_DONE))
             continue;
@@ -98,6 +98,20 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
             most--;
         }
     }
+}
+
+static void faults_count(const struct telling *telling)
+{
+    struct story *const story = telling->story;
+
+    for (uint32_t line = 0; line < story->end; line++) {
+        if (view_line_at(story->view, line)->what != WHAT_FAULT ||
+            story_is_file_outcome(story_read(story, line)))
+            continue;
+        story->faults++;
+        story->untold_faults += !telling->told[line];
+    }
+    story->incomplete = story->untold_faults > 0;
 }
 
 static void operation_write(struct parts parts, char *text)
@@ -183,6 +197,9 @@ bool story_of_programs(struct story *story)
     events_tell(&telling, false, EVENTS_MAX);
     output_tell(&telling, cited, OUTPUT_MAX);
     events_tell(&telling, true, 3);
+    /* Further faults take the lines that the programs' output can spare. */
+    if (telling.left > 2 * nodes + 2)
+        events_tell(&telling, false, telling.left - (2 * nodes + 2));
     if (cited == 0)
         output_tell(&telling, VIEW_NODES + 1, 2);
     for (uint32_t node = 1; node <= nodes; node++)
@@ -193,6 +210,7 @@ bool story_of_programs(struct story *story)
         story->sentences[story->count].line = line;
         sentence_write(story, line, story->sentences[story->count++].text);
     }
+    faults_count(&telling);
     free(telling.told);
     return true;
 }

@@ -4,9 +4,13 @@
 usage: test_reports.py BUILD
 """
 import json
+import re
+import signal
+import subprocess
 import unittest
 
-from scenario import Case
+from scenario import TOOLS, Case
+from harness import WAIT_SECONDS
 
 WORKS = "while :; do echo 0 :invoke :read nil; sleep 0.2; echo 0 :ok :read nil; done"
 SERVER = """
@@ -158,6 +162,101 @@ class Causes(Reports):
         for end, cause in ("", "a.LostException: gone"), ("a put is lost", "a put is lost"):
             self.scenario(check=f"printf 'a.LostException: gone\\n\\tat a.B.c(B.java:1)\\n{end}\\n'; exit 1")
             self.assertEqual(self.run_seed()["signature"], f"always: the command 'check' on # exits with status #: {cause}")
+
+    def test_a_lost_append_is_named(self):
+        def client(*lines):
+            return "".join(f"echo '0 :invoke {f} [k {'nil' if f == ':get' else value}]'; sleep 0.01; "
+                           f"echo '0 {outcome} {f} [k {value}]'; sleep 0.01\n" for outcome, f, value in map(str.split, lines))
+        for lines, why, told in (
+                ([':info :append "gone."', ':ok :append "b."', ':ok :get "b.gone."', ':ok :append "c."', ':ok :get "b.c."'],
+                 r"'gone.'\]' of c1 .* is lost: 'get \[k 'b.gone.'\]' .* has it, and the later 'get \[k 'b.c.'\]'",
+                 'The append of "gone." in line 1 is lost: a read has it in line 6, and the later read in line 10 lacks it.'),
+                ([':ok :append "a."', ':ok :append "gone."', ':ok :get "a."'], "'gone.'.* is lost: it was acknowledged",
+                 "is acknowledged in line 4, and the later read in line 6 lacks it.")):
+            self.scenario(client=client(*lines), clients=1)
+            run = self.run_seed("--history", "run.edn")
+            self.assertEqual(run["signature"], "linearizable: no order of the operations explains a read")
+            self.assertRegex(run["why"], why)
+            self.assertIn(told, self.tool("octo-check", "run.edn", status=1).stdout)
+        self.scenario(client=client(':ok :append "a."', ':ok :put "b."', ':ok :get "c."'), clients=1)
+        self.assertNotIn("is lost", self.run_seed()["why"])
+
+    def test_a_story_tells_every_fault_or_says_so(self):
+        for restarts, left_out in (4, False), (9, True):
+            self.scenario(nodes=3, check="true", more="steps:\n" + "".join(
+                f"  - at {200 * (n + 1)}ms restart all\n" for n in range(restarts)), time="3s",
+                node=f"echo x >>starts; [ $(wc -l <starts) -gt {restarts} ] && sleep 0.5 && echo octo: violated last; exec sleep 99")
+            self.report("--trace", "run.trace", status=1)
+            story = self.tool("octo-view", "--story", "-", "run.trace", status=0).stdout
+            untold = re.search(rf"leaves out (\d+) of the {3 * restarts} faults", story)
+            self.assertEqual(untold is not None, left_out, story)
+            self.assertEqual(story.count("is killed") + (int(untold[1]) if untold else 0), 3 * restarts, story)
+
+
+class Commands(Reports):
+    def test_faults_none_says_what_the_file_keeps(self):
+        self.scenario(check="true", more="faults:\n  kill: on\nsteps:\n  - at 100ms pause n1 for 10ms\n")
+        self.assertIn("--faults none replaces only the scenario's 'mix'; its file still has: kill, steps\n",
+                      self.report("--faults", "none"))
+        self.assertNotIn("note", self.report())
+        self.scenario(check="true", mix="swarm")
+        self.assertNotIn("note", self.report("--faults", "none"))
+
+    def test_refusals_give_advice_that_helps(self):
+        self.scenario(check="true")
+        self.assertIn("--check-determinism goes without --history and --keep",
+                      self.report("--check-determinism", "--keep", "kept", status=2))
+        self.scenario(check="true", more="steps:\n  - at 1s upgrade n1\n")
+        self.assertIn("programs do not support", self.report(status=2))
+
+    def test_a_name_with_a_dot_is_a_file(self):
+        self.scenario(check="false")
+        (self.folder / "test.yaml").rename(self.folder / "test.yml")
+        self.assertEqual(self.run_seed(scenario="test.yml")["property"], "always")
+        farm = self.tool("octo-farm", "--scenario", "test.yml", "--seeds", "1..1", "--jobs", 1, status=1).stdout
+        self.assertIn(f"--scenario {self.folder / 'test.yml'} ", farm)
+
+    def interrupted(self, number, *words):
+        """Sends a signal once the first failure has been printed, and returns what follows."""
+        self.run_seed("--until", 1)  # This skips the test where programs cannot run.
+        with subprocess.Popen([TOOLS / "octo-sim", "--scenario", "test.yaml", "--seeds", "1..99999999", "--keep-going",
+                               *words], cwd=self.folder, stdout=subprocess.PIPE, text=True,
+                              preexec_fn=lambda: signal.signal(number, signal.SIG_DFL)) as search:
+            search.stdout.readline()
+            search.send_signal(number)
+            rest = search.stdout.read()
+            self.assertEqual(search.wait(WAIT_SECONDS), -number)
+        return rest
+
+    def test_an_interrupted_search_reports(self):
+        self.scenario(check="echo lost; false")
+        for number in signal.SIGTERM, signal.SIGINT:
+            self.assertRegex(self.interrupted(number), r"(?s)seeds 1\.\.(\d+): \1 runs, 0 ok, \1 broken.*by signature.*"
+                             r"interrupted in seed (\d+), after \1 runs of which 0 were ok; --seeds \2\.\.99999999 goes on")
+        summary = json.loads(self.interrupted(signal.SIGTERM, "--json").splitlines()[-1])
+        self.assertEqual((summary["interrupted"], summary["complete"], summary["ok"]), (True, False, 0))
+        self.scenario(node="echo x >file; sync file; echo done", more="faults:\n  crash-at-io: on\n", **{"check-node": "false"})
+        self.assertRegex(self.interrupted(signal.SIGTERM, "--sweep", "plans"), "the power failed at (?s:.*)interrupted in the sweep")
+
+    def test_a_farm_reports_on_the_programs(self):
+        self.scenario(nodes=2, client=f"echo octo: reached '<lease>'; {WORKS}", clients=1)
+        for shard in 1, 2:
+            self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..4", "--jobs", 1, "--shard", f"{shard}/2",
+                      "--db", f"{shard}.db", status=0)
+        self.tool("octo-farm", "merge", "all.db", "1.db", "2.db", "2.db", status=0)
+        forms = {form: f"farm.{form}" for form in ("junit", "html", "markdown", "ndjson", "pairs")}
+        text = self.tool("octo-farm", "report", *(word for form, name in forms.items() for word in (f"--{form}", name)),
+                         "all.db", status=0).stdout
+        forms = {"text": text, **{form: (self.folder / name).read_text() for form, name in forms.items()}}
+        self.assertRegex(text, r"probes reached\n +<lease> +4\n")
+        self.assertRegex(text, "never:.* connection-reset")
+        self.assertIn("<dt>&lt;lease&gt;</dt>", forms["html"])
+        first, *_, summary = map(json.loads, forms.pop("ndjson").splitlines())
+        self.assertEqual((first["host"], summary["machine"], summary["probes"]), ("programs", "programs", {"<lease>": 4}))
+        for form, report in forms.items():
+            self.assertNotRegex(report, r"pre-vote|operator-rollback|node-halted|\bkv\b", form)
+            if form != "pairs":
+                self.assertIn("test has nodes that served no operation: n1, n2 in 4 of 4 runs", report)
 
 
 if __name__ == "__main__":

@@ -127,10 +127,11 @@ bool farm_baseline_retire(struct farm_store *store, const char *machine)
         return true;
     return farm_store_agree(store, "machine", machine) && add(store, "main") &&
            execute_on(store, "main", remove_repeated) &&
-           farm_store_execute(store, "DELETE FROM run; DELETE FROM scenario; DELETE FROM kind;"
-                                     "DELETE FROM run_features; DELETE FROM pair;"
-                                     "DELETE FROM pending; DELETE FROM warning; DELETE FROM former;"
-                                     "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
+           farm_store_execute(store,
+                              "DELETE FROM run; DELETE FROM scenario; DELETE FROM kind;"
+                              "DELETE FROM run_features; DELETE FROM pair; DELETE FROM observation;"
+                              "DELETE FROM pending; DELETE FROM warning; DELETE FROM former;"
+                              "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
 }
 
 bool farm_baseline_merge(struct farm_store *store)

@@ -1,5 +1,7 @@
 #include "sim/farm/database/counts.h"
 
+#include "sim/scenario/programs.h"
+
 /* ---- Names ------------------------------------------------------------------------------------
  */
 
@@ -43,7 +45,28 @@ static const char *excuse_name(size_t at)
     return sim_excuse_text((enum octo_excuse)at);
 }
 
-bool farm_counts_agree(struct farm_store *store)
+/* If all scenarios run programs, this keeps the kinds of fault that they can suffer. */
+static bool possible_faults_agree(struct farm_store *store, const struct farm_arguments *arguments)
+{
+    bool possible[OCTO_FAULT_COUNT] = {false};
+    char text[OCTO_FAULT_COUNT * 32] = " ";
+
+    for (uint32_t i = 0; i < arguments->scenario_count; i++) {
+        const struct octo_sim_options *const options = &arguments->scenarios[i].options;
+        if (options->host != OCTO_SIM_HOST_PROGRAMS)
+            return true;
+        for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+            possible[fault] |= programs_survive(options, fault);
+    }
+    for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (possible[fault])
+            (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s ",
+                           fault_name(fault));
+    }
+    return farm_store_agree(store, "possible faults", text);
+}
+
+bool farm_counts_agree(struct farm_store *store, const struct farm_arguments *arguments)
 {
     static const struct {
         const char *key;
@@ -64,7 +87,8 @@ bool farm_counts_agree(struct farm_store *store)
             return false;
     }
     names_text(text, sizeof text, own_probe_count(), own_probe_name);
-    return own_probe_count() == 0 || farm_store_agree(store, "own_marks", text);
+    return (own_probe_count() == 0 || farm_store_agree(store, "own_marks", text)) &&
+           possible_faults_agree(store, arguments);
 }
 
 /* ---- Counts ------------------------------------------------------------------------------------

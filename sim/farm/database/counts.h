@@ -6,7 +6,8 @@
 #include "sim/farm/database/store.h"
 
 /* farm_counts_agree writes the names, if none are there yet. False: there are others. */
-bool farm_counts_agree(struct farm_store *store) OCTO_MUST_USE;
+bool farm_counts_agree(struct farm_store *store,
+                       const struct farm_arguments *arguments) OCTO_MUST_USE;
 
 /* farm_counts_bind binds a run's counts to three columns from `column` on: faults, marks, excuses.
  * Marks of the machine's own tests are behind the others and a '|', where a reader stops who does

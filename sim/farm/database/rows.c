@@ -88,6 +88,8 @@ static enum octo_sim_host host_of(const char *replay)
 {
     const size_t size = strlen(replay), end = strlen(SIM_REPLAY_SERVER);
 
+    if (strstr(replay, " --nodes ") != NULL && strstr(replay, " --ops ") == NULL)
+        return OCTO_SIM_HOST_PROGRAMS;
     return size >= end && strcmp(replay + size - end, SIM_REPLAY_SERVER) == 0
                ? OCTO_SIM_HOST_SERVER
                : OCTO_SIM_HOST_KERNEL;

@@ -151,6 +151,35 @@ static void read_names(struct farm_names *names, struct farm_store *store, const
         names->name[names->count++] = word;
 }
 
+/* Octo's own state machine, probes and features mean nothing to programs. Databases of earlier
+ * releases do not say which faults are possible. */
+static void read_programs(struct farm_summary *summary, struct farm_store *store)
+{
+    struct farm_names *const faults = &summary->names[FARM_FAULTS];
+    char possible[FARM_NAMES_MAX * 32], word[64];
+
+    summary->programs =
+        summary->scenario_count > 0 &&
+        farm_store_count(store, "SELECT count(*) FROM scenario WHERE instr(options, ' --ops ')") ==
+            0;
+    if (!summary->programs)
+        return;
+    (void)snprintf(summary->machine, sizeof summary->machine, "programs");
+    farm_store_says(store, "possible faults", possible, sizeof possible);
+    for (uint32_t i = 0; i < FARM_NAMES_MAX; i++) {
+        (void)snprintf(word, sizeof word, " %s ", i < faults->count ? faults->name[i] : "");
+        faults->foreign[i] = strstr(possible, word) == NULL;
+        summary->names[FARM_PROBES].foreign[i] = summary->names[FARM_EXCUSES].foreign[i] = true;
+        summary->features.foreign[i] = true;
+    }
+}
+
+bool farm_kind_applies(const struct farm_summary *summary, enum farm_kind kind)
+{
+    return summary->names[kind].count > 0 &&
+           (!summary->programs || kind == FARM_FAULTS || kind == FARM_OWN_PROBES);
+}
+
 static void read_times(struct farm_summary *summary, struct farm_store *store)
 {
     sqlite3_stmt *row = farm_store_prepare(
@@ -210,6 +239,7 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
     read_names(&summary->features, store, "features");
     read_names(&summary->checks, store, "checks");
     read_scenarios(summary, store);
+    read_programs(summary, store);
     check_runs(summary, store);
     farm_progress_judge(summary, store);
     read_times(summary, store);

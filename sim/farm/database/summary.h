@@ -22,7 +22,8 @@ extern const enum farm_kind farm_kind_order[FARM_KIND_COUNT];
 struct farm_names {
     uint32_t count;
     const char *name[FARM_NAMES_MAX];
-    char *text; /* holds the names */
+    bool foreign[FARM_NAMES_MAX]; /* It means nothing to these scenarios, so nobody misses it. */
+    char *text;                   /* holds the names */
 };
 
 struct farm_tally {
@@ -45,6 +46,7 @@ struct farm_scenario {
 
 struct farm_summary {
     char build[160], machine[64], seeds[64], limits[64], shard[32];
+    bool programs; /* Every scenario runs programs, and `machine` says so. */
     uint32_t scenario_count;
     struct farm_scenario scenarios[FARM_SCENARIOS_MAX]; /* in the order of their names */
     struct farm_tally total;
@@ -62,10 +64,11 @@ struct farm_summary {
     struct farm_never {
         char probes[OCTO_OWN_MARKS_MAX * 48]; /* the user's own that no run hit: "a, b" */
         char commands[KINDS_MAX * 48];        /* the kinds that never succeeded */
-        char warnings[1024];                  /* of an engine's runs */
+        char warnings[4096];                  /* of the runs of an engine or of programs */
     } never;
-    const char *known_path; /* NULL: there is no --known */
-    struct sim_known known; /* with the entries marked that these runs have used */
+    struct observations observations; /* of all scenarios */
+    const char *known_path;           /* NULL: there is no --known */
+    struct sim_known known;           /* with the entries marked that these runs have used */
     struct farm_names names[FARM_KIND_COUNT];
     struct farm_names features; /* Databases without pairs have none. */
     struct farm_names checks;   /* Those of earlier releases have none. */
@@ -78,6 +81,8 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store);
 void farm_summary_free(struct farm_summary *summary);
 
 const char *farm_kind_text(enum farm_kind kind); /* "faults" ... */
+/* farm_kind_applies says whether a report has anything to show of a kind. */
+bool farm_kind_applies(const struct farm_summary *summary, enum farm_kind kind);
 
 /* farm_tally_failed: runs that failed, of every sort; the undecided are none. */
 uint64_t farm_tally_failed(const struct farm_tally *tally);

@@ -242,7 +242,9 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
     fputs("<a href=\"#rate\">speed</a> ", out);
     if (summary->names[FARM_OWN_PROBES].count > 0)
         fputs("<a href=\"#own_marks\">marks of the machine</a> ", out);
-    fputs("<a href=\"#faults\">faults</a> <a href=\"#marks\">marks</a> ", out);
+    fputs("<a href=\"#faults\">faults</a> ", out);
+    if (!summary->programs)
+        fputs("<a href=\"#marks\">marks</a> ", out);
     fputs("<a href=\"#slowest\">slowest</a> <a href=\"#farm\">this farm</a></nav>\n"
           "</header>\n<main>\n",
           out);

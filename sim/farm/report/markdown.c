@@ -234,8 +234,7 @@ static void put_head(FILE *out, const struct farm_summary *summary,
                                 : summary->status == SIM_EXIT_HARNESS ? " is incomplete\n\n"
                                                                       : " failed\n\n";
 
-    /* octo-farm names the built-in state machine even if its scenarios run other programs. */
-    if (strcmp(summary->machine, octo_machine_kv.name) == 0)
+    if (summary->programs || strcmp(summary->machine, octo_machine_kv.name) == 0)
         fprintf(out, "## Seed farm%s", verdict);
     else
         put_span(out, "## Seed farm of ", summary->machine, verdict);
@@ -287,6 +286,8 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
     put_unused(out, summary);
     put_former(out, store);
     put_table(out, "Scenarios", summary, farm_report_scenarios);
+    if (farm_report_has_probes(summary))
+        put_table(out, "Probes", summary, farm_report_probes);
     if (summary->cases.count != 0)
         put_table(out, "Checks", summary, farm_cases_print);
 }

@@ -3,6 +3,7 @@
 
 #include "common/json/json.h"
 #include "sim/farm/database/rows.h"
+#include "sim/main/report/observations.h"
 
 static void put_counts(struct octo_json *object, const struct farm_summary *summary,
                        enum farm_kind kind, const char *text)
@@ -202,6 +203,8 @@ static void put_summary(FILE *out, const struct farm_summary *summary, struct fa
     for (uint32_t i = 0; i < summary->scenario_count; i++)
         octo_json_number(&runs, summary->scenarios[i].name, summary->scenarios[i].tally.runs);
     octo_json_close(&runs);
+    if (summary->programs || summary->observations.count > 0)
+        sim_observations_json(&object, &summary->observations);
     put_checks(&object, &summary->cases);
     put_failover(&object, &summary->cases);
     put_groups(&object, store);

@@ -16,6 +16,7 @@ struct map {
     enum farm_kind kind;
     const struct farm_names *names;
     const struct farm_coverage *coverage;
+    uint32_t count, columns[FARM_NAMES_MAX]; /* the numbers of the names that are shown */
 };
 
 /* Levels 1 to 5 of the key below; 0: in no run. */
@@ -31,20 +32,22 @@ static void put_columns(FILE *out, const struct map *map)
 {
     const struct farm_counts *all =
         &map->coverage->of[map->page->summary->scenario_count][map->kind];
-    for (uint32_t i = 0; i < map->names->count; i++) {
-        fprintf(out, "<text transform=\"translate(%u %u) rotate(-60)\"%s>", LEFT + i * CELL + 11,
-                TOP - 6, all->runs[i] == 0 ? " class=\"never\"" : "");
+    for (uint32_t column = 0; column < map->count; column++) {
+        const uint32_t i = map->columns[column];
+        fprintf(out, "<text transform=\"translate(%u %u) rotate(-60)\"%s>",
+                LEFT + column * CELL + 11, TOP - 6, all->runs[i] == 0 ? " class=\"never\"" : "");
         farm_markup(out, map->names->name[i]);
         fputs("</text>\n", out);
     }
 }
 
-static void put_cell(FILE *out, const struct map *map, uint32_t scenario, uint32_t name)
+static void put_cell(FILE *out, const struct map *map, uint32_t scenario, uint32_t column)
 {
+    const uint32_t name = map->columns[column];
     const struct farm_scenario *row = &map->page->summary->scenarios[scenario];
     const struct farm_counts *counts = &map->coverage->of[scenario][map->kind];
     fprintf(out, "<rect class=\"h%u\" x=\"%u\" width=\"%u\" height=\"%u\"><title>",
-            level(counts->runs[name], row->tally.runs), LEFT + name * CELL, CELL - 1, CELL - 1);
+            level(counts->runs[name], row->tally.runs), LEFT + column * CELL, CELL - 1, CELL - 1);
     farm_markup(out, row->name);
     fputs(": ", out);
     farm_markup(out, map->names->name[name]);
@@ -60,9 +63,9 @@ static void put_row(FILE *out, const struct map *map, uint32_t scenario)
     fprintf(out, "<text x=\"%u\" y=\"12\" text-anchor=\"end\">", LEFT - 8);
     farm_markup_short(out, map->page->summary->scenarios[scenario].name, 24);
     fprintf(out, "</text><rect class=\"none\" x=\"%u\" width=\"%u\" height=\"%u\"/>", LEFT,
-            map->names->count * CELL - 1, CELL - 1);
-    for (uint32_t i = 0; i < map->names->count; i++) {
-        if (counts->runs[i] != 0)
+            map->count * CELL - 1, CELL - 1);
+    for (uint32_t i = 0; i < map->count; i++) {
+        if (counts->runs[map->columns[i]] != 0)
             put_cell(out, map, scenario, i);
     }
     fputs("</g>\n", out);
@@ -92,7 +95,7 @@ static void put_never(FILE *out, const struct map *map)
         &map->coverage->of[map->page->summary->scenario_count][map->kind];
     bool any = false;
     for (uint32_t i = 0; i < map->names->count; i++) {
-        if (all->runs[i] != 0)
+        if (all->runs[i] != 0 || map->names->foreign[i])
             continue;
         fputs(any ? ", " : "<p class=\"names\"><strong>Never, in no scenario:</strong> ", out);
         farm_markup(out, map->names->name[i]);
@@ -125,7 +128,7 @@ static struct words words_of(enum farm_kind kind)
 
 static void put_map(const struct map *map)
 {
-    const uint32_t width = LEFT + map->names->count * CELL + TAIL;
+    const uint32_t width = LEFT + map->count * CELL + TAIL;
     const uint32_t height = TOP + map->page->summary->scenario_count * CELL + 4;
     const struct words words = words_of(map->kind);
     farm_page_section(map->page, farm_kind_text(map->kind), words.heading, words.text);
@@ -142,14 +145,40 @@ static void put_map(const struct map *map)
     fputs("</svg>\n</div>\n</section>\n", map->page->out);
 }
 
+static void put_probes(const struct farm_page *page)
+{
+    uint32_t count;
+    const struct observation *const probes =
+        observations_of(&page->summary->observations, OBSERVED_PROBE, &count);
+
+    if (count == 0)
+        return;
+    farm_page_section(page, "probes", "Probes", "How often the programs have reached each probe.");
+    fputs("<dl class=\"facts\">\n", page->out);
+    for (uint32_t i = 0; i < count; i++) {
+        fputs("<dt>", page->out);
+        farm_markup(page->out, probes[i].name);
+        fputs("</dt><dd>", page->out);
+        farm_page_count(page->out, probes[i].count);
+        fputs("</dd>\n", page->out);
+    }
+    fputs("</dl>\n</section>\n", page->out);
+}
+
 void farm_page_coverage(const struct farm_page *page)
 {
     struct farm_coverage *coverage = farm_coverage_read(page->summary, page->store);
     for (size_t i = 0; i < FARM_KIND_COUNT && coverage != NULL; i++) {
         const enum farm_kind kind = farm_kind_order[i];
-        const struct map map = {page, kind, &page->summary->names[kind], coverage};
-        if (kind != FARM_EXCUSES && map.names->count > 0)
+        struct map map = {page, kind, &page->summary->names[kind], coverage, .count = 0};
+        for (uint32_t name = 0; name < map.names->count; name++) {
+            if (!map.names->foreign[name] ||
+                coverage->of[page->summary->scenario_count][kind].runs[name] != 0)
+                map.columns[map.count++] = name;
+        }
+        if (kind != FARM_EXCUSES && map.count > 0)
             put_map(&map);
     }
+    put_probes(page);
     free(coverage);
 }

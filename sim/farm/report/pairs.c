@@ -19,6 +19,7 @@ struct table {
     uint32_t count;
     uint64_t runs;
     char names[TRAITS_MAX][NAME_BYTES];
+    bool foreign[TRAITS_MAX];
     uint64_t both[TRAITS_MAX][TRAITS_MAX]; /* For a <= b, this many runs had both traits. */
     bool met[TRAITS_MAX][TRAITS_MAX];
     struct gap gaps[TRAITS_MAX * TRAITS_MAX / 2];
@@ -26,8 +27,10 @@ struct table {
 
 static void names_add(struct table *table, const char *kind, const struct farm_names *names)
 {
-    for (uint32_t i = 0; i < names->count; i++)
+    for (uint32_t i = 0; i < names->count; i++) {
+        table->foreign[table->count] = names->foreign[i];
         (void)snprintf(table->names[table->count++], NAME_BYTES, "%s:%s", kind, names->name[i]);
+    }
 }
 
 static void run_add(struct table *table, const struct farm_summary *summary,
@@ -123,7 +126,7 @@ static void table_print(FILE *out, struct table *table)
         fprintf(out, "%10.1f %8" PRIu64 "  %-32s %s\n", gap->expected, table->both[gap->a][gap->b],
                 table->names[gap->a], table->names[gap->b]);
     for (uint32_t a = 0; a < table->count; a++) {
-        if (table->both[a][a] == 0)
+        if (table->both[a][a] == 0 && !table->foreign[a])
             fprintf(out, "# never occurred: %s\n", table->names[a]);
     }
 }

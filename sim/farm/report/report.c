@@ -5,7 +5,9 @@
 
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
+#include "sim/main/report/observations.h"
 
 #define NS_PER_SECOND ((uint64_t)1000000000)
 
@@ -31,6 +33,19 @@ void farm_report_scenarios(FILE *out, const struct farm_summary *summary)
     }
 }
 
+bool farm_report_has_probes(const struct farm_summary *summary)
+{
+    uint32_t count;
+
+    (void)observations_of(&summary->observations, OBSERVED_PROBE, &count);
+    return count > 0;
+}
+
+void farm_report_probes(FILE *out, const struct farm_summary *summary)
+{
+    sim_observations_probes(out, &summary->observations, 0);
+}
+
 static void print_skipped(FILE *out, const struct farm_summary *summary)
 {
     if (summary->skipped == 0)
@@ -50,7 +65,7 @@ static void print_counts(FILE *out, const struct farm_summary *summary, enum far
     const struct farm_names *names = &summary->names[kind];
 
     bool any = false;
-    if (names->count == 0)
+    if (!farm_kind_applies(summary, kind))
         return;
     if (kind == FARM_OWN_PROBES)
         fprintf(out, "\nmarks of %s\n", summary->machine);
@@ -61,7 +76,7 @@ static void print_counts(FILE *out, const struct farm_summary *summary, enum far
             fprintf(out, "  %-40s %12" PRIu64 "\n", names->name[i], counts->sums[i]);
     }
     for (uint32_t i = 0; i < names->count; i++) {
-        if (counts->sums[i] != 0)
+        if (counts->sums[i] != 0 || names->foreign[i])
             continue;
         fprintf(out, "%s %s", any ? "" : "  never:", names->name[i]);
         any = true;
@@ -154,6 +169,10 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     /* What concerns a user's own state machine comes before the kernel's counters. */
     if (is_own)
         print_all_failures(out, store);
+    if (farm_report_has_probes(summary)) {
+        fputc('\n', out);
+        farm_report_probes(out, summary);
+    }
     for (size_t i = 0; i < FARM_KIND_COUNT; i++)
         print_counts(out, summary, farm_kind_order[i], &counts[farm_kind_order[i]]);
     if (summary->cases.count != 0) {
@@ -191,6 +210,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         farm_sums_judge(&summary, coverage, store);
         farm_cases_judge(&summary, store);
         farm_never_read(&summary, coverage, store);
+        farm_observations_read(&summary, store);
     }
     if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
         summary.status = SIM_EXIT_HARNESS;

@@ -12,4 +12,8 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
 /* farm_report_scenarios prints the table of the scenarios, and what they did not meet. */
 void farm_report_scenarios(FILE *out, const struct farm_summary *summary);
 
+/* These are about the probes that programs have printed. */
+bool farm_report_has_probes(const struct farm_summary *summary);
+void farm_report_probes(FILE *out, const struct farm_summary *summary);
+
 #endif

@@ -191,7 +191,9 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     octo_json_bool(&object, "summary", true);
     octo_json_number(&object, "first", arguments->first);
     octo_json_number(&object, "last", sums->last);
-    octo_json_bool(&object, "complete", sums->last == arguments->last);
+    octo_json_bool(&object, "complete", sums->last == arguments->last && !sums->interrupted);
+    if (sums->interrupted)
+        octo_json_bool(&object, "interrupted", true);
     put_cluster(&object, program, &arguments->options);
     octo_json_number(&object, "runs", sums->runs);
     octo_json_number(&object, "server_runs", sums->server_runs);

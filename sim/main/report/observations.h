@@ -8,7 +8,10 @@
 /* sim_observations_warn prints a line for each kind of thing that was left untested. `runs` is the
  * number of runs that were summed, or 0 for a single one. */
 void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs);
-void sim_observations_probes(FILE *out, const struct observations *all);
+/* sim_observations_list prints the text of one such line. */
+void sim_observations_list(FILE *out, const struct observations *all, enum observation_kind kind,
+                           uint64_t runs);
+void sim_observations_probes(FILE *out, const struct observations *all, int indent);
 
 /* sim_observations_json adds a map from names to counts for each kind. */
 void sim_observations_json(struct octo_json *object, const struct observations *all);

@@ -244,7 +244,7 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         counter_rows(program, outcome);
     else
         sim_summary_print(program->out, outcome);
-    sim_observations_probes(program->out, &outcome->observations);
+    sim_observations_probes(program->out, &outcome->observations, 2);
     if (passed && !runs_octo(program))
         check_rows(program, result->engine_checks);
     else if (passed && !counters)
@@ -395,7 +395,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
             arguments->scenario_name != NULL ? arguments->scenario.name
                                              : octo_sim_faults_text(arguments->options.faults));
-    if (sums->last != arguments->last) {
+    if (sums->last != arguments->last && !sums->interrupted) {
         const unsigned long long next = sums->last + 1;
         fprintf(program->out,
                 "  stopped at the first failure, before seed %llu; --keep-going goes on\n", next);
@@ -421,7 +421,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         sum_probes(program, sums);
     }
     sum_own_probes(program, sums);
-    sim_observations_probes(program->out, &sums->observations);
+    sim_observations_probes(program->out, &sums->observations, 2);
     case_rows(program, &sums->cases);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);

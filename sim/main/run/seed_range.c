@@ -4,14 +4,17 @@
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
+#include "sim/main/run/interruption.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
 #include "sim/main/report/report.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <unistd.h>
 
 #define PROGRESS_NS (100 * OCTO_MS)
+#define PREPARE_NS  OCTO_MS /* The report for an interruption may lack the runs of this time. */
 
 /* In shared memory: after a crash, a new process resumes at `seed`. */
 struct many {
@@ -23,7 +26,7 @@ struct many {
     struct sim_groups groups;
     struct sim_outcome outcome;
     struct sim_difference difference;
-    uint64_t begin_ns, shown_ns;
+    uint64_t begin_ns, shown_ns, prepared_ns;
     bool shows_progress;
 };
 
@@ -178,6 +181,33 @@ static enum sim_exit status_of(const struct sim_sums *sums)
     return sums->undecided != 0 ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
 }
 
+static void sums_report(const struct sim_program *program, struct many *many)
+{
+    many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
+    if (program->arguments.json)
+        sim_json_sums(program, &many->sums);
+    else if (!program->arguments.quiet && many->sums.runs > 0)
+        sim_report_sums(program, &many->sums);
+    if (!program->arguments.json && sim_groups_wanted(program))
+        sim_groups_report(program, &many->groups);
+}
+
+static void interruption_report(const struct sim_program *program, void *context)
+{
+    struct many *const many = context;
+
+    if (many->shows_progress && program->colour)
+        fputs("\r\033[K", program->out);
+    many->sums.interrupted = true;
+    sums_report(program, many);
+    many->sums.interrupted = false;
+    if (!program->arguments.json)
+        fprintf(program->out,
+                "interrupted in seed %" PRIu64 ", after %" PRIu64 " runs of which %" PRIu64
+                " were ok; --seeds %" PRIu64 "..%" PRIu64 " goes on\n",
+                many->seed, many->sums.runs, many->sums.ok, many->seed, program->arguments.last);
+}
+
 static bool run_all(struct many *many)
 {
     const struct sim_arguments *arguments = &many->program->arguments;
@@ -185,6 +215,11 @@ static bool run_all(struct many *many)
         struct octo_sim_options options = arguments->options;
         octo_sim_options_seed(&options, many->seed);
         progress(many, options.seed);
+        if (many->sums.runs == 0 || sim_clock_ns() - many->prepared_ns >= PREPARE_NS ||
+            sim_outcome_exit(&many->outcome) != SIM_EXIT_OK) {
+            sim_interruption_prepare(many->program, interruption_report, many);
+            many->prepared_ns = sim_clock_ns();
+        }
         if (!run(many, &options) || (kinds_broke_run(&many->sums.kinds) && !run(many, &options)))
             return false;
         many->signal = sim_crash_settle(&many->outcome);
@@ -221,14 +256,9 @@ static enum sim_exit run_and_sum(void *context)
     sim_block_unmap(&many->block);
     if (!good)
         return SIM_EXIT_HARNESS;
-    many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
     judge_sums(program, &many->sums);
-    if (program->arguments.json)
-        sim_json_sums(program, &many->sums);
-    else if (!program->arguments.quiet)
-        sim_report_sums(program, &many->sums);
-    if (!program->arguments.json && sim_groups_wanted(program))
-        sim_groups_report(program, &many->groups);
+    sums_report(program, many);
+    sim_interruption_prepare(program, NULL, NULL);
     if (many->sums.last == program->arguments.last)
         sim_groups_report_unused(program, &many->groups);
     if (!program->arguments.keep_going)

@@ -11,6 +11,7 @@ struct sim_sums {
     uint64_t known;                       /* of the broken ones: --known lists them */
     uint32_t engine_checks;               /* that any run used */
     uint64_t calm;                        /* runs in which no fault occurred */
+    bool interrupted;                     /* A signal ends the search during the next seed. */
     uint64_t last;                        /* seed of the last run made */
     uint64_t events, virtual_ns, wall_ns; /* wall: from the first run's begin to the last's end */
     uint64_t acked, failed, unknown, elections, crashes, restarts;

@@ -12,6 +12,7 @@
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
 #include "sim/main/report/report.h"
+#include "sim/main/run/interruption.h"
 #include "sim/scenario/programs.h"
 
 #include <errno.h>
@@ -139,6 +140,31 @@ static void missed_check(const struct octo_world *world, struct octo_verdict *ve
                                    "--check-determinism shows where they differ");
 }
 
+static void sums_print(const struct sim_program *program, const struct sweep *sweep,
+                       bool interrupted)
+{
+    const bool json = program->arguments.json;
+
+    if (json || !program->arguments.quiet || interrupted)
+        fprintf(program->out,
+                json ? "{\"summary\":true,\"points\":%" PRIu64 ",\"runs\":%" PRIu64
+                       ",\"broken\":%" PRIu64 ",\"undecided\":%" PRIu64 "%s}\n"
+                     : "the power failed at %" PRIu64 " points in %" PRIu64 " runs: %" PRIu64
+                       " broken, %" PRIu64 " undecided%s\n",
+                sweep->swept, sweep->runs, sweep->broken, sweep->undecided,
+                json && interrupted ? ",\"interrupted\":true" : "");
+    if (!json && sim_groups_wanted(program))
+        sim_groups_report(program, &sweep->groups);
+    if (!json && interrupted)
+        fprintf(program->out, "interrupted in the sweep of seed %" PRIu64 "\n",
+                sweep->plan.options.seed);
+}
+
+static void interruption_report(const struct sim_program *program, void *sweep)
+{
+    sums_print(program, sweep, true);
+}
+
 /* Runs sweep->plan, unless the sweep is over. */
 static enum sim_exit trial_run(struct sweep *sweep, const struct fs_survey *survey)
 {
@@ -149,6 +175,7 @@ static enum sim_exit trial_run(struct sweep *sweep, const struct fs_survey *surv
 
     if (is_over(sweep))
         return SIM_EXIT_UNDECIDED;
+    sim_interruption_prepare(program, interruption_report, sweep);
     sim_crash_expect(program, &sweep->plan.options);
     octo_plan_record(&recording);
     struct octo_world *const world = octo_world_create_planned(sweep->block.base, sweep->block.size,
@@ -258,18 +285,8 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
 
 static enum sim_exit sums_report(const struct sweep *sweep)
 {
-    const struct sim_program *const program = sweep->program;
-
-    if (program->arguments.json || !program->arguments.quiet)
-        fprintf(program->out,
-                program->arguments.json
-                    ? "{\"summary\":true,\"points\":%" PRIu64 ",\"runs\":%" PRIu64
-                      ",\"broken\":%" PRIu64 ",\"undecided\":%" PRIu64 "}\n"
-                    : "the power failed at %" PRIu64 " points in %" PRIu64 " runs: %" PRIu64
-                      " broken, %" PRIu64 " undecided\n",
-                sweep->swept, sweep->runs, sweep->broken, sweep->undecided);
-    if (!program->arguments.json && sim_groups_wanted(program))
-        sim_groups_report(program, &sweep->groups);
+    sums_print(sweep->program, sweep, false);
+    sim_interruption_prepare(sweep->program, NULL, NULL);
     if (sweep->broken > sweep->groups.known_runs)
         return SIM_EXIT_BROKEN;
     /* A known failure before the first file operation leaves nothing swept. */
