@@ -119,7 +119,7 @@ static void workload_seeds(const char *directory)
     SEED_TEXT(directory, "polls",
               "0 :invoke :send 7\n1 :invoke :send 8\n0 :ok :send 1\n1 :ok :send 3\n"
               "0 :invoke :poll 0\n0 :fail :poll {:first 1}\n0 :invoke :poll 1\n"
-              "0 :ok :poll [[1 7] [3 8]]\n0 :invoke :poll 4\n0 :ok :poll []\n");
+              "0 :ok :poll [[1 7] [3 8]]\n0 :invoke :poll 4\n0 :ok :poll nil\n");
     SEED_TEXT(directory, "queue",
               "0 :invoke :enqueue 1\n0 :ok :enqueue 1\n0 :invoke :enqueue 2\n0 :ok :enqueue 2\n"
               "1 :invoke :dequeue\n0 :invoke :drain\n0 :ok :drain [2]\n1 :ok :dequeue 1\n");

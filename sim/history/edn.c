@@ -93,6 +93,16 @@ static char closing_of(char bracket)
     return (char)(bracket == '(' ? ')' : bracket == '[' ? ']' : '}');
 }
 
+/* Inside a collection, only brackets, strings, comments and escapes affect where it ends. */
+static inline void skip_plain(struct edn *edn)
+{
+    uint32_t at = edn->at;
+
+    while (at < edn->end && classes[(uint8_t)edn->text[at]] != DELIMITER && edn->text[at] != '\\')
+        at++;
+    edn->at = at;
+}
+
 /* Reads one form that begins here and has no prefix. Brackets are matched, not by recursion. */
 static bool skip_form(struct edn *edn, enum edn_form form)
 {
@@ -102,6 +112,8 @@ static bool skip_form(struct edn *edn, enum edn_form form)
 
     edn->at += form != EDN_ATOM && edn->text[edn->at] == '#'; /* a set or a pattern */
     do {
+        if (depth > 0)
+            skip_plain(edn);
         skip_blanks(edn);
         if (edn->at >= edn->end) {
             edn->at = begin;

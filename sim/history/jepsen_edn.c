@@ -180,9 +180,13 @@ static bool events_read(struct reading *reading)
 /* Without its colons, and with nil for null, JSON is EDN. Every offset stays the same. */
 static bool json_convert(struct history *history)
 {
+    static const bool special[256] = {['"'] = true, [':'] = true, ['n'] = true,  [';'] = true,
+                                      ['#'] = true, ['^'] = true, ['\\'] = true, ['\0'] = true};
     char *const end = history->text + history->size;
 
     for (char *at = history->text; at < end; at++) {
+        while (!special[(uint8_t)*at])
+            at++;
         switch (*at) {
         case '"':
             for (at++; at < end && *at != '"'; at++)
@@ -203,7 +207,7 @@ static bool json_convert(struct history *history)
         case '\\':
             return history_refuse(history, (uint32_t)(at - history->text),
                                   "JSON has no '%c' outside of strings", *at);
-        default:
+        default: /* A zero byte follows the text. */
             break;
         }
     }

@@ -62,17 +62,19 @@ void history_excerpt(const struct history *history, struct history_slice slice, 
 {
     static const char more[] = "...";
     const size_t room = out_size - sizeof more;
-    uint32_t size = (uint32_t)octo_min_u64(slice.size, room);
+    const char *at = history->text + slice.at, *const end = at + slice.size;
+    size_t size = 0;
 
-    while (size < slice.size && size > 0 &&
-           ((uint8_t)history->text[slice.at + size] & 0xc0) == 0x80)
-        size--; /* not in the middle of a character */
-    for (uint32_t i = 0; i < size; i++) {
-        const char byte = history->text[slice.at + i];
-        out[i] = (char)((uint8_t)byte < ' ' || byte == 127 ? ' ' : byte);
+    while (at < end && size < room) {
+        const char byte = *at++;
+        out[size++] = (char)((uint8_t)byte < ' ' || byte == 127 ? ' ' : byte);
+        while (byte == '\n' && at < end && (*at == ' ' || *at == '\t'))
+            at++; /* indentation */
     }
+    for (const bool cut = at < end; cut && size > 0 && ((uint8_t)*at & 0xc0) == 0x80; at--)
+        size--; /* not in the middle of a character */
     memcpy(out + size, more, sizeof more);
-    if (size == slice.size)
+    if (at == end)
         out[size] = '\0';
 }
 

@@ -216,6 +216,7 @@ class Workloads(unittest.TestCase):
                          [("rw", 1, 3), ("rw", 2, 4)])
         text = run(FORMS["edn"](WRITE_SKEW)).stdout.decode()
         self.assertIn("T1, line 1, process 0: txn [[:r :x nil] [:append :y 1]]\n      rw -> T2: T1 read key :x", text)
+        self.assertIn(b'[ "append", "y", 1 ] ]\n', run(FORMS["indented json"](WRITE_SKEW)).stdout)
 
     def test_stale_reads_are_counted(self):
         text = FORMS["log"](STALE_SET)
