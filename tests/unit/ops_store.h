@@ -148,7 +148,6 @@ static void op_apply(struct store *store, struct octo_op *op)
 {
     int64_t *const list = store->lists[op - store->ops];
 
-    op->list = list;
     op->outcome = OCTO_OP_OK;
     if (op->function == OCTO_OP_READ) {
         op->count = misbehaves(store, LAGS) ? store->size / 2 : store->size;
@@ -186,6 +185,7 @@ static struct octo_op *op_invoke(struct store *store, const struct client *clien
         .invoked = ++store->position,
         .value = reads ? draw_below(&store->random, store->size + 1) : store->count,
         .result = OCTO_OP_NIL,
+        .list = store->lists[store->count - 1],
     };
     return op;
 }
