@@ -21,7 +21,7 @@
 /* Each of these is NULL unless its runtime is linked. */
 #define WEAK __attribute__((weak))
 WEAK const char *const *__cxa_current_exception_type(void); /* a std::type_info */
-WEAK void __sanitizer_set_crash_cause_callback(void (*callback)(void));
+WEAK void __sanitizer_set_death_callback(void (*callback)(void));
 WEAK const char *__asan_get_report_description(void);
 WEAK void __ubsan_get_current_report_data(const char **kind, const char **message,
                                           const char **file, unsigned *line, unsigned *column,
@@ -89,7 +89,7 @@ const char *sim_crash_cause_text(enum sim_cause cause, int signal)
 
 bool sim_crash_cause_sanitized(void)
 {
-    return __sanitizer_set_crash_cause_callback != NULL;
+    return __sanitizer_set_death_callback != NULL;
 }
 
 /* ---- Recording ------------------------------------------------------------------------------- */
@@ -289,7 +289,7 @@ static void hooks_install(void)
         (void)sigaltstack(&own, NULL);
     (void)atexit(on_program_exit);
     if (sim_crash_cause_sanitized())
-        __sanitizer_set_crash_cause_callback(on_sanitizer_crash_cause);
+        __sanitizer_set_death_callback(on_sanitizer_crash_cause);
 }
 
 void sim_crash_cause_watch(struct sim_crash_cause *into, sim_crash_cause_report *reporter)
