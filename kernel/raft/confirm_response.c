@@ -74,14 +74,15 @@ uint32_t octo_raft_outdated(const struct octo_raft *raft)
     return silent & octo_raft_others(raft);
 }
 
-bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats)
+bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats, uint64_t round)
 {
     const uint32_t others = octo_raft_others(raft);
 
     if (raft->role != OCTO_ROLE_LEADER || own_formats(raft->config) < formats)
         return false;
     for (uint32_t slot = 1; others >> slot != 0; slot++) {
-        if ((others & octo_raft_bit(slot)) != 0 && raft->peers[slot - 1].told.formats < formats)
+        const struct octo_confirm_response *told = &raft->peers[slot - 1].told;
+        if ((others & octo_raft_bit(slot)) != 0 && (told->round < round || told->formats < formats))
             return false;
     }
     return true;

@@ -237,6 +237,7 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     raft->active_before = raft->grants; /* who has voted was heard */
     raft->active = 0;
     raft->term_first = log->last + 1;
+    raft->pile.held = 0;
     octo_raft_timers_begin(raft, step);
     if (!octo_raft_noop_append(raft, step))
         octo_step_probe(step, OCTO_MARK_LOG_FULL);

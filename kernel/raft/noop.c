@@ -14,6 +14,8 @@
  *   removal or holds the pile after it (members.c).
  *
  * Releases before 0.3.0 lack the last two rules, so the leader must know that no member runs one.
+ * A member can be downgraded at any restart. The leader therefore asks once all of them hold the
+ * pile, and accepts the answers for one election timeout.
  */
 #include "kernel/raft/parts.h"
 
@@ -60,17 +62,27 @@ bool octo_raft_noops_piled(const struct octo_raft *raft)
     return false;
 }
 
+/* Returns true if every member has lately reported a release with the rules above, while it held
+ * the log up to `held`. Otherwise it asks them, unless a recent question is still open. */
+static bool rules_reported(struct octo_raft *raft, const struct octo_step *step, octo_index held)
+{
+    struct octo_pile_poll *poll = &raft->pile;
+
+    if (poll->held != held || step->now - poll->at > raft->config->election_timeout_ns)
+        *poll = (struct octo_pile_poll){held, octo_raft_confirm(raft), step->now};
+    return octo_raft_all_report(raft, OCTO_FORMATS_PILES, poll->round);
+}
+
 void octo_raft_noops_commit(struct octo_raft *raft, struct octo_step *step)
 {
     const uint32_t others = octo_members_all(&raft->members) & ~octo_raft_bit(raft->slot);
     octo_index held = octo_wal_durable(raft->wal);
 
     octo_assert(raft->role == OCTO_ROLE_LEADER);
-    if (others != 0 && !raft->config->all_upgraded &&
-        !octo_raft_all_report(raft, OCTO_FORMATS_PILES))
-        return;
     for (uint32_t set = others; set != 0; set &= set - 1)
         held = octo_min_u64(held, raft->peers[__builtin_ctz(set) - 1].match);
-    if (pile_ends(octo_raft_log(raft), octo_max_u64(raft->commit, raft->members.index), held))
+    if (!pile_ends(octo_raft_log(raft), octo_max_u64(raft->commit, raft->members.index), held))
+        return;
+    if (others == 0 || raft->config->all_upgraded || rules_reported(raft, step, held))
         octo_raft_commit_raise(raft, step, held);
 }

@@ -148,6 +148,13 @@ struct octo_version_poll {
     uint32_t versions[OCTO_NODES_MAX];
 };
 
+/* A leader asks for the members' releases before it commits a pile of no-ops (noop.c). */
+struct octo_pile_poll {
+    octo_index held; /* All members held the log up to here. It is 0 if nothing was asked. */
+    uint64_t round;  /* This confirm round began after that, */
+    octo_time_ns at; /* and not before this time. */
+};
+
 /* Whom a leader would hand over to for its priority. */
 struct octo_preferred {
     octo_node_id id; /* 0: nobody */
@@ -243,6 +250,7 @@ struct octo_raft {
     struct octo_preferred preferred;
     struct octo_lease lease;
     struct octo_version_poll poll;
+    struct octo_pile_poll pile;
     uint32_t asked_by;                       /* bit slot = that follower waits for a read index */
     struct octo_asked asked[OCTO_NODES_MAX]; /* [slot - 1] */
     struct octo_peer peers[OCTO_NODES_MAX];  /* [slot - 1] */
@@ -366,8 +374,9 @@ uint32_t octo_raft_outdated(const struct octo_raft *raft);
 uint64_t octo_raft_told_memory(const struct octo_confirm_response *told);
 
 /* octo_raft_all_report returns true if this node leads, and it and every other member, including
- * learners, have reported at least this OCTO_FORMATS_* level in this term. */
-bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats);
+ * learners, have reported at least this OCTO_FORMATS_* level in answer to confirm round `round` or
+ * a later one. An earlier answer may come from code that has been replaced since. */
+bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats, uint64_t round);
 
 /* octo_raft_poll_begin starts a new poll of the members' versions, and octo_raft_poll_send asks
  * those that have become ready for the question. Both are for leaders. */

@@ -459,5 +459,4 @@ static inline void bench_formats(struct bench *bench, octo_node_id from, uint64_
                                      .confirm_response = {.round = round, .formats = formats}});
 }
 
-/* A member of an earlier release might campaign after losing the pile. */
 #endif

@@ -87,6 +87,7 @@ static struct bench *stuck_leader(bool all_upgraded)
     return bench;
 }
 
+/* A member of an earlier release might campaign after losing the pile. */
 Test(log_full, a_pile_waits_for_the_upgrade)
 {
     for (uint32_t formats = OCTO_FORMATS_VERSIONS; formats <= OCTO_FORMATS_PILES; formats++) {
@@ -94,11 +95,48 @@ Test(log_full, a_pile_waits_for_the_upgrade)
         bench_ack(bench, 2, bench_view(bench).term, ENTRIES);
         bench_ack(bench, 3, bench_view(bench).term, ENTRIES);
         bench_formats(bench, 2, 1, OCTO_FORMATS_PILES);
+        bench_formats(bench, 2, 2, OCTO_FORMATS_PILES);
         cr_assert_eq(bench_view(bench).commit, 0);
-        bench_formats(bench, 3, 1, formats);
+        bench_formats(bench, 3, 2, formats);
         cr_assert_eq(bench_view(bench).commit, formats == OCTO_FORMATS_PILES ? ENTRIES : 0);
         bench_free(bench);
     }
+}
+
+/* Node 3 reports the rule, and is downgraded before it takes the pile. */
+Test(log_full, a_pile_needs_reports_from_after_its_acknowledgements)
+{
+    struct bench *bench = stuck_leader(false);
+
+    bench_formats(bench, 2, 1, OCTO_FORMATS_PILES);
+    bench_formats(bench, 3, 1, OCTO_FORMATS_PILES);
+    bench_forget(bench);
+    bench_ack(bench, 2, bench_view(bench).term, ENTRIES);
+    bench_ack(bench, 3, bench_view(bench).term, ENTRIES);
+    cr_assert_eq(bench_view(bench).commit, 0);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CONFIRM_REQUEST, 3), 1);
+    bench_formats(bench, 2, 2, OCTO_FORMATS_PILES);
+    bench_formats(bench, 3, 2, OCTO_FORMATS_VERSIONS);
+    cr_assert_eq(bench_view(bench).commit, 0);
+    bench_free(bench);
+}
+
+/* Node 2 may be downgraded while the leader waits for node 3. */
+Test(log_full, a_report_for_a_pile_expires)
+{
+    struct bench *bench = stuck_leader(false);
+
+    bench_formats(bench, 2, 1, OCTO_FORMATS_PILES);
+    bench_ack(bench, 2, bench_view(bench).term, ENTRIES);
+    bench_ack(bench, 3, bench_view(bench).term, ENTRIES);
+    bench_formats(bench, 2, 2, OCTO_FORMATS_PILES);
+    bench->now += bench->config.election_timeout_ns + 1;
+    bench_formats(bench, 3, 2, OCTO_FORMATS_PILES);
+    bench_formats(bench, 3, 3, OCTO_FORMATS_PILES);
+    cr_assert_eq(bench_view(bench).commit, 0);
+    bench_formats(bench, 2, 3, OCTO_FORMATS_PILES);
+    cr_assert_eq(bench_view(bench).commit, ENTRIES);
+    bench_free(bench);
 }
 
 /* Node 3 may hold other entries of a later term, so a majority is not enough (figure 8). */
