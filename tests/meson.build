@@ -70,6 +70,7 @@ unit_tests = {
     '../tools/load/pace.c'))],
   'log': [hook, kernel],
   'log_full': [hook, vfs],
+  'pile_model': [],
   'preload': [hook, vfs],
   'log_time': [hook, vfs],
   'members': [hook, kernel],
@@ -154,7 +155,7 @@ endif
 timed_units = ['quic_service', 'posixdisk', 'posixnode', 'service', 'service_members', 'service_rpc', 'ships']
 # Criterion's macros take five times as long to compile with optimization. The code under test has the build's level;
 # the test's own code is optimized only where it computes more than that costs.
-optimized_units = ['history', 'image', 'limits', 'oracles_end', 'snapshot', 'snapshot_transfer',
+optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 'snapshot', 'snapshot_transfer',
   'wal_misread', 'wal_sweep']
 foreach name, needs : unit_tests
   test(name,

@@ -187,6 +187,13 @@ def sweeps(scope: Scope) -> None:
         RELEASE.program(scope.report, "tools/octo-sweep"), *["--quick"] * scope.quick]))
 
 
+def piles(scope: Scope) -> None:
+    """the large model of the rule that commits a pile of no-ops"""
+    scope.report.check(Check("every state of the model of a pile of no-ops", command=[
+        "env", f"OCTO_PILE_MODEL={'small' if scope.quick else 'large'}",
+        RELEASE.program(scope.report, "tests/test_pile_model"), "--jobs", "1"]))
+
+
 def bugs(scope: Scope) -> None:
     """every planted bug is caught"""
     if scope.remaining:
@@ -460,4 +467,4 @@ Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
 LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, programs, quic, clients, sqlite, recipes, project,
-                     aarch64, cluster, gigabytes, files]
+                     aarch64, cluster, gigabytes, files, piles]
