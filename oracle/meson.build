@@ -49,6 +49,7 @@ oracle_sources = files(
   'outcome/verdict.c',
   'outcome/watch.c',
   'raft/commit.c',
+  'raft/disk_survey.c',
   'raft/election.c',
   'raft/leader.c',
   'raft/lease.c',

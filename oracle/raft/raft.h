@@ -15,4 +15,22 @@ struct octo_lease_cases {
 /* octo_oracles_lease_cases returns the cases since the previous call. */
 struct octo_lease_cases octo_oracles_lease_cases(struct octo_oracles *oracles);
 
+/* octo_oracles_sound_end declares that the majority of octo_oracles_sound meets faults again, so
+ * that the number of leaders has no limit any more. */
+void octo_oracles_sound_end(struct octo_oracles *oracles);
+
+/* This is what a node's files hold, apart from the log that they amount to. The counts include
+ * duplicates and void records, so they are upper bounds of what a boot has to keep. */
+struct octo_disk_survey {
+    bool vote_known;      /* Each pair of vote copies has a valid one. */
+    uint32_t segments;    /* The larger log copy has this many. */
+    uint32_t truncations; /* Both log copies together have this many truncation records. */
+    octo_index entries;   /* The highest entry lies this far beyond the snapshot. */
+    uint64_t entry_bytes; /* The records of the entries beyond it have this size, in one copy. */
+};
+
+/* octo_oracles_survey reads all files of a node anew, and changes nothing that the oracles know. */
+struct octo_disk_survey octo_oracles_survey(struct octo_oracles *oracles, octo_node_id node,
+                                            const struct octo_images *images);
+
 #endif

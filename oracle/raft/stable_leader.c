@@ -16,6 +16,7 @@
  * was a cause for those is known to the simulator, which checks it (sim/octo/leaders.c).
  */
 #include "oracle/oracle_state.h"
+#include "oracle/raft/raft.h"
 
 static bool within(const struct octo_oracles *oracles, const struct oracle_step *step,
                    octo_time_ns then)
@@ -149,6 +150,11 @@ void oracle_lead_helped(struct octo_oracles *oracles, const struct oracle_step *
                      SAY_NODE " would vote for " SAY_NODE " %" PRIu64
                               " ms after it heard its leader, " SAY_NODE,
                      node->id, candidate, ms_since(step, node->heard), step->view.leader);
+}
+
+void octo_oracles_sound_end(struct octo_oracles *oracles)
+{
+    oracles->sound_leaders_max = UINT32_MAX;
 }
 
 void oracle_lead_begins(struct octo_oracles *oracles, const struct oracle_step *step)

@@ -22,6 +22,8 @@
     C(LOCK, "lock")                   /* No two clients hold a lock at once. */                   \
     C(LOG_TIME, "log-time")           /* A leader's log time is close to the clocks. */           \
     C(LATENCY, "latency")             /* Without faults, no request waits for a timer. */         \
+    C(FULL, "full")                   /* A leader that answers FULL has no space. */              \
+    C(QUORUM, "check-quorum")         /* A leader that hears no majority steps down. */           \
     /* Octo's servers */                                                                          \
     C(OUTCOME_TIME, "outcome-time")   /* A request has an outcome within its timeout. */          \
     C(EARLY_TIMEOUT, "early-timeout") /* It does not time out before that. */                     \
@@ -42,6 +44,8 @@
     C(STRICT_FAILOVER, "strict-failover")                                                         \
     C(STRICT_BACKUP, "strict-backup")                                                             \
     C(STRICT_DIVERGENCE, "strict-divergence")                                                     \
+    C(STRICT_STEADY, "strict-steady")                                                             \
+    C(STRICT_PILE, "strict-pile")                                                                 \
     C(STRICT_IDLE, "strict-idle")
 
 enum counted_check {

@@ -147,6 +147,7 @@ static bool hand_over_due(struct octo_world *world, octo_node_id id, octo_node_i
 static void hand_over_judge(struct octo_world *world, octo_node_id id, octo_node_id to,
                             octo_time_ns now)
 {
+    replicas_of(world)->handed_over_at = world->now;
     if (!steady_lead_promised(world)) {
         case_not_judged(world, CHECK_STEADY_LEADER);
         return;

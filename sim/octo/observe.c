@@ -25,6 +25,8 @@ void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_
     replica->booted = true;
     replica->began = world->now;
     replica->asked_until = 0;
+    replica->quorum.term = 0;
+    replica->reads_waiting = 0;
     replica->lies_before = host_lies(&world->hosts[id]);
     octo_oracles_release(replicas->oracles, id, release);
 }
@@ -199,6 +201,14 @@ static bool halt_explained(const struct octo_world *world, octo_node_id id, enum
 
 void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
+    if (halt_explained(world, id, reason) && damage_disputed(world, id, reason)) {
+        case_judged(world, CHECK_HALT);
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    ABOUT_DISK SAY_NODE " halts, although its disk would let it recover: %s", id,
+                    octo_err_text(reason));
+        world->over = true;
+        return;
+    }
     /* sim/octo/server/checks/digests.c judges a node whose state is said to differ, and the
      * operator judges the halts of an upgrade. */
     if ((reason == OCTO_ERR_DIVERGED && replicas_of(world)->server != NULL) ||
@@ -352,7 +362,12 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     const struct replica *const replica = &replicas->nodes[host->id];
     const uint32_t refused = replica->probes[OCTO_MARK_MESSAGE_REFUSED];
     const uint32_t yields = replica->probes[OCTO_MARK_STEPPED_DOWN_DISK];
+    const bool asked = event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION ||
+                       event->kind == OCTO_EVENT_READ;
+    struct octo_node_view before;
 
+    if (asked)
+        replica->release->look(replica->node, &before);
     world->events++;
     wall_note(&replicas->locks, event->wall - world->now);
     replicas->stepping = effects;
@@ -378,6 +393,9 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
         case_judged(world, CHECK_REFUSAL);
     leaders_follow(world, host->id, event, seen,
                    replica->probes[OCTO_MARK_STEPPED_DOWN_DISK] != yields);
+    quorum_follow(world, host->id, event, seen);
+    if (asked || replica->reads_waiting != 0)
+        full_follow(world, host->id, event, seen, asked ? &before : NULL);
     if (replicas->transfers != 0 || event->kind == OCTO_EVENT_DISK)
         transfers_look(world, host->id, event, seen);
     if (replicas->moments.count != 0)

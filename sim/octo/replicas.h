@@ -60,6 +60,17 @@ struct replica {
         octo_index interrupted; /* The transfer of this snapshot is not judged any more. */
     } transfer;
 
+    /* This is what a leader has heard, on its own clock (quorum.c). Sets have a bit for each slot.
+     */
+    struct replica_quorum {
+        octo_term term;            /* The node leads this term. It is 0 if no leader is followed. */
+        uint32_t voters, outgoing; /* This is its membership. */
+        uint32_t heard;            /* These have answered since a majority last did. */
+        bool overdue;              /* A timer has come an election timeout after that. */
+        octo_time_ns majority_at, overdue_at;
+    } quorum;
+    uint32_t reads_waiting; /* The kernel has not answered this many reads (full.c). */
+
     /* This is what the incarnation has done to its disk (promises.c). */
     struct replica_writes {
         bool ready;
@@ -136,6 +147,24 @@ struct strict_phase {
     uint32_t members;      /* These nodes were the members when the current step began. */
     uint32_t sessions;     /* The table held this many before its first request. */
     struct strict_clients *clients;
+
+    /* The step `strict-steady` (strict/steady.c) has run since this time, unless it is 0. */
+    struct strict_steady {
+        octo_time_ns since;
+        uint32_t sent; /* This counts its requests and commands, including the skipped ones. */
+        const struct request *command; /* This is the latest command of the operator, or NULL. */
+    } steady;
+
+    /* This is the step `strict-pile` (strict/pile.c). */
+    struct strict_pile {
+        uint32_t stage;
+        octo_node_id keeper, rival;
+        octo_node_id
+            candidate; /* The requests of other nodes for pre-votes are lost, unless it is 0. */
+        bool appends_lost;
+        octo_index index; /* Snapshots have to reach this index. Later, the pile ends there. */
+        octo_time_ns until;
+    } pile;
 };
 
 #define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
@@ -196,6 +225,7 @@ struct octo_replicas {
     uint32_t transfers;               /* Bit n is set while node n has a `transfer`. */
     uint32_t elections_asked;         /* This counts the requests for a transfer or a campaign. */
     octo_time_ns change_asked_at;     /* A request or setting last called for a leader or member. */
+    octo_time_ns handed_over_at;      /* A leader last told another node to take over. */
     uint32_t longest_command;         /* No request that a kernel has got had more bytes. */
     uint64_t probes[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
     octo_node_id unexplained_at;      /* This node has made the first repair that had no cause. */
@@ -381,6 +411,17 @@ void promises_look(struct octo_world *world, octo_node_id id, const struct octo_
 /* transfers_look follows a step of a kernel, and judges the snapshots that it sends. */
 void transfers_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                     const struct octo_effects *effects);
+
+/* quorum_follow follows a step of a kernel, and judges a leader that hears no majority. */
+void quorum_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                   const struct octo_effects *effects);
+/* full_follow follows a step of a kernel, and judges an answer of FULL. For a REQUEST, SESSION or
+ * READ event, `before` is the view before the step. Otherwise it is NULL. */
+void full_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                 const struct octo_effects *effects, const struct octo_node_view *before);
+/* damage_disputed returns true if a kernel halts for damage that is not on its disk, as the
+ * oracles' reader finds it. The node should then have recovered, by itself or from its peers. */
+bool damage_disputed(struct octo_world *world, octo_node_id id, enum octo_err reason);
 
 /* leaders_follow follows a step of a kernel, and judges whether it may hand over. If `yields`, it
  * has stepped down because of its disk. leaders_steady returns false, and records a violation, if a

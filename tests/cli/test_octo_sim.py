@@ -337,7 +337,7 @@ class Hosts(unittest.TestCase):
 
 
 class StrictPhase(FolderCase):
-    STEPS = {"members", "service", "idle", "backup", "failover", "divergence"}
+    STEPS = {"members", "service", "idle", "backup", "failover", "divergence", "steady", "pile"}
 
     def runs(self, *words):
         done = sim("--seeds", "1..12", "--ops", 60, *words, "--json")
@@ -348,14 +348,21 @@ class StrictPhase(FolderCase):
         return {step for step in self.STEPS if run["checks"][f"strict-{step}"][count]}
 
     def test_each_step_is_judged_or_reported_as_not_judged(self):
-        for host, nodes, never in (("server", 3, set()), ("kernel", 3, {"backup", "divergence"}),
-                                   ("server", 1, {"failover", "divergence"})):
+        for host, nodes, never in (("server", 3, {"pile"}), ("kernel", 3, {"backup", "divergence", "steady"}),
+                                   ("server", 1, {"failover", "divergence", "pile"})):
             with self.subTest(host=host, nodes=nodes):
                 runs = self.runs("--host", host, "--nodes", nodes)
                 for run in runs:
                     self.assertEqual(self.steps(run, "judged") ^ self.steps(run, "not_judged"), self.STEPS)
                     self.assertEqual(self.steps(run, "exempted"), set())
                 self.assertEqual(set().union(*(self.steps(run, "judged") for run in runs)), self.STEPS - never)
+
+    def test_it_gives_cases_to_the_checks_that_faults_mostly_exempt(self):
+        runs = [run for run in self.runs("--host", "server") if "steady" in self.steps(run, "judged")]
+        self.assertGreater(len(runs), 6)
+        for run in runs:
+            self.assertGreater(run["checks"]["admin-result"]["judged"], 0, run["seed"])
+            self.assertGreater(run["checks"]["no-timeout"]["judged"], 0, run["seed"])
 
     def test_its_kill_and_its_operations_are_not_counted(self):
         runs = [run for run in self.runs("--host", "kernel") if "failover" in self.steps(run, "judged")]

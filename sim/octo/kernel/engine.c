@@ -6,6 +6,7 @@
 #include "sim/octo/kernel/rpc.h"
 #include "sim/octo/kernel/shipping.h"
 #include "sim/octo/kernel/streams.h"
+#include "sim/octo/strict/strict.h"
 #include "sim/world/network.h"
 #include "sim/world/timer.h"
 
@@ -115,6 +116,8 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
         return; /* It is for a node that has been replaced. */
     octo_assert(to >= 1);
     octo_assert(to <= world->options.node_count);
+    if (world->strict && strict_pile_drops(world, from->id, to, bytes, size))
+        return;
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_NETWORK);
     if (kernel_of(world)->streams != NULL) {
         streams_send(world, from->id, to, bytes, size);

@@ -13,13 +13,16 @@ static const struct step {
     enum counted_check check;
     strict_step *kernels, *servers; /* A host without a function cannot take the step. */
     bool own_machine;               /* Only the key-value store is sure to allow it. */
+    bool rare;                      /* Most runs do not take it, so none relies on it. */
 } STEPS[] = {
-    {CHECK_STRICT_MEMBERS, kernel_repair, operator_repair, false},
-    {CHECK_STRICT_SERVICE, strict_service, strict_service, false},
-    {CHECK_STRICT_IDLE, strict_idle, strict_idle, false},
-    {CHECK_STRICT_BACKUP, NULL, operator_strict_backup, true},
-    {CHECK_STRICT_FAILOVER, strict_failover, strict_failover, false},
-    {CHECK_STRICT_DIVERGENCE, NULL, digests_strict, true},
+    {CHECK_STRICT_MEMBERS, kernel_repair, operator_repair, false, false},
+    {CHECK_STRICT_SERVICE, strict_service, strict_service, false, false},
+    {CHECK_STRICT_IDLE, strict_idle, strict_idle, false, false},
+    {CHECK_STRICT_BACKUP, NULL, operator_strict_backup, true, false},
+    {CHECK_STRICT_FAILOVER, strict_failover, strict_failover, false, false},
+    {CHECK_STRICT_DIVERGENCE, NULL, digests_strict, true, false},
+    {CHECK_STRICT_STEADY, NULL, strict_steady, false, false},
+    {CHECK_STRICT_PILE, strict_pile, NULL, true, true},
 };
 
 #define STEP_COUNT (sizeof STEPS / sizeof *STEPS)
@@ -116,7 +119,7 @@ static bool step_over(struct octo_world *world, char *why, size_t size)
     phase->begun = true;
     const enum strict_result result =
         take != NULL ? take(world, first, why, size) : STRICT_NOT_JUDGED;
-    if (take != NULL && world->swarm.founders >= VOTERS_LEAST &&
+    if (take != NULL && !step->rare && world->swarm.founders >= VOTERS_LEAST &&
         (!step->own_machine || world->machine == &octo_machine_kv))
         check_relied_on(world, step->check);
     if (result != STRICT_WAITS)

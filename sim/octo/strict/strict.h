@@ -42,4 +42,16 @@ strict_step kernel_repair, operator_repair;
 /* These take a backup, and make one node diverge (server/operator/, server/checks/digests.c). */
 strict_step operator_strict_backup, digests_strict;
 
+/* This sends requests and the operator's commands to a cluster that nothing disturbs (steady.c).
+ * strict_undisturbed returns true if what was sent at this time belongs to that step, and no
+ * setting has made the leader hand over. No earlier fault excuses its failure. */
+strict_step strict_steady;
+bool strict_undisturbed(const struct octo_world *world, octo_time_ns sent);
+
+/* This makes bare kernels commit a pile of no-ops (pile.c). strict_pile_drops returns true if the
+ * step loses this message, and records that harm. */
+strict_step strict_pile;
+bool strict_pile_drops(struct octo_world *world, octo_node_id from, octo_node_id to,
+                       const uint8_t *bytes, uint32_t size);
+
 #endif

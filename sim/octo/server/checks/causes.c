@@ -2,6 +2,7 @@
  * possible causes as they happen, and judges by them. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/remote.h"
+#include "sim/octo/strict/strict.h"
 
 #define PPM 1000000
 
@@ -146,6 +147,10 @@ static bool service_owed(struct octo_world *world, const struct sent *sent)
     const struct octo_replicas *replicas = replicas_of(world);
     const octo_time_ns since = replicas_settled_from(world, sent->at);
 
+    if (strict_undisturbed(world, sent->at)) {
+        case_judged(world, CHECK_NO_TIMEOUT);
+        return true;
+    }
     if (since == 0 || !capacity_suffices(world, sent->machine)) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
         return false;

@@ -6,6 +6,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/clients.h"
 #include "sim/octo/server/operator/state.h"
+#include "sim/octo/strict/strict.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -66,8 +67,9 @@ static bool serves(const struct octo_world *world, octo_node_id machine)
 static bool undisturbed(struct octo_world *world, const struct request *request)
 {
     const octo_node_id machine = request->command.machine;
-    const bool judged = request->disturbance != 0 && !request->may_close &&
-                        request->disturbance == operator_disturbance(world, machine);
+    const bool judged = strict_undisturbed(world, request->sent) ||
+                        (request->disturbance != 0 && !request->may_close &&
+                         request->disturbance == operator_disturbance(world, machine));
 
     if (judged)
         case_judged(world, CHECK_ADMIN_RESULT);
