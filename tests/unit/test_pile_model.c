@@ -229,7 +229,7 @@ static void elect(struct search *search, const struct state *state, uint32_t can
         }
         if (term > model->terms)
             continue;
-        for (uint32_t i = 0; i < model->nodes; i++) {
+        for (uint32_t i = 0; i < NODES_MAX; i++) {
             if ((votes >> i & 1) != 0)
                 follow(&next.nodes[i], term);
         }
