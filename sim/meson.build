@@ -199,8 +199,14 @@ sim_sources = files(
   'scenario/sentence.c',
   'scenario/source.c',
   'scenario/values.c',
+  'scenario/workloads.c',
   'workload/clients.c',
   'workload/commands.c',
+  'workload/generated/answer.c',
+  'workload/generated/final_reads.c',
+  'workload/generated/generator.c',
+  'workload/generated/op_lines.c',
+  'workload/generated/operation.c',
   'workload/kinds.c',
   'workload/malformed.c',
   'workload/observations.c',
@@ -250,6 +256,7 @@ min_sources = files(
   'min/shrink.c',
   'min/story.c',
   'min/waiting.c',
+  'min/workload.c',
 )
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))

@@ -297,7 +297,7 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 # Programs in the simulator have no sanitizers, whose runtimes need /proc.
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without-ptrace': ['programs/without_ptrace.c'],
-    'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'],
+    'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/files.c', 'programs/calls/sockets.c']}
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
@@ -306,6 +306,8 @@ endforeach
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #define TAG       '\037'
+#define NAME_MARK '\177' /* of SAY_NAME */
 #define DEPTH_MAX 8u
 
 /* The digit after a tag is a set of these. */
@@ -132,10 +133,12 @@ static void signature_make(enum octo_property property, const char *reason,
     for (const char *at = text; *at != '\0' && *at != ';';) {
         uint32_t length = 0;
         bool digit = false;
+        const bool named = *at == NAME_MARK && word_letter(at[1]);
+        at += named;
         for (; word_letter(at[length]); length++)
             digit = digit || (at[length] >= '0' && at[length] <= '9');
         length += length == 0;
-        digit = digit && (site == NULL || at < site);
+        digit = digit && !named && (site == NULL || at < site);
         const uint32_t size = digit ? 1 : length;
         if (used + size >= VERDICT_SIGNATURE_BYTES)
             break;

@@ -69,6 +69,9 @@
  * Neither part may contain a conversion. */
 #define SAY_REWORDED(words, released) SAY_NOTE(words) "\0376" released "\037)"
 
+/* This is a name such as G2-item, whose first word keeps its digits in a signature. */
+#define SAY_NAME(format) "\0376\177\037)" format
+
 /* This prints nothing. It ends the signature, but not the former one. */
 #define SAY_SIGNATURE_ENDS "\0372;\037)"
 

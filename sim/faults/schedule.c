@@ -349,6 +349,8 @@ static octo_time_ns first_window(const struct octo_world *world)
     const struct octo_swarm *swarm = &world->swarm;
     octo_time_ns first = swarm->window_ns / 2;
 
+    if (swarm->origin_ns != 0) /* The faults were not yet placed when the windows began. */
+        return first;
     if (first < swarm->faults_from_ns)
         first += (swarm->faults_from_ns - first + swarm->window_ns - 1) / swarm->window_ns *
                  swarm->window_ns;

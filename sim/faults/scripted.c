@@ -51,9 +51,19 @@ void steps_begin(struct octo_world *world)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
 
-    for (uint32_t i = 0; i < tuning->step_count; i++)
-        due(world, tuning->steps[i].at, i, BEGINS);
+    for (uint32_t i = 0; i < tuning->step_count && world->swarm.origin_ns != OCTO_NEVER; i++)
+        due(world, world->swarm.origin_ns + tuning->steps[i].at, i, BEGINS);
     world->steps.left = tuning->step_count;
+}
+
+/* Returns a step with its times in virtual time. */
+static struct octo_sim_step step_of(const struct octo_world *world, uint32_t number)
+{
+    struct octo_sim_step step = world->options.tuning.steps[number];
+
+    step.at += world->swarm.origin_ns;
+    step.until += step.until != 0 ? world->swarm.origin_ns : 0;
+    return step;
 }
 
 /* ---- Whom --------------------------------------------------------------------------------------
@@ -268,7 +278,7 @@ static bool possible(const struct octo_world *world, uint8_t action, uint32_t wh
 
 static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
 {
-    const struct octo_sim_step *step = &world->options.tuning.steps[number];
+    const struct octo_sim_step timed = step_of(world, number), *step = &timed;
     struct octo_steps *steps = &world->steps;
 
     if (step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL)
@@ -306,7 +316,7 @@ static void step_end(struct octo_world *world, uint32_t number)
 
 void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
 {
-    const struct octo_sim_step *step = &world->options.tuning.steps[number];
+    const struct octo_sim_step timed = step_of(world, number), *step = &timed;
     const octo_time_ns latest = step->until != 0 ? step->until : step->at + WAIT_NS;
     const struct octo_key key = {.purpose = OCTO_DECIDE_STEP, .identity = {number + 1, 0}};
     uint16_t whom = 0;
@@ -330,7 +340,7 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
     from &= (uint16_t)~whom;
     const bool itself = step->from != 0 && from == 0; /* the leader is n3, and cut from n3 */
     if (!found)
-        world->steps.missed = octo_max_u64(step->at, 1);
+        world->steps.missed = octo_max_u64(step->at - world->swarm.origin_ns, 1);
     if (found && !itself && world_chance(world, &key, 0, true, &bits))
         step_begin(world, number, whom, from);
     else

@@ -63,6 +63,9 @@ struct octo_swarm {
     bool ordered;             /* No datagram overtakes another on its link. */
     bool timed_clients;       /* Clients work until faults_end_ns, and the engine ends them. */
     bool whole_pauses;        /* No pause ends early, so nothing overtakes what it has put off. */
+    /* The times of steps count from here. An engine that sets OCTO_NEVER later sets the time, moves
+     * the times of faults, and calls steps_begin. */
+    octo_time_ns origin_ns;
 };
 
 /* ---- Drawing (swarm.c) ----------------------------------------------------------------------- */

@@ -304,7 +304,7 @@ static int minimize(const struct arguments *arguments, const struct octo_machine
     int status = take_run(arguments, &search, &summary.replay);
     summary.seed = search.best.options.seed;
     summary.lines = min_lines(&search.best);
-    summary.operations = search.best.options.operations;
+    summary.operations = min_operations(&search.best);
     /* Before the search, which must not be in vain. */
     if (status == EXIT_OK && !min_output_open(&output, arguments->output))
         status = min_cannot_write(&output);

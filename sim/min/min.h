@@ -7,6 +7,7 @@
  * - waiting.c and settings.c remove the operations that only pass time or reach a threshold.
  * - perturb.c removes the last few, by changing times and settings at random.
  * - crashes.c removes crashes that later lines count, and losses.c the lost changes of files.
+ * - programs.c is the search for unmodified programs, and workload.c for their operations.
  * - readable.c replaces bits by named values.
  * - no_return.c finds the time from which the failure was nearly certain.
  * - story.c and picture.c describe the minimized run, in words or as a page.
@@ -38,8 +39,9 @@ struct min_replay {
     uint64_t symptom, culprit; /* see struct octo_sim_result */
 };
 
-#define MIN_LINES_MAX (1u << 22) /* of a plan */
-#define MIN_DATA_MAX  (1u << 26) /* bytes of its commands */
+#define MIN_TRACE_WHAT 37u        /* the column of a trace line that says what happens */
+#define MIN_LINES_MAX  (1u << 22) /* of a plan */
+#define MIN_DATA_MAX   (1u << 26) /* bytes of its commands */
 
 /* ---- Pool ------------------------------------------------------------------------------------ */
 
@@ -118,9 +120,11 @@ struct min_search {
 };
 
 /* min_plan_arrange moves the lines that give commands to the end, and counts the operations.
- * min_lines returns the number of other lines. min_plan_header copies all but the lines. */
+ * min_lines returns the number of other lines, and min_operations that of the operations of a
+ * run. min_plan_header copies all but the lines. */
 void min_plan_arrange(struct octo_plan *plan);
 uint32_t min_lines(const struct octo_plan *plan);
+uint32_t min_operations(const struct octo_plan *plan);
 void min_plan_header(struct octo_plan *plan, const struct octo_plan *from);
 
 /* min_machine_fails: the failure is one of the state machine. min_alike: the replay has the same
@@ -203,6 +207,14 @@ void min_fewer_losses(struct min_search *search);
 /* min_shrink makes best as short as it can. min_programs does so for unmodified programs. */
 void min_shrink(struct min_search *search);
 void min_programs(struct min_search *search);
+
+/* These are for the generated workload of programs, and need a readable recording. The first keeps
+ * what the verdict cites, if that is enough, and returns when the cluster served. The second moves
+ * the operations of a plan without faults to that time. The third removes operations, parts of
+ * transactions and clients. */
+octo_time_ns min_workload_guess(struct min_search *search);
+void min_workload_sooner(struct min_search *search, octo_time_ns serves_ns);
+void min_workload_shrink(struct min_search *search);
 
 /* min_fewer_commands leaves out commands where a machine does wrong on a single node, without any
  * fault. */

@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 
-#define TRACE_WHAT    37u   /* the column of a trace line that says what happens */
 #define GAP_NS        1000u /* keeps the order of timed operations */
 #define EVENTS_PER_OP 40u   /* when operations run one after another, for each node */
 
@@ -83,7 +82,7 @@ static void sequence_take(struct sequence *sequence, uint64_t client, uint64_t n
 static void sequence_watch(void *context, uint64_t event, const char *text)
 {
     struct sequence *sequence = context;
-    const char *what = strlen(text) > TRACE_WHAT ? text + TRACE_WHAT : "";
+    const char *what = strlen(text) > MIN_TRACE_WHAT ? text + MIN_TRACE_WHAT : "";
     unsigned long long us, ns, client, number = 0;
 
     if (sscanf(what, " trace apply index=%*u term=%*u client=%llu sequence=%llu", &client,

@@ -58,9 +58,15 @@ static bool without_purpose(const struct change *change, struct octo_plan *plan)
     return plan->count < count;
 }
 
+/* The operations of a workload follow these lines. */
+static uint32_t fault_lines(const struct octo_plan *plan)
+{
+    return plan->count - plan_operations(plan);
+}
+
 static bool without_range(const struct change *change, struct octo_plan *plan)
 {
-    const uint32_t to = (uint32_t)octo_min_u64(change->to, plan->count);
+    const uint32_t to = (uint32_t)octo_min_u64(change->to, fault_lines(plan));
 
     if (change->from >= to)
         return false;
@@ -74,9 +80,10 @@ static void faults_remove(struct min_search *search)
     for (uint32_t purpose = OCTO_DECIDE_NONE; purpose < OCTO_DECISION_COUNT; purpose++)
         (void)try(search, (struct change){.apply = without_purpose, .value = purpose},
                   "deleting kinds");
-    for (uint32_t size = (search->best.count + 1) / 2; size > 0 && !min_stop;
+    for (uint32_t size = (fault_lines(&search->best) + 1) / 2; size > 0 && !min_stop;
          size = size == 1 ? 0 : (size + 1) / 2) {
-        for (uint32_t to = search->best.count; to > 0 && !min_stop; to = to > size ? to - size : 0)
+        for (uint32_t to = fault_lines(&search->best); to > 0 && !min_stop;
+             to = to > size ? to - size : 0)
             (void)try(search,
                       (struct change){
                           .apply = without_range, .from = to > size ? to - size : 0, .to = to},
@@ -95,7 +102,7 @@ static bool healing_at(const struct change *change, struct octo_plan *plan)
     plan->quiet_ns = change->value;
     plan->count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (plan->lines[i].at_ns < plan->quiet_ns)
+        if (plan->lines[i].at_ns < plan->quiet_ns || plan->lines[i].key.purpose == OCTO_PLAN_OP)
             plan->lines[plan->count++] = plan->lines[i];
     }
     return true;
@@ -166,15 +173,24 @@ void min_programs(struct min_search *search)
 
     if (!min_make_readable(search))
         return;
+    const bool generated = plan_operations(&search->best) > 0;
+    const octo_time_ns serves = generated ? min_workload_guess(search) : 0;
     (void)try(search, (struct change){.apply = without_purpose}, "deleting kinds");
+    if (generated)
+        min_workload_sooner(search, serves);
     permanent_sooner(search);
     time_shorten(search);
     faults_remove(search);
-    (void)try(search,
-              (struct change){.apply = faults_sooner,
-                              .value = OCTO_SECOND + (starts ? tuning->values[OCTO_TUNE_FAULTS_FROM]
-                                                             : FIRST_FAULT_NS)},
-              "shortening");
+    if (generated) {
+        min_workload_shrink(search);
+        min_workload_sooner(search, serves);
+    }
+    (void)try(
+        search,
+        (struct change){.apply = faults_sooner,
+                        .value = serves + OCTO_SECOND +
+                                 (starts ? tuning->values[OCTO_TUNE_FAULTS_FROM] : FIRST_FAULT_NS)},
+        "shortening");
     for (uint64_t clients = 1; clients < tuning->engine_values[PROGRAMS_CLIENTS] && !min_stop;
          clients += (clients + 1) / 2)
         (void)try(search, (struct change){.apply = with_clients, .value = clients},

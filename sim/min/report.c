@@ -45,7 +45,7 @@ static void report_json(FILE *out, const struct min_search *search, const struct
     octo_json_text(&object, "signature", search->signature);
     octo_json_text(&object, "host", octo_sim_host_text(options->host));
     octo_json_number(&object, "nodes", options->node_count);
-    octo_json_number(&object, "ops", options->operations);
+    octo_json_number(&object, "ops", min_operations(&search->best));
     octo_json_number(&object, "lines_before", summary->lines);
     octo_json_number(&object, "lines", min_lines(&search->best));
     octo_json_number(&object, "events_before", summary->replay.cost.events);
@@ -78,9 +78,9 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     fprintf(out, "%s\n", search->signature);
     fprintf(out, "                    before      after\n");
     fprintf(out, "  lines         %10u %10u   (%.0f times fewer)\n", summary->lines, lines, factor);
-    if (search->best.options.host != OCTO_SIM_HOST_PROGRAMS)
+    if (search->best.options.host != OCTO_SIM_HOST_PROGRAMS || plan_operations(&search->best) > 0)
         fprintf(out, "  operations    %10u %10u\n", summary->operations,
-                search->best.options.operations);
+                min_operations(&search->best));
     fprintf(out, "  events        %10llu %10llu\n", (unsigned long long)summary->replay.cost.events,
             (unsigned long long)search->cost.events);
     fprintf(out, "  deliveries    %10llu %10llu\n",

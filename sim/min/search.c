@@ -1,5 +1,6 @@
 /* What all steps of the search share: the best plan so far, and how a candidate replaces it. */
 #include "sim/min/min.h"
+#include "sim/scenario/programs.h"
 
 #include <stdlib.h>
 
@@ -20,9 +21,15 @@ uint32_t min_lines(const struct octo_plan *plan)
     return count;
 }
 
+uint32_t min_operations(const struct octo_plan *plan)
+{
+    return programs_workload(&plan->options) != GENERATED_NONE ? plan_operations(plan)
+                                                               : plan->options.operations;
+}
+
 void min_plan_arrange(struct octo_plan *plan)
 {
-    const uint32_t operations = plan_operations(plan);
+    const uint32_t operations = plan_commands(plan);
     uint32_t next[2] = {0, 0};
 
     for (uint32_t i = 0; i < plan->count; i++)

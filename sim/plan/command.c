@@ -1,6 +1,8 @@
 /* Commands as text in a plan. A user's state machine supplies `text` and `parse` in its tests. A
  * command that has no text is stored as bytes. */
 #include "sim/machine/kv_text.h"
+#include "sim/scenario/programs.h"
+#include "sim/workload/generated/op_lines.h"
 #include "sim/world/trap.h"
 #include "sim/world/world.h"
 
@@ -123,8 +125,15 @@ bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *mac
                        plan->machine, machine->name);
         return false;
     }
+    if (programs_workload(&plan->options) != GENERATED_NONE)
+        return op_lines_fit(plan, error);
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *line = &plan->lines[i];
+        if (line->key.purpose == OCTO_PLAN_OP && plan_line_has(line, VALUE_NODE)) {
+            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                           "op accepts node= only in a scenario of programs with a 'workload'");
+            return false;
+        }
         if (!plan_line_has(line, VALUE_COMMAND) || plan_line_has(line, VALUE_BYTES))
             continue;
         const struct plan_bytes text = plan_line_bytes(plan->data, line, VALUE_COMMAND);

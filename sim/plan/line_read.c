@@ -273,7 +273,7 @@ static const char *operation_check(struct octo_plan_line *line, const struct fie
         return "op wants by= with a client, c0 to c199";
     if (key->target != 0 || key->incarnation != 0 || key->attempt != 0 || key->identity[0] != 0 ||
         key->identity[1] != 0 || key->detail > OCTO_COMMAND_REDIS || line->fault != 0 || line->none)
-        return "op wants only by=, time=, read=, command=, bytes=, result= and repeat=";
+        return "op wants only by=, time=, node=, read=, command=, bytes=, result= and repeat=";
     if (fields->values[VALUE_COMMAND] == NULL && fields->values[VALUE_BYTES] == NULL &&
         !fields->bits)
         return "op wants command= or bytes=";

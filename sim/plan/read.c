@@ -344,7 +344,7 @@ static bool nodes_exist(const struct octo_plan_line *line, uint32_t nodes)
 /* Derives the headers that follow from the lines. Returns what is wrong, or NULL. */
 static const char *plan_complete(struct octo_plan *plan)
 {
-    const uint32_t operations = plan_operations(plan);
+    const uint32_t operations = plan_commands(plan);
     octo_time_ns end = 0, last_operation = 0;
 
     for (uint32_t i = 0; i < plan->count; i++) {

@@ -1,6 +1,8 @@
 /* A world's copy of its plan, and what the run reveals about the plan: which lines never matched,
  * and which did not do what they say. */
 #include "sim/plan/table.h"
+#include "sim/workload/generated/op_lines.h"
+#include "sim/scenario/programs.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -38,7 +40,8 @@ static bool entry_command(struct octo_world *world, const uint8_t *data, struct 
         entry->command = plan_line_bytes(data, &entry->line, VALUE_BYTES);
         return true;
     }
-    if (!plan_line_has(&entry->line, VALUE_COMMAND))
+    if (!plan_line_has(&entry->line, VALUE_COMMAND) ||
+        programs_workload(&world->options) != GENERATED_NONE)
         return true;
     if (!plan_command_find(world->machine, plan_line_bytes(data, &entry->line, VALUE_COMMAND),
                            &command))
@@ -108,7 +111,11 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
     }
     struct octo_world_plan *table = octo_arena_alloc(&world->arena, sizeof *table);
     struct plan_entry *all = octo_arena_alloc(&world->arena, (entries + 1) * sizeof *all);
-    if (table == NULL || all == NULL || (operations != 0 && operations != plan->options.operations))
+    char error[OCTO_PLAN_ERROR_BYTES];
+    const bool fits = programs_workload(&plan->options) != GENERATED_NONE
+                          ? op_lines_fit(plan, error)
+                          : operations == 0 || operations == plan->options.operations;
+    if (table == NULL || all == NULL || !fits)
         return false;
     *table = (struct octo_world_plan){
         .base = plan->base,

@@ -1,6 +1,7 @@
 /* Plans as data: their lines, the values of a line, and which values each kind of line accepts. */
 #include "sim/plan/values.h"
 #include "sim/plan/vocabulary.h"
+#include "sim/scenario/programs.h"
 
 #include <stdlib.h>
 
@@ -72,6 +73,11 @@ uint32_t plan_operations(const struct octo_plan *plan)
     for (uint32_t i = 0; i < plan->count; i++)
         count += plan->lines[i].key.purpose == OCTO_PLAN_OP;
     return count;
+}
+
+uint32_t plan_commands(const struct octo_plan *plan)
+{
+    return programs_workload(&plan->options) == GENERATED_NONE ? plan_operations(plan) : 0;
 }
 
 uint64_t plan_hash(const struct octo_plan *plan)
@@ -288,7 +294,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     };
 
     if (line->key.purpose == OCTO_PLAN_OP)
-        return form(V(READ) | V(REPEAT) | accepted[OCTO_DECIDE_CLIENT_COMMAND], NULL);
+        return form(V(NODE) | V(READ) | V(REPEAT) | accepted[OCTO_DECIDE_CLIENT_COMMAND], NULL);
     if (line->timed)
         return timed_form(line);
     switch (line->key.purpose) {

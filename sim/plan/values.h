@@ -158,9 +158,11 @@ static inline struct octo_plan_line plan_timed_line(enum octo_decision purpose,
                                    .timed = true};
 }
 
-/* plan_operations counts the `op` lines. plan_hash covers everything in the lines that can affect a
- * run. */
+/* plan_operations counts the `op` lines. plan_commands does so if they are commands of a state
+ * machine, and so set options.operations; for a workload of programs it returns 0. plan_hash covers
+ * everything in the lines that can affect a run. */
 uint32_t plan_operations(const struct octo_plan *plan);
+uint32_t plan_commands(const struct octo_plan *plan);
 uint64_t plan_hash(const struct octo_plan *plan);
 
 /* ---- Settings and branches ------------------------------------------------------------------- */

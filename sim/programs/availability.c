@@ -40,7 +40,8 @@ void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
             harms_add(world, id, HARM_HINDERED, world->now);
     }
     for (uint32_t i = 0; i < run->clients; i++) {
-        if (run->phase != PHASE_WORK || !linux_runs(run->model, FIRST_CLIENT + i))
+        if (run->phase != PHASE_WORK ||
+            (generates(world) ? driver_rests(world, i) : !linux_runs(run->model, FIRST_CLIENT + i)))
             availability_excused(world, i);
     }
 }
@@ -57,6 +58,7 @@ void programs_client_printed(struct octo_world *world, uint32_t computer, bool a
         availability_answered(world, waiter);
     for (size_t i = 0; i < run->history.process_count; i++)
         pending |= run->history.processes[i].computer == computer &&
+                   run->history.processes[i].incarnation == run->computers[computer].incarnation &&
                    run->history.processes[i].pending != 0;
     if (pending && !availability_waits(world, waiter))
         availability_asks(world, waiter, 0);

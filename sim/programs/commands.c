@@ -16,8 +16,23 @@
 #define OBSERVED_NS    (2 * OCTO_SECOND) /* Clients go on for this long after the recovery. */
 #define SETUP_NS       (600 * OCTO_SECOND)
 #define RESTART_NS     (500 * OCTO_MS) /* after an exit that is due to a disk error */
+#define HISTORY_NAME   "octo-history.edn"
 
-static void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
+static void history_offer(struct octo_world *world, uint32_t computer)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    if (out != NULL)
+        operations_write(world, out);
+    if (out == NULL || fclose(out) != 0 ||
+        !linux_tmp_add(run_of(world)->model, computer, HISTORY_NAME, text))
+        world->engine->checks->undecided(world, "the host has no memory for the history's file");
+    free(text);
+}
+
+void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
 {
     struct programs_run *const run = run_of(world);
 
@@ -27,19 +42,18 @@ static void command_start(struct octo_world *world, uint32_t computer, enum prog
     run->computers[computer].operates |= command == PROGRAMS_CLIENT;
     run->computers[computer].command = command;
     run->computers[computer].started = world->now;
+    const bool has_history = command == PROGRAMS_CHECK && programs_have_clients(run->programs);
     char *text;
-    const int size =
-        asprintf(&text, "%s%s", command == PROGRAMS_CHECK_NODE ? "exec <" LINUX_OUTPUT "; " : "",
-                 run->programs->texts[command]);
+    const int size = asprintf(&text, "%s%s",
+                              command == PROGRAMS_CHECK_NODE ? "exec <" LINUX_OUTPUT "; "
+                              : has_history ? "export OCTO_HISTORY=/tmp/" HISTORY_NAME "; "
+                                            : "",
+                              run->programs->texts[command]);
     octo_assert(size >= 0);
-    linux_start(run->model, computer, text);
+    if (has_history)
+        history_offer(world, computer);
+    (command == PROGRAMS_INVOKE ? linux_start_piped : linux_start)(run->model, computer, text);
     free(text);
-}
-
-static void phase_begin(struct octo_world *world, enum phase phase)
-{
-    run_of(world)->phase = phase;
-    run_of(world)->phase_since = world->now;
 }
 
 static bool has(const struct octo_world *world, enum programs_text command)
@@ -47,10 +61,15 @@ static bool has(const struct octo_world *world, enum programs_text command)
     return run_of(world)->programs->texts[command] != NULL;
 }
 
+static bool has_clients(const struct octo_world *world)
+{
+    return programs_have_clients(run_of(world)->programs);
+}
+
 /* The nodes do some work by themselves, and `check-node` judges it. */
 static bool works_alone(const struct octo_world *world)
 {
-    return has(world, PROGRAMS_CHECK_NODE) && !has(world, PROGRAMS_CLIENT);
+    return has(world, PROGRAMS_CHECK_NODE) && !has_clients(world);
 }
 
 /* A sector of the node's disk has rotted or become unreadable. */
@@ -67,6 +86,15 @@ static const char *setup_name(const struct octo_world *world)
 
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
+static void clients_start(struct octo_world *world)
+{
+    for (uint32_t i = 0; i < run_of(world)->clients && has(world, PROGRAMS_CLIENT) && !world->over;
+         i++)
+        command_start(world, FIRST_CLIENT + i, PROGRAMS_CLIENT);
+    if (generates(world))
+        driver_wake(world);
+}
+
 /* Clients do not wait for a node that a step holds back. It runs its setup when it can. */
 static void work_begin_maybe(struct octo_world *world)
 {
@@ -77,10 +105,13 @@ static void work_begin_maybe(struct octo_world *world)
             !host_is_paused(world, id))
             return;
     }
+    if (serving_awaited(world)) {
+        serving_await(world);
+        return;
+    }
     phase_begin(world, PHASE_WORK);
     world->swarm.faults_from_ns = run->faults_from_ns;
-    for (uint32_t i = 0; i < run->clients && has(world, PROGRAMS_CLIENT) && !world->over; i++)
-        command_start(world, FIRST_CLIENT + i, PROGRAMS_CLIENT);
+    clients_start(world);
 }
 
 /* Returns false if the run has ended. */
@@ -129,6 +160,7 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 
     computer_state->stop_by = 0;
     linux_kill(run->model, id);
+    operations_holder_ended(world, id);
     if (power_loss || computer_state->powerless)
         linux_power_off(run->model, id);
     computer_state->powerless = false;
@@ -225,7 +257,17 @@ static bool node_exited(struct octo_world *world, const struct linux_exit *exit)
 static bool client_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     const enum phase phase = run_of(world)->phase;
+    const enum programs_text command = run_of(world)->computers[exit->computer].command;
 
+    if (command == PROGRAMS_INVOKE) {
+        driver_exited(world, exit);
+        return false;
+    }
+    if (command == PROGRAMS_READY) {
+        if (exit->first && phase == PHASE_STARTING)
+            serving_ready_exited(world, exit);
+        return exit->first && phase == PHASE_STARTING;
+    }
     if (!exit->first || exit->status == 0 || phase == PHASE_STOPPING)
         return exit->first && phase == PHASE_CHECK;
     if (phase == PHASE_CHECK)
@@ -246,8 +288,16 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
 static void check_passed(struct octo_world *world, enum programs_check check)
 {
     run_of(world)->checks |= 1u << check;
-    world->clients->begun += !has(world, PROGRAMS_CLIENT);
-    world->clients->acked += !has(world, PROGRAMS_CLIENT);
+    world->clients->begun += !has_clients(world);
+    world->clients->acked += !has_clients(world);
+}
+
+static void ready_ended(struct octo_world *world)
+{
+    if (!run_of(world)->ready || run_of(world)->phase != PHASE_STARTING)
+        return;
+    serving_begin(world);
+    clients_start(world);
 }
 
 /* What `setup` or a check has left running ends with it. */
@@ -259,7 +309,9 @@ static void command_ended(struct octo_world *world, uint32_t computer)
     if (computer <= LINUX_CLIENT && (!world->hosts[computer].up || computer_state->powerless))
         return;
     linux_kill(run->model, computer);
-    if (computer > LINUX_CLIENT && run->stall[0] != '\0') {
+    if (computer_state->command == PROGRAMS_READY) {
+        ready_ended(world);
+    } else if (computer > LINUX_CLIENT && run->stall[0] != '\0') {
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s; the command 'check' passes", run->stall);
     } else if (computer > LINUX_CLIENT) {
         check_passed(world, PROGRAMS_CHECKED_COMMAND);
@@ -379,8 +431,10 @@ static void clients_stop(struct octo_world *world)
     const struct programs_run *const run = run_of(world);
 
     phase_begin(world, PHASE_STOPPING);
-    for (uint32_t i = 0; i < run->clients; i++)
+    for (uint32_t i = 0; i < run->clients; i++) {
+        linux_input_end(run->model, FIRST_CLIENT + i);
         linux_signal(run->model, FIRST_CLIENT + i, SIGTERM);
+    }
 }
 
 /* A violation in the history says more than a lack of progress. */
@@ -399,6 +453,45 @@ void commands_stalled(struct octo_world *world, const char *why)
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s", run->stall);
 }
 
+static void recovery_fail(struct octo_world *world, octo_time_ns healed)
+{
+    char why[OCTO_WHY_BYTES];
+
+    (void)snprintf(
+        why, sizeof why, "%s; %" PRIu64 " ms have passed, and %u of %u operations succeeded before",
+        run_of(world)->recovered_at == 0 ? "no operation succeeds after healing"
+                                         : "no node completes the final reads",
+        (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked, world->clients->begun);
+    commands_stalled(world, world->clients->begun > 0
+                                ? why
+                                : "no client has printed an operation; only lines such as "
+                                  "'0 :invoke :read nil' and '0 :ok :read nil' show progress");
+}
+
+/* The final reads of a workload begin when all other operations have ended. */
+static void workload_look(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    bool read = false;
+
+    if (!driver_finished(world) || (run->phase == PHASE_WORK && !nodes_are_back(world)))
+        return;
+    if (run->phase == PHASE_WORK) {
+        text_request(world, 0, "final", "the final reads begin");
+        phase_begin(world, PHASE_FINAL);
+        final_reads_begin(&run->driver.reads);
+        driver_wake(world);
+        return;
+    }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        read |= run->driver.nodes[id].complete;
+    run->checks |= (uint32_t)read << PROGRAMS_CHECKED_PROGRESS;
+    if (!read && progress_is_due(world))
+        recovery_fail(world, run->phase_since);
+    else
+        clients_stop(world);
+}
+
 static void recovery_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
@@ -411,16 +504,7 @@ static void recovery_look(struct octo_world *world)
          (run->recovered_at == 0 || world->now < run->recovered_at + OBSERVED_NS)))
         return;
     if (overdue && clients_run(run) && progress_is_due(world)) {
-        char why[OCTO_WHY_BYTES];
-        (void)snprintf(why, sizeof why,
-                       "no operation succeeds after healing; %" PRIu64
-                       " ms have passed, and %u of %u operations succeeded before",
-                       (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked,
-                       world->clients->begun);
-        commands_stalled(world, world->clients->begun > 0
-                                    ? why
-                                    : "no client has printed an operation; only lines such as "
-                                      "'0 :invoke :read nil' and '0 :ok :read nil' show progress");
+        recovery_fail(world, healed);
         return;
     }
     run->checks |= (uint32_t)(run->recovered_at != 0) << PROGRAMS_CHECKED_PROGRESS;
@@ -471,8 +555,10 @@ static void phase_look(struct octo_world *world)
         world->engine->checks->undecided(world, "the setup has not ended after 600 s");
     else if (run->phase == PHASE_SETUP)
         work_begin_maybe(world);
-    else if (run->phase == PHASE_WORK && world->quiet)
-        recovery_look(world);
+    else if (run->phase == PHASE_STARTING)
+        serving_look(world);
+    else if ((run->phase == PHASE_WORK || run->phase == PHASE_FINAL) && world->quiet)
+        (generates(world) ? workload_look : recovery_look)(world);
     else if (run->phase == PHASE_STOPPING && (lasted >= CLIENT_STOP_NS || !clients_run(run)))
         check_begin(world);
     else if (run->phase == PHASE_CHECK && lasted > recovery_ns(world))
@@ -481,7 +567,8 @@ static void phase_look(struct octo_world *world)
 
 void commands_begin(struct octo_world *world)
 {
-    run_of(world)->faults_from_ns = world->swarm.faults_from_ns;
+    if (generates(world))
+        driver_create(world);
     world_at(world, LOOK_NS, ITEM_LOOK, 0, 1);
 }
 
@@ -489,6 +576,10 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
 {
     const struct programs_run *const run = run_of(world);
 
+    if (item->kind == ITEM_CLIENT) {
+        driver_item(world, item->subject);
+        return;
+    }
     if (item->kind == ITEM_POWER) {
         if (run->computers[item->subject].powerless)
             power_cut(world, item->subject);

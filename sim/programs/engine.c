@@ -122,6 +122,11 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
                                                      << PROGRAMS_CHECKED_AVAILABILITY;
 }
 
+static const char *evidence(const struct octo_world *world)
+{
+    return run_of(world)->evidence;
+}
+
 /* ---- The world's calls ----------------------------------------------------------------------- */
 
 static size_t bytes(const struct octo_sim_options *options)
@@ -208,6 +213,7 @@ static void destroy(struct octo_world *world)
     }
     output_keep(world);
     operations_end(world);
+    driver_destroy(world);
     linux_destroy(run->model);
     run->model = NULL;
 }
@@ -362,7 +368,8 @@ void programs_use(void)
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
     static const struct programs_support support = {
-        tracer_unsupported, &plain, &led, digest, tracer_processor, setup_prepare, service_observe};
+        tracer_unsupported, &plain,          &led,    digest, tracer_processor,
+        setup_prepare,      service_observe, evidence};
 
     programs_support_use(&support);
 }

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#define STATUS_BYTES 48u
 #define REFUSED_NS   (500 * OCTO_MS)   /* An exit may be due to a refusal this long before it. */
 #define EXCEPTION_NS (5 * OCTO_SECOND) /* The same holds for an exception. */
 
@@ -42,6 +43,31 @@ static void exit_explain(const struct octo_world *world, uint32_t computer, bool
                        exception->text + exception->name_size, line);
 }
 
+static void status_describe(const struct linux_exit *exit, char how[STATUS_BYTES])
+{
+    const bool signalled = WIFSIGNALED(exit->status);
+    const char *const signal = signalled ? sigabbrev_np(WTERMSIG(exit->status)) : NULL;
+
+    if (signal != NULL)
+        (void)snprintf(how, STATUS_BYTES, "dies of SIG%s", signal);
+    else
+        (void)snprintf(how, STATUS_BYTES, "%s %d",
+                       signalled ? "dies of signal" : "exits with status",
+                       signalled ? WTERMSIG(exit->status) : WEXITSTATUS(exit->status));
+}
+
+void exit_describe(const struct octo_world *world, const struct linux_exit *exit, const char *who,
+                   char *text, size_t size)
+{
+    const struct exception *const exception = exception_of(world, exit->computer);
+    const char *const line =
+        exception != NULL ? exception->text : run_of(world)->computers[exit->computer].last_line;
+    char how[STATUS_BYTES];
+
+    status_describe(exit, how);
+    (void)snprintf(text, size, "%s %s%s%s", who, how, *line != '\0' ? ": " : "", line);
+}
+
 /* A program that needs what the model lacks fails at its first start, and that is no violation. */
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
                 enum octo_property property, const char *who)
@@ -52,15 +78,9 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
                                               world->now - octo_min_u64(world->now, REFUSED_NS));
     const char *const signal =
         WIFSIGNALED(exit->status) ? sigabbrev_np(WTERMSIG(exit->status)) : NULL;
-    char how[48];
+    char how[STATUS_BYTES];
 
-    if (signal != NULL)
-        (void)snprintf(how, sizeof how, "dies of SIG%s", signal);
-    else
-        (void)snprintf(how, sizeof how, "%s %d",
-                       WIFSIGNALED(exit->status) ? "dies of signal" : "exits with status",
-                       WIFSIGNALED(exit->status) ? WTERMSIG(exit->status)
-                                                 : WEXITSTATUS(exit->status));
+    status_describe(exit, how);
     output_trace(world, exit->computer, "exit", "%s %s", who, how);
     output_trace(world, exit->computer, "cites", "output");
     const bool restarted =

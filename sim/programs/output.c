@@ -77,9 +77,9 @@ void output_keep(struct octo_world *world)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-/* Programs colour what they print to a terminal. This removes that, and other control characters.
- */
-static void line_clean(char *text, size_t size)
+/* Programs colour what they print to a terminal. This removes that, and other control characters,
+ * and returns the new size. */
+static size_t line_clean(char *text, size_t size)
 {
     size_t kept = 0;
 
@@ -92,6 +92,7 @@ static void line_clean(char *text, size_t size)
     while (kept > 0 && text[kept - 1] == ' ')
         kept--;
     text[kept] = '\0';
+    return kept;
 }
 
 /* Returns what follows `words` in a line, which a logger may have prefixed, or NULL. */
@@ -129,7 +130,7 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     output_trace(world, computer, "leader", "is the leader");
 }
 
-void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size)
+void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors)
 {
     struct programs_run *const run = run_of(world);
     const char *const name = linux_name(run->model, computer);
@@ -147,8 +148,10 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     if (run->programs->texts[PROGRAMS_CHECK_NODE] != NULL && computer <= LINUX_CLIENT &&
         run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
-    line_clean(text, size);
-    if (*text == '\0' || operations_take(world, computer, text))
+    size = line_clean(text, size);
+    const bool answers = run->computers[computer].command == PROGRAMS_INVOKE && !errors;
+    if (size == 0 || (answers && driver_line(world, computer, text, size)) ||
+        (!generates(world) && operations_take(world, computer, 0, text)))
         return;
     (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
                    (int)LAST_LINE_BYTES - 1, text);

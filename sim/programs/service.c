@@ -108,6 +108,8 @@ void service_observe(const struct octo_world *world, struct observations *out)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!run->computers[id].served && operates)
             computer_observe(out, OBSERVED_IDLE_NODE, id);
+        if (generates(world) && !run->driver.nodes[id].complete)
+            computer_observe(out, OBSERVED_UNREAD_NODE, id);
         if (!run->computers[id].connected && world->options.node_count > 1)
             computer_observe(out, OBSERVED_ISOLATED_NODE, id);
     }

@@ -71,6 +71,8 @@ static void images_make(const struct octo_world *asker)
         programs->texts[PROGRAMS_SETUP_ONCE];
     programs->texts[PROGRAMS_SETUP_ONCE] = programs->texts[PROGRAMS_CHECK_NODE] =
         programs->texts[PROGRAMS_CLIENT] = programs->inputs = NULL;
+    programs->texts[PROGRAMS_INVOKE] = programs->texts[PROGRAMS_READY] = NULL;
+    programs->workload = GENERATED_NONE;
     programs_inspection = (struct programs_inspection){.keep = NULL};
     octo_plan_record(NULL);
 

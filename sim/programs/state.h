@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_PROGRAMS_STATE_H
 #define OCTO_SIM_PROGRAMS_STATE_H
 
+#include "sim/programs/driver.h"
 #include "sim/programs/exceptions.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/scenario/programs.h"
@@ -12,11 +13,18 @@ _Static_assert(PROGRAMS_CLIENTS_MAX <= LINUX_CLIENTS_MAX, "every client has a co
 #define COMPLAINT_BYTES 224u
 #define FIRST_CLIENT    (LINUX_CLIENT + 1) /* This is its computer. */
 
-enum programs_item { ITEM_LOOK = OCTO_ITEM_ENGINE + LINUX_ITEMS, ITEM_ENDED, ITEM_POWER };
+enum programs_item {
+    ITEM_LOOK = OCTO_ITEM_ENGINE + LINUX_ITEMS,
+    ITEM_ENDED,
+    ITEM_POWER,
+    ITEM_CLIENT
+};
 
 enum phase {
     PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
+    PHASE_STARTING, /* With `workload` or `ready`, the run waits until the cluster serves. */
     PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
+    PHASE_FINAL,    /* The clients of a workload make the final reads. */
     PHASE_STOPPING, /* Clients have been asked to end. */
     PHASE_CHECK,
     PHASE_DONE,
@@ -49,6 +57,7 @@ struct history_event {
     uint32_t at;        /* in the text of the history */
     uint32_t operation; /* the number of its invocation among the events */
     uint32_t computer;
+    octo_node_id node; /* that a generated operation was sent to; otherwise 0 */
 };
 
 /* A process of a client, in Jepsen's sense, which has an operation in flight or may begin one. */
@@ -57,6 +66,7 @@ struct history_process {
     uint64_t printed; /* the number that the client gives it */
     uint32_t number;  /* in the history */
     uint32_t pending; /* the event of its invocation, plus 1; 0: none */
+    bool holds;       /* It has acquired a lock. */
 };
 
 struct printed_history {
@@ -70,6 +80,9 @@ struct printed_history {
     uint32_t prompt; /* This many operations completed at the very event of their invocation. */
     uint64_t invoked_event;
     bool keyless_read, keyed_write; /* Such an operation has been invoked. */
+    bool has_final;                 /* An operation is marked as final. */
+    bool unread;                    /* A workload has ended without a final read. */
+    bool counted;                   /* Its stale reads are among the probes. */
 };
 
 struct programs_run {
@@ -79,7 +92,9 @@ struct programs_run {
     uint32_t clients;
     enum phase phase;
     octo_time_ns phase_since;
-    octo_time_ns faults_from_ns;
+    octo_time_ns faults_from_ns, faults_to_ns; /* as the scenario counts them */
+    octo_time_ns early_ns;     /* Faults last this long before the cluster serves. */
+    bool ready;                /* The command `ready` has passed. */
     octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
     bool last_check;           /* The nodes have been stopped for their last `check-node`. */
     struct block_pool pool;    /* for the disks */
@@ -95,11 +110,29 @@ struct programs_run {
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct computer_state computers[LINUX_COMPUTERS];
     struct printed_history history;
+    struct driver driver;                   /* with `workload` */
+    char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
 };
 
 static inline struct programs_run *run_of(const struct octo_world *world)
 {
     return world->engine_state;
+}
+
+static inline uint64_t programs_value(const struct octo_world *world, enum programs_value value)
+{
+    return world->options.tuning.engine_values[value];
+}
+
+static inline bool generates(const struct octo_world *world)
+{
+    return run_of(world)->programs->workload != GENERATED_NONE;
+}
+
+static inline void phase_begin(struct octo_world *world, enum phase phase)
+{
+    run_of(world)->phase = phase;
+    run_of(world)->phase_since = world->now;
 }
 
 /* programs_configure is `configure` of the engine (swarm.c). */
@@ -116,6 +149,7 @@ void programs_client_printed(struct octo_world *world, uint32_t computer, bool a
 /* ---- commands.c: the commands of a scenario, from their start to their end ------------------- */
 
 void commands_begin(struct octo_world *world);
+void command_start(struct octo_world *world, uint32_t computer, enum programs_text command);
 void node_start(struct octo_world *world, octo_node_id id);
 void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
 void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
@@ -131,6 +165,21 @@ void commands_stalled(struct octo_world *world, const char *why);
 /* exit_break ends the run because `who`, a program or a command, has failed. */
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
                 enum octo_property property, const char *who);
+
+/* exit_describe writes how such a command has ended, and its exception or else its last line. */
+void exit_describe(const struct octo_world *world, const struct linux_exit *exit, const char *who,
+                   char *text, size_t size);
+
+/* ---- serving.c: the wait until the cluster serves -------------------------------------------- */
+
+/* serving_awaited says whether the run has PHASE_STARTING. serving_await begins that phase,
+ * serving_look is called during it, and serving_begin ends it. */
+bool serving_awaited(const struct octo_world *world);
+void serving_configure(struct octo_world *world);
+void serving_await(struct octo_world *world);
+void serving_look(struct octo_world *world);
+void serving_ready_exited(struct octo_world *world, const struct linux_exit *exit);
+void serving_begin(struct octo_world *world);
 
 /* ---- service.c: which clients and nodes take part -------------------------------------------- */
 
@@ -160,7 +209,7 @@ void setup_save(struct octo_world *world, octo_node_id id);
 
 /* ---- output.c -------------------------------------------------------------------------------- */
 
-void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size);
+void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);
 /* output_trace writes a line of the trace about a node or a client. */
 __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world *world,
                                                         uint32_t computer, const char *what,
@@ -172,11 +221,27 @@ void inspection_fail(const char *path, int error);
 
 /* ---- operations.c ---------------------------------------------------------------------------- */
 
-/* operations_take returns false if a line is not about an operation. */
-bool operations_take(struct octo_world *world, uint32_t computer, const char *text);
-/* operations_judge returns false if it has ended the run. */
-bool operations_judge(struct octo_world *world);
+/* operations_take returns false if a line is not about an operation. `node` is as in the event. */
+bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id node,
+                     const char *text);
+/* operations_holder_ended notes that the command of a computer has been killed or, if Octo drives
+ * it, has exited. Its processes may have released their locks at any time. */
+void operations_holder_ended(struct octo_world *world, uint32_t computer);
+/* operations_seal is called before the history is read. */
+void operations_seal(struct octo_world *world);
+/* operations_lane returns the number of a computer's lane in the trace. */
+uint32_t operations_lane(uint32_t computer);
+/* operations_refuse makes the run undecided, and returns false. */
+__attribute__((format(printf, 2, 3))) bool operations_refuse(struct octo_world *world,
+                                                             const char *format, ...);
+/* operations_write writes the history in Jepsen's EDN. */
+void operations_write(struct octo_world *world, FILE *file);
 /* operations_end writes the history of programs_inspection, and frees it. */
 void operations_end(struct octo_world *world);
+
+/* ---- judge.c --------------------------------------------------------------------------------- */
+
+/* operations_judge returns false if it has ended the run. */
+bool operations_judge(struct octo_world *world);
 
 #endif

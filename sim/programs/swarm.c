@@ -101,7 +101,7 @@ bool programs_configure(struct octo_world *world)
         return false;
     world->engine_state = memset(run, 0, sizeof *run);
     run->programs = programs_of(&world->options);
-    run->clients = run->programs->texts[PROGRAMS_CLIENT] != NULL
+    run->clients = programs_have_clients(run->programs)
                        ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
                        : 1;
     swarm_draw_faults(world);
@@ -116,7 +116,7 @@ bool programs_configure(struct octo_world *world)
     swarm->faults_to_ns = time;
     if (programs_have_disks(&world->options))
         disks_draw(world, run->programs->texts[PROGRAMS_CHECK_NODE] != NULL &&
-                              run->programs->texts[PROGRAMS_CLIENT] == NULL);
+                              !programs_have_clients(run->programs));
     tuning_apply(world);
     swarm_rates_off(swarm);
     swarm->faults_to_ns = octo_min_u64(swarm->faults_to_ns, time);
@@ -132,5 +132,6 @@ bool programs_configure(struct octo_world *world)
     swarm->timed_clients = true;
     if (claim_made(world))
         permanent_draw(world);
+    serving_configure(world);
     return true;
 }

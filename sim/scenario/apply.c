@@ -86,7 +86,8 @@ bool entries_apply(const struct entries *entries, struct octo_scenario *scenario
         if (!scenario_key_apply(&apply))
             return false;
     }
-    if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario))
+    if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario) ||
+        !workload_keys_fit(entries, scenario))
         return false;
     return octo_sim_host_narrow(&scenario->options, why) || entries_refuse(entries, 0, "%s", why);
 }

@@ -10,6 +10,7 @@
 #define CLIENTS_DEFAULT  3u
 #define TIME_DEFAULT     (20 * OCTO_SECOND)
 #define RECOVERY_DEFAULT (60 * OCTO_SECOND)
+#define TIMEOUT_DEFAULT  (5 * OCTO_SECOND)
 
 struct programs_inspection programs_inspection;
 
@@ -34,6 +35,13 @@ struct programs *programs_of(const struct octo_sim_options *options)
     return options->host == OCTO_SIM_HOST_PROGRAMS && number - 1 < section_count
                ? sections[number - 1]
                : NULL;
+}
+
+enum generated_kind programs_workload(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+
+    return programs != NULL ? programs->workload : GENERATED_NONE;
 }
 
 void programs_locate(struct programs *programs, const char *path)
@@ -79,6 +87,7 @@ static const struct {
     {"time", PROGRAMS_TIME, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
     {"recovery", PROGRAMS_RECOVERY, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
     {"availability", PROGRAMS_AVAILABILITY, UNIT_NS, CLAIM_LEAST_NS, CLAIM_MOST_NS},
+    {"timeout", PROGRAMS_TIMEOUT, UNIT_NS, 10 * OCTO_MS, 600 * OCTO_SECOND},
 };
 #define NUMBER_KEYS (sizeof number_keys / sizeof number_keys[0])
 
@@ -110,6 +119,7 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
     values[PROGRAMS_CLIENTS] = CLIENTS_DEFAULT;
     values[PROGRAMS_TIME] = TIME_DEFAULT;
     values[PROGRAMS_RECOVERY] = RECOVERY_DEFAULT;
+    values[PROGRAMS_TIMEOUT] = TIMEOUT_DEFAULT;
     return true;
 }
 
@@ -142,10 +152,8 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
 
 bool programs_read(const struct apply *apply, size_t number)
 {
-    static const char *const models[] = {"register", "cas-register", "kv", NULL};
     struct programs *const programs = programs_of(&apply->scenario->options);
-    const char *const text = entry_text(apply->entry);
-    uint32_t model;
+    const char *text = entry_text(apply->entry);
 
     if (programs == NULL)
         return entries_refuse(apply->entries, apply->entry->line,
@@ -156,14 +164,13 @@ bool programs_read(const struct apply *apply, size_t number)
             apply, number_keys[number].unit, number_keys[number].least, number_keys[number].most,
             &apply->scenario->options.tuning.engine_values[number_keys[number].value]);
     }
-    if (number == PROGRAMS_MODEL &&
-        !value_word(apply, models, "register, cas-register or kv", &model))
+    if (!workload_key_read(apply, (enum programs_text)number, &text))
         return false;
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;
     if (text[strspn(text, " \t\n")] == '\0')
         return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");
-    programs->texts[number] = strdup(number == PROGRAMS_MODEL ? models[model] : text);
+    programs->texts[number] = strdup(text);
     const bool prepares = number == PROGRAMS_SETUP_ONCE && registered->prepare != NULL;
     return (programs->texts[number] != NULL && (!prepares || registered->prepare(programs))) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
@@ -295,8 +302,8 @@ static const char *claim_flaw(const struct octo_sim_options *options)
         }
         return NULL;
     }
-    if (programs_of(options)->texts[PROGRAMS_CLIENT] == NULL)
-        return "'availability' needs a 'client'";
+    if (!programs_have_clients(programs_of(options)))
+        return "'availability' needs a 'client' or a 'workload'";
     return claim_lacks_nodes(options) ? "'availability' needs at least three nodes, so that a "
                                         "majority remains when one fails"
                                       : NULL;
@@ -313,10 +320,10 @@ static const char *flaw(const struct octo_sim_options *options)
         return "the host 'programs' needs a scenario with 'host: programs' (docs/programs.md)";
     if (programs->texts[PROGRAMS_NODE] == NULL)
         return "the section 'programs' needs the command 'node'";
-    if (programs->texts[PROGRAMS_CLIENT] == NULL && programs->texts[PROGRAMS_CHECK] == NULL &&
+    if (!programs_have_clients(programs) && programs->texts[PROGRAMS_CHECK] == NULL &&
         programs->texts[PROGRAMS_CHECK_NODE] == NULL)
         return "the section 'programs' needs a 'client' or a 'check' or 'check-node', or nothing "
-               "would be tested";
+               "would be tested; with 'workload' and 'invoke', Octo makes the operations";
     if (programs->texts[PROGRAMS_LEADER] == NULL && names_leader(tuning))
         return "faults can aim at the leader or a follower only if the section 'programs' has "
                "'leader'";

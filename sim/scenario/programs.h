@@ -7,6 +7,7 @@
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
 #include "sim/scenario.h"
+#include "sim/workload/generated/operation.h"
 #include "sim/workload/observations.h"
 
 #define PROGRAMS_CLIENTS_MAX 64u
@@ -15,8 +16,10 @@
 /* clang-format off */
 #define PROGRAMS_TEXTS(T) \
     T(NODE, "node") T(CLIENT, "client") T(SETUP, "setup") T(CHECK, "check") \
-    T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") \
-    T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives")
+    T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") T(INVOKE, "invoke") T(READY, "ready") \
+    T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
+    T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
+    T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions")
 /* clang-format on */
 
 enum programs_text {
@@ -33,6 +36,7 @@ enum programs_value {
     PROGRAMS_TIME,
     PROGRAMS_RECOVERY,
     PROGRAMS_AVAILABILITY, /* This is 0 if the scenario claims none. */
+    PROGRAMS_TIMEOUT,
 };
 
 /* One exists for each scenario that has been read, until the process ends. */
@@ -45,10 +49,21 @@ struct programs {
         survives[OCTO_FAULT_COUNT]; /* Seeds may draw these errors of disks and permanent faults. */
     int images;                     /* a file in memory for what `setup-once` leaves */
     bool makes_images;              /* This process runs that command, as `setup`. */
+    enum generated_kind workload;
+    uint32_t functions; /* that are generated, as bits of enum generated_function */
+    bool linearizable;  /* This is `consistency`. */
+    bool duplicates;
 };
+
+static inline bool programs_have_clients(const struct programs *programs)
+{
+    return programs->texts[PROGRAMS_CLIENT] != NULL || programs->texts[PROGRAMS_INVOKE] != NULL;
+}
 
 /* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL. */
 struct programs *programs_of(const struct octo_sim_options *options);
+/* programs_workload returns the workload that Octo generates for programs, or GENERATED_NONE. */
+enum generated_kind programs_workload(const struct octo_sim_options *options);
 
 /* programs_locate takes the folder from a scenario file, if that exists and there is none yet. */
 void programs_locate(struct programs *programs, const char *path);
@@ -75,7 +90,8 @@ bool programs_fit(const struct octo_sim_options *options,
     C(PROGRESS, "progress", "a client that still works after the faults") \
     C(COMMAND, "the final check", "the command 'check'") \
     C(NODE, "the check of each restart", "the command 'check-node'") \
-    C(AVAILABILITY, "availability", "the key 'availability'")
+    C(AVAILABILITY, "availability", "the key 'availability'") \
+    C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read")
 /* clang-format on */
 enum programs_check {
 #define PROGRAMS_CHECK_ENUM(name, text, how) PROGRAMS_CHECKED_##name,
@@ -83,6 +99,8 @@ enum programs_check {
 #undef PROGRAMS_CHECK_ENUM
         PROGRAMS_CHECK_COUNT,
 };
+
+#define PROGRAMS_EVIDENCE_BYTES 4096u
 
 struct programs_support {
     /* This returns why the system cannot run programs, or NULL. */
@@ -95,6 +113,9 @@ struct programs_support {
     bool (*prepare)(struct programs *programs);
     /* This tells what a world has shown so far. The world may have been destroyed. */
     void (*observe)(const struct octo_world *world, struct observations *observations);
+    /* This returns indented lines about the operations that show the anomaly of its verdict, or "".
+     * They have less than PROGRAMS_EVIDENCE_BYTES. */
+    const char *(*evidence)(const struct octo_world *world);
 };
 
 void programs_support_use(const struct programs_support *support);

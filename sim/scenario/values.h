@@ -6,6 +6,7 @@
 #define OCTO_SIM_SCENARIO_VALUES_H
 
 #include "sim/scenario/apply.h"
+#include "sim/scenario/programs.h"
 
 #define PPM_OF_A_PERCENT 10000u
 
@@ -48,5 +49,11 @@ bool value_word(const struct apply *apply, const char *const *words, const char 
 bool programs_begin(const struct entries *entries, struct octo_scenario *scenario);
 const char *programs_key(size_t number);
 bool programs_read(const struct apply *apply, size_t number);
+
+/* workloads.c. workload_key_read checks the value of such a key, if it is about workloads or
+ * models, and points *text to its usual spelling. workload_keys_fit checks them together, at the
+ * end. */
+bool workload_key_read(const struct apply *apply, enum programs_text key, const char **text);
+bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario);
 
 #endif

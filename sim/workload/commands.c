@@ -346,11 +346,19 @@ static uint32_t client_of(const struct plan_entry *entry)
     return entry->line.key.actor - OCTO_ACTOR_CLIENT;
 }
 
+/* The clients of programs follow their lines by themselves (generated/op_lines.h). */
+static uint32_t script_length(const struct octo_world *world)
+{
+    return world->plan != NULL && world->options.host != OCTO_SIM_HOST_PROGRAMS
+               ? world->plan->operation_count
+               : 0;
+}
+
 uint32_t script_clients(const struct octo_world *world)
 {
     uint32_t count = 0;
 
-    for (uint32_t i = 0; world->plan != NULL && i < world->plan->operation_count; i++)
+    for (uint32_t i = 0; i < script_length(world); i++)
         count = (uint32_t)octo_max_u64(count, client_of(&world->plan->operations[i]) + 1);
     return count;
 }
@@ -358,7 +366,7 @@ uint32_t script_clients(const struct octo_world *world)
 bool script_create(struct octo_world *world)
 {
     struct octo_clients *clients = world->clients;
-    const uint32_t count = world->plan != NULL ? world->plan->operation_count : 0;
+    const uint32_t count = script_length(world);
 
     if (count == 0)
         return true;

@@ -7,7 +7,7 @@
 
 #define OBSERVATION_NAME_BYTES 64u
 #define OBSERVED_PROBES_MAX    128u
-#define OBSERVATIONS_MAX       256u       /* The probes leave space for all computers and faults. */
+#define OBSERVATIONS_MAX       288u       /* The probes leave space for all computers and faults. */
 #define OBSERVED_OTHER_PROBES  "(others)" /* counts the probes beyond OBSERVED_PROBES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
@@ -16,6 +16,7 @@
     K(PROBE, "probes", "probes reached") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
+    K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
     K(ISOLATED_NODE, "isolated_nodes", "nodes that exchanged no data with another computer") \
     K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred")
 /* clang-format on */

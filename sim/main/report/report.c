@@ -188,7 +188,7 @@ static void failure_lines(const struct sim_program *program, const struct sim_ou
         fprintf(program->out, "  property  %s: %s\n", octo_property_text(verdict->property),
                 octo_property_what(verdict->property));
         fprintf(program->out, "  event     %llu\n", (unsigned long long)verdict->event);
-        fprintf(program->out, "  why       %s\n", verdict->why);
+        fprintf(program->out, "  why       %s\n%s", verdict->why, outcome->evidence);
         char causes[CAUSES_TEXT_BYTES];
         if (user_engine() != NULL)
             fprintf(program->out, "  faults    %s\n",

@@ -15,8 +15,11 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
     octo_world_result(world, &outcome->result);
     outcome->cases = *cases_of(world);
     outcome->memory_hash = programs_inspection.memory_hash;
-    if (options->host == OCTO_SIM_HOST_PROGRAMS)
+    if (options->host == OCTO_SIM_HOST_PROGRAMS) {
         programs_support()->observe(world, &outcome->observations);
+        (void)snprintf(outcome->evidence, sizeof outcome->evidence, "%s",
+                       programs_support()->evidence(world));
+    }
     memcpy(outcome->excuses, world->excuses, sizeof outcome->excuses);
 }
 

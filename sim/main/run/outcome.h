@@ -7,6 +7,7 @@
 #include "sim/main/run/world_memory.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/report/pairs.h"
+#include "sim/scenario/programs.h"
 #include "sim/workload/observations.h"
 
 enum sim_exit {
@@ -26,7 +27,8 @@ struct sim_outcome {
     struct octo_sim_result result;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
-    struct observations observations; /* of programs */
+    struct observations observations;       /* of programs */
+    char evidence[PROGRAMS_EVIDENCE_BYTES]; /* likewise */
     uint64_t wall_ns;
     uint64_t memory_hash; /* of programs, if it was asked for; otherwise 0 */
     bool stopped;         /* by --until: the run would go on */

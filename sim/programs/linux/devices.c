@@ -39,22 +39,25 @@ const struct file_kind random_kind = {
 
 /* ---- The terminal ---------------------------------------------------------------------------- */
 
-static void line_end(struct process *process)
+static void line_end(struct process *process, bool errors)
 {
     struct linux_model *const model = process->computer->model;
-    struct byte_string *const line = &process->output;
+    struct byte_string *const line = &process->lines[errors];
     const size_t size = line->size;
 
     line->size = 0;
     line->bytes[size] = '\0';
     if (!model->world->over)
-        model->settings.observer->line(model->world, process->computer->number, line->bytes, size);
+        model->settings.observer->line(model->world, process->computer->number, line->bytes, size,
+                                       errors);
 }
 
 void terminal_flush(struct process *process)
 {
-    if (process->output.size > 0)
-        line_end(process);
+    for (int errors = 0; errors < 2; errors++) {
+        if (process->lines[errors].size > 0)
+            line_end(process, errors);
+    }
 }
 
 static void line_grow(struct linux_model *model, struct byte_string *line)
@@ -71,13 +74,13 @@ static void line_grow(struct linux_model *model, struct byte_string *line)
 static int64_t terminal_write(struct file *file, struct transfer *transfer)
 {
     struct process *const process = transfer->thread->process;
-    struct byte_string *const line = &process->output;
+    struct byte_string *const line = &process->lines[file->errors];
 
     if (line->bytes == NULL)
         line_grow(file->computer->model, line);
     for (size_t i = 0; i < transfer->size; i++) {
         if (transfer->bytes[i] == '\n') {
-            line_end(process);
+            line_end(process, file->errors);
             continue;
         }
         if (line->size == (size_t)LINUX_LINE_MIB << 20) {

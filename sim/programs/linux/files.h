@@ -72,6 +72,7 @@ struct file {
     uint64_t position;
     uint64_t errors_seen;    /* failed syncs of its file */
     struct listing *listing; /* of a directory that is being read */
+    bool errors;             /* This terminal is a standard error of its own. */
 };
 
 /* ---- descriptors.c ---- */
@@ -134,6 +135,8 @@ int64_t byte_queue_read(struct byte_queue *queue, struct transfer *transfer, boo
 
 /* pipe_open is open for a named pipe. The inode is NULL if the call has waited. */
 int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
+/* pipe_input makes computer->input, and returns the other end. */
+struct file *pipe_input(struct computer *computer);
 /* pipe_capacity sets the capacity of a pipe unless `wanted` is 0, and returns it or -EBADF. */
 int64_t pipe_capacity(struct file *file, uint32_t wanted);
 /* socket_control is ioctl for a socket. */

@@ -36,8 +36,9 @@ struct linux_exit {
 
 /* These are called in the middle of a system call, so they must not start or end a process. */
 struct linux_observer {
-    /* A process has printed a line, which is given without its end. */
-    void (*line)(struct octo_world *world, uint32_t computer, char *text, size_t size);
+    /* A process has printed a line, which is given without its end. `errors` is set if it went to
+     * the standard error of a command of linux_start_piped. */
+    void (*line)(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);
     /* A process has ended, other than by linux_kill. */
     void (*exited)(struct octo_world *world, const struct linux_exit *exit);
     /* The run depends on this file of the host: a program, a library, or a file of the scenario. */
@@ -72,6 +73,11 @@ void linux_link_changed(struct linux_model *model);
 /* linux_start runs a shell command on a computer that has no processes. It makes the run undecided
  * if that is impossible. */
 void linux_start(struct linux_model *model, uint32_t number, const char *command);
+/* linux_start_piped does so with a pipe on standard input. linux_input writes at most 4096 bytes to
+ * it, which are lost if it is full or has no reader. linux_input_end closes it, if it is open. */
+void linux_start_piped(struct linux_model *model, uint32_t number, const char *command);
+void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size);
+void linux_input_end(struct linux_model *model, uint32_t number);
 /* linux_signal sends a signal to every process of a computer. linux_kill ends them at once. */
 void linux_signal(struct linux_model *model, uint32_t computer, int signal);
 void linux_kill(struct linux_model *model, uint32_t number);
@@ -85,6 +91,9 @@ bool linux_image_save(struct linux_model *model, uint32_t node, int handle, uint
 bool linux_image_load(struct linux_model *model, uint32_t node, int handle, uint64_t at);
 /* linux_output_add appends a line to a node's LINUX_OUTPUT. */
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size);
+/* linux_tmp_add puts a file into a computer's /tmp. False: the host lacks resources. */
+bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *name,
+                   const char *text);
 
 /* linux_sync makes all files of a node durable. linux_power_off applies a power loss to a node that
  * has a disk and no processes. linux_disk_failed says whether a file operation has got an injected

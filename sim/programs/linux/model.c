@@ -259,11 +259,12 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
     return tracer_spawn(computer->model->tracer, computer->clock, argv, environment, random);
 }
 
-void linux_start(struct linux_model *model, uint32_t number, const char *command)
+static void command_run(struct linux_model *model, uint32_t number, const char *command, bool piped)
 {
     struct computer *const computer = model->computers[number];
 
     octo_assert(computer->processes == NULL);
+    linux_input_end(model, number);
     computer->incarnation++;
     computer->draws = 0;
     computer->refused = NULL;
@@ -273,10 +274,20 @@ void linux_start(struct linux_model *model, uint32_t number, const char *command
     memset(computer->datagrams, 0, sizeof computer->datagrams);
     struct tracee *const tracee = shell_spawn(computer, command);
     if (tracee != NULL)
-        process_first(computer, tracee);
+        process_first(computer, tracee, piped);
     else
         model->world->engine->checks->undecided(model->world,
                                                 "the host cannot start another process");
+}
+
+void linux_start(struct linux_model *model, uint32_t number, const char *command)
+{
+    command_run(model, number, command, false);
+}
+
+void linux_start_piped(struct linux_model *model, uint32_t number, const char *command)
+{
+    command_run(model, number, command, true);
 }
 
 void linux_signal(struct linux_model *model, uint32_t computer, int signal)

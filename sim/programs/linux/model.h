@@ -79,6 +79,7 @@ struct computer {
     struct segment *segments; /* of System V shared memory */
     struct endpoint *sockets;
     struct epoll *epolls;
+    struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
     uint16_t next_port;
     uint32_t dialed[LINUX_COMPUTERS],
         datagrams[LINUX_COMPUTERS]; /* by target, in this incarnation */
@@ -127,7 +128,7 @@ struct process {
     struct shared_map *maps;
     struct rlimit limits[RLIM_NLIMITS];
     uint64_t calls;
-    struct byte_string output; /* the line that it has begun to print */
+    struct byte_string lines[2]; /* that it has begun to print, by `errors` of the file */
 };
 
 enum wait {
@@ -281,7 +282,7 @@ void signals_drop(struct linux_model *model, struct pending_signal **list);
 
 /* process_first makes the first process of a computer. process_exit makes one a zombie, and tells
  * the observer if `reported`. thread_end ends one thread of several. */
-void process_first(struct computer *computer, struct tracee *tracee);
+void process_first(struct computer *computer, struct tracee *tracee, bool piped);
 void process_exit(struct process *process, int status, bool reported);
 /* memory_hash_add adds a process that is about to end to the memory hash, if the run has one. */
 void memory_hash_add(const struct process *process);

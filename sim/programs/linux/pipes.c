@@ -191,6 +191,34 @@ int64_t call_pipe(struct thread *thread, const uint64_t *arg)
     return call_pipe2(thread, (const uint64_t[]){arg[0], 0});
 }
 
+/* ---- The input of a command ------------------------------------------------------------------ */
+
+struct file *pipe_input(struct computer *computer)
+{
+    struct pipe *pipe = NULL;
+
+    octo_assert(computer->input == NULL);
+    computer->input = pipe_join(computer, &pipe, O_WRONLY);
+    computer->input->references = 1;
+    return pipe_join(computer, &pipe, O_RDONLY);
+}
+
+void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size)
+{
+    octo_assert(size <= ATOMIC_BYTES);
+    (void)pipe_write(model->computers[number]->input,
+                     &(struct transfer){.bytes = (uint8_t *)(uintptr_t)text, .size = size});
+}
+
+void linux_input_end(struct linux_model *model, uint32_t number)
+{
+    struct computer *const computer = model->computers[number];
+
+    if (computer->input != NULL)
+        file_release(computer->input);
+    computer->input = NULL;
+}
+
 /* ---- eventfd --------------------------------------------------------------------------------- */
 
 struct counter {

@@ -77,10 +77,14 @@ static struct process *process_add(struct computer *computer)
     return *link = process;
 }
 
-void process_first(struct computer *computer, struct tracee *tracee)
+void process_first(struct computer *computer, struct tracee *tracee, bool piped)
 {
     struct process *const process = process_add(computer);
     struct file *const terminal = file_create(computer, &terminal_kind, sizeof *terminal, O_RDWR);
+    struct file *const errors =
+        piped ? file_create(computer, &terminal_kind, sizeof *terminal, O_RDWR) : terminal;
+    struct file *const input =
+        piped ? pipe_input(computer) : file_create(computer, &null_kind, sizeof *input, O_RDONLY);
     struct place shell;
 
     process->first = true;
@@ -88,9 +92,10 @@ void process_first(struct computer *computer, struct tracee *tracee)
     process->umask = 022;
     memcpy(process->name, "sh", sizeof "sh");
     limits_init(process);
-    (void)descriptor_add(process, file_create(computer, &null_kind, sizeof *terminal, O_RDONLY), 0);
+    errors->errors = piped;
+    (void)descriptor_add(process, input, 0);
     (void)descriptor_add(process, terminal, 0);
-    (void)descriptor_add(process, terminal, 0);
+    (void)descriptor_add(process, errors, 0);
     if (path_resolve(thread_add(process, tracee, process->id), HERE, "/bin/sh", RESOLVE_FOLLOW,
                      &shell) == 0 &&
         shell.inode != NULL) {
@@ -313,7 +318,8 @@ void process_exit(struct process *process, int status, bool reported)
     model_hash(model, &status, sizeof status);
     if (reported)
         terminal_flush(process);
-    model_free(model, process->output.bytes);
+    model_free(model, process->lines[0].bytes);
+    model_free(model, process->lines[1].bytes);
     descriptors_close(process, false);
     timers_drop(process, false);
     maps_drop(process);

@@ -160,6 +160,17 @@ void linux_output_add(struct linux_model *model, uint32_t computer, const char *
     output->size += size + 1;
 }
 
+bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *name, const char *text)
+{
+    struct inode *const tmp = model->computers[computer]->mounts[MOUNT_TMP];
+    struct inode *const file = inode_own(model->computers[computer], tmp, S_IFREG | 0644);
+
+    if (directory_find(model, tmp, name) != NULL)
+        directory_remove(model, tmp, name);
+    directory_add(model, tmp, name, file);
+    return text_fill(file, text);
+}
+
 bool root_create(struct linux_model *model)
 {
     model->root = inode_create(model, S_IFDIR | 0755);

@@ -1,0 +1,71 @@
+/* The clients of a generated workload (docs/workloads.md). Private to sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_DRIVER_H
+#define OCTO_SIM_PROGRAMS_DRIVER_H
+
+#include "sim/programs/linux/linux.h"
+#include "sim/workload/generated/final_reads.h"
+#include "sim/workload/generated/op_lines.h"
+
+/* Only the first of these is a line of the plan. */
+enum driver_purpose {
+    PURPOSE_WORK = 1,
+    PURPOSE_PROBE,   /* It finds out whether the cluster serves, and lets the process connect. */
+    PURPOSE_FINAL,   /* It is one of the final reads. */
+    PURPOSE_RELEASE, /* It releases a lock that no line of the plan would. */
+};
+
+struct driver_client {
+    octo_node_id node; /* of its process; 0: it has none */
+    bool busy;         /* `op` is in flight. */
+    bool holds;        /* The process holds the lock. */
+    bool probed;
+    struct generated_op op; /* the latest */
+    enum driver_purpose purpose;
+    octo_time_ns began, ended;
+    uint64_t began_event;
+    octo_time_ns ready;           /* It pauses until then. */
+    octo_time_ns wake;            /* of its latest item; OCTO_NEVER: it has nothing to do */
+    uint32_t probes;              /* so far */
+    uint32_t setbacks;            /* pauses since its last success */
+    char exit[ANSWER_TEXT_BYTES]; /* how the process has just exited, or "" */
+    bool garbled;                 /* It has printed something like an answer that is not JSON. */
+};
+
+/* The final reads of one node. */
+struct driver_node {
+    int64_t position;
+    octo_time_ns due;
+    uint32_t setbacks;
+    bool busy, ended, complete;
+};
+
+struct driver {
+    struct generator generator;
+    bool planned; /* `lines` replaces the generator. */
+    struct op_lines lines;
+    uint32_t generated;
+    struct final_reads reads;
+    struct answer answer;
+    struct driver_client clients[GENERATOR_CLIENTS_MAX];
+    struct driver_node nodes[OCTO_SIM_NODES_MAX + 1];
+};
+
+void driver_create(struct octo_world *world);
+void driver_destroy(struct octo_world *world);
+
+/* driver_wake gives the idle clients what they have to do in this phase. driver_item handles
+ * ITEM_CLIENT. */
+void driver_wake(struct octo_world *world);
+void driver_item(struct octo_world *world, uint32_t computer);
+
+/* driver_line reads a client's standard output, and returns false if the line is no answer.
+ * driver_exited follows the end of its command. Both may be called during a system call. */
+bool driver_line(struct octo_world *world, uint32_t computer, const char *text, size_t size);
+void driver_exited(struct octo_world *world, const struct linux_exit *exit);
+
+/* driver_finished says whether the clients have done all the work of this phase. driver_rests says
+ * whether one of them has stopped trying, so that it does not wait for the cluster. */
+bool driver_finished(const struct octo_world *world);
+bool driver_rests(const struct octo_world *world, uint32_t client);
+
+#endif

@@ -1,0 +1,321 @@
+/* This gives the history of a run to its checker, and turns what that finds into the verdict. */
+#include "sim/history/judge.h"
+#include "sim/history/finding.h"
+#include "sim/history/lost_append.h"
+#include "sim/programs/state.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define SEARCH_BYTES ((size_t)1 << 30)
+#define SEARCH_STEPS 200000000u
+#define CITED_LAST   3u /* operations before the one that cannot be explained */
+#define SHOWN_BYTES  120
+#define CITED_MAX    40u
+
+static const struct history_event *event_at(const struct printed_history *history, uint32_t offset)
+{
+    size_t low = 0, high = history->event_count;
+
+    while (high - low > 1) {
+        const size_t middle = low + (high - low) / 2;
+        if (history->events[middle].at <= offset)
+            low = middle;
+        else
+            high = middle;
+    }
+    return &history->events[low];
+}
+
+/* Writes "c2 at 4.512 s: read [a 17]" for the completion of an operation. */
+static const char *operation_say(const struct programs_run *run,
+                                 const struct history_source *source, char text[SHOWN_BYTES + 48])
+{
+    const struct history_event *const event = event_at(&run->history, source->answered);
+    const char *const line = run->history.text + event->at;
+    const char *const function = strchr(strchr(line, ':') + 1, ':') + 1;
+
+    (void)snprintf(text, SHOWN_BYTES + 48, "'%.*s' of %s at %" PRIu64 " ms",
+                   (int)octo_min_u64(strcspn(function, "\n"), SHOWN_BYTES), function,
+                   linux_name(run->model, event->computer), event->time / (uint64_t)OCTO_MS);
+    return text;
+}
+
+/* The minimizer finds the line of a generated operation by the time at which it began. */
+static void operation_cite_as(const struct octo_world *world, const struct history_source *source,
+                              const char *role)
+{
+    const struct history_event *const event = event_at(&run_of(world)->history, source->called);
+    char began[32] = "";
+
+    if (generates(world))
+        (void)snprintf(began, sizeof began, " began-ns=%" PRIu64, event->time);
+    text_request(world, 0, "cites", "client=%u sequence=%u%s%s", operations_lane(event->computer),
+                 event->operation + 1, began, role);
+}
+
+static void operation_cite(const struct octo_world *world, const struct history_source *source)
+{
+    operation_cite_as(world, source, "");
+}
+
+/* ---- Registers ------------------------------------------------------------------------------- */
+
+/* Returns false if no append is lost. The search may be blocked by an innocent operation, which is
+ * what earlier releases named in the signature. */
+static bool loss_report(struct octo_world *world, const struct history *history,
+                        const struct history_judgement *judgement, const char *blocked)
+{
+    char texts[3][SHOWN_BYTES + 48];
+    struct lost_append lost;
+
+    if (!lost_append_find(history, judgement, &lost))
+        return false;
+    const uint32_t cited[3] = {lost.append, lost.witness, lost.read};
+    for (size_t i = 0; i < 3; i++) {
+        operation_cite(world, &history->sources[cited[i]]);
+        (void)operation_say(run_of(world), &history->sources[cited[i]], texts[i]);
+    }
+    const bool seen = lost.witness != lost.append;
+    world_break(world, OCTO_PROPERTY_LINEARIZABLE,
+                "no order of the operations explains " SAY_CAUSE("a read")
+                    SAY_FORMER("%s") "; %s is lost: %s%s, and the later %s lacks it",
+                blocked, texts[0], seen ? texts[1] : "it was acknowledged", seen ? " has it" : "",
+                texts[2]);
+    return true;
+}
+
+/* The trace cites the operation that cannot be explained last. */
+static void violation_report(struct octo_world *world, const struct history *history,
+                             const struct history_judgement *judgement)
+{
+    static const char *const kinds[] = {
+        "", "a read", "a write", "a delete", "a compare-and-set", "an append"};
+    const struct octo_history_operation *const blocked = &history->operations[judgement->blocked];
+    const struct history_source *newer = NULL, *origin = NULL;
+    char first[SHOWN_BYTES + 48], second[SHOWN_BYTES + 48];
+
+    octo_assert(history->sources != NULL);
+    if (loss_report(world, history, judgement, kinds[blocked->kind]))
+        return;
+    for (uint32_t i = 0; i < judgement->explained; i++) {
+        const uint32_t number = judgement->order[i];
+        const struct octo_history_operation *const operation = &history->operations[number];
+        const bool writes = operation->kind != OCTO_HISTORY_READ;
+        const bool agrees = blocked->kind == OCTO_HISTORY_READ &&
+                            operation->value.hash == blocked->value.hash &&
+                            operation->value.size == blocked->value.size;
+        if (agrees && writes)
+            origin = &history->sources[number];
+        if (agrees)
+            newer = NULL;
+        else if (operation->returned < blocked->invoked && (writes || newer == NULL))
+            newer = &history->sources[number];
+    }
+    for (uint32_t i =
+             judgement->explained - (uint32_t)octo_min_u64(judgement->explained, CITED_LAST);
+         i < judgement->explained; i++)
+        operation_cite(world, &history->sources[judgement->order[i]]);
+    if (origin != NULL)
+        operation_cite(world, origin);
+    if (newer != NULL)
+        operation_cite(world, newer);
+    operation_cite(world, &history->sources[judgement->blocked]);
+    world_break(world, OCTO_PROPERTY_LINEARIZABLE,
+                "no order of the operations explains %s; it is %s%s%s", kinds[blocked->kind],
+                operation_say(run_of(world), &history->sources[judgement->blocked], first),
+                newer != NULL ? ", and it began after " : "",
+                newer != NULL ? operation_say(run_of(world), newer, second) : "");
+}
+
+/* Only an operation that observes a write can contradict another one. */
+static bool has_evidence(const struct history *history)
+{
+    bool writes = false, observes = false;
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct octo_history_operation *const operation = &history->operations[i];
+        writes |= operation->kind != OCTO_HISTORY_READ;
+        observes |= operation->returned != OCTO_NEVER &&
+                    (operation->kind == OCTO_HISTORY_READ || operation->kind == OCTO_HISTORY_CAS);
+    }
+    return writes && observes;
+}
+
+static void history_search(struct octo_world *world, const struct history *history)
+{
+    struct programs_run *const run = run_of(world);
+    struct history_judgement judgement;
+    struct octo_arena scratch;
+    void *const memory = aligned_alloc(4096, SEARCH_BYTES);
+
+    octo_assert(memory != NULL);
+    octo_arena_init(&scratch, memory, SEARCH_BYTES);
+    history_judge(history, scratch, SEARCH_STEPS, &judgement);
+    octo_memory_unpoison(memory, SEARCH_BYTES);
+    free(memory);
+    if (judgement.verdict == OCTO_LINEARIZABLE)
+        run->checks |= (uint32_t)has_evidence(history) << PROGRAMS_CHECKED_LINEARIZABLE;
+    else if (judgement.verdict != OCTO_NOT_LINEARIZABLE || judgement.count == 0)
+        (void)operations_refuse(
+            world,
+            "the search for an order of the %u operations ran out of steps or memory; "
+            "use more keys",
+            history->count);
+    else if (run->history.keyless_read && run->history.keyed_write)
+        (void)operations_refuse(
+            world, "the history is not linearizable, but its writes seem to have keys; a "
+                   "client then has to invoke each read with [KEY nil]");
+    else if (run->history.prompt > 0)
+        (void)operations_refuse(
+            world,
+            "the history is not linearizable, but %u operations were printed together with their "
+            "completions; a client has to flush each :invoke before it sends the request",
+            run->history.prompt);
+    else
+        violation_report(world, history, &judgement);
+    history_judgement_free(&judgement);
+}
+
+/* ---- Sets, transactions, logs, queues and locks ---------------------------------------------- */
+
+/* Returns 0 for NULL. */
+static uint32_t name_number(const char *const *names, const char *name)
+{
+    uint32_t number = 0;
+
+    while (name != NULL && strcmp(names[number], name) != 0) {
+        number++;
+        octo_assert(names[number] != NULL); /* The scenario's reader knows the same names. */
+    }
+    return number;
+}
+
+static void operation_locate(const void *context, const struct history_source *source,
+                             char text[HISTORY_LOCATION_BYTES])
+{
+    const struct programs_run *const run = context;
+    const struct history_event *const event = event_at(&run->history, source->called);
+    char node[24] = "";
+
+    if (event->node != 0)
+        (void)snprintf(node, sizeof node, " on n%u", event->node);
+    (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s%s at %" PRIu64 ".%03" PRIu64 " ms",
+                   linux_name(run->model, event->computer), node, event->time / (uint64_t)OCTO_MS,
+                   event->time / 1000 % 1000);
+}
+
+static void evidence_keep(struct programs_run *run, const struct history *history,
+                          const struct octo_ops_finding *finding)
+{
+    static const char cut[] = "    ...\n";
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    octo_assert(out != NULL);
+    history_finding_print(out, history, finding, 4, operation_locate, run);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    size_t kept = octo_min_u64(size, sizeof run->evidence - sizeof cut);
+    while (kept > 0 && text[kept - 1] != '\n')
+        kept--;
+    memcpy(run->evidence, text, kept);
+    (void)snprintf(run->evidence + kept, sizeof run->evidence - kept, "%s", kept < size ? cut : "");
+    free(text);
+}
+
+static void anomaly_report(struct octo_world *world, const struct history *history,
+                           const struct octo_ops_finding *finding)
+{
+    const uint32_t prompt = run_of(world)->history.prompt;
+    char role[OCTO_CITATION_BYTES + 64];
+
+    for (uint32_t i = 0; i < finding->citation_count && i < CITED_MAX; i++) {
+        const struct octo_citation *const citation = &finding->citations[i];
+        int size = 0;
+        if (history->model == HISTORY_MODEL_LIST_APPEND)
+            size += snprintf(role, sizeof role, " transaction=%u", i + 1);
+        if (citation->edge != NULL)
+            size += snprintf(role + size, sizeof role - (size_t)size, " to=%u edge=%s",
+                             (i + 1) % finding->citation_count + 1, citation->edge);
+        (void)snprintf(role + size, sizeof role - (size_t)size, " | %s", citation->text);
+        operation_cite_as(world, &history->sources[citation->op], role);
+    }
+    evidence_keep(run_of(world), history, finding);
+    world_break(
+        world, OCTO_PROPERTY_CONSISTENCY, SAY_NAME("%s") "; %s%s", finding->anomaly, finding->why,
+        prompt > 0 ? "; note that operations were printed together with their completions, "
+                     "although a client has to flush each :invoke before it sends the request"
+                   : "");
+}
+
+/* Until a run has made its final reads, it is no surprise that they are missing. */
+static void anomalies_search(struct octo_world *world, const struct history *history)
+{
+    struct programs_run *const run = run_of(world);
+    const struct octo_ops_options options = {
+        .isolation = (enum octo_isolation)name_number(history_isolation_names,
+                                                      run->programs->texts[PROGRAMS_ISOLATION]),
+        .linearizable = run->programs->linearizable,
+        .duplicates = run->programs->duplicates};
+    struct octo_ops_finding finding;
+
+    history_find(history, &options, SEARCH_BYTES, &finding);
+    if (finding.stale_reads > 0 && !run->history.counted)
+        observations_add(&run->reached, OBSERVED_PROBE, "stale-reads", finding.stale_reads);
+    run->history.counted = true;
+    if (finding.verdict == OCTO_OPS_VIOLATED)
+        anomaly_report(world, history, &finding);
+    else if (finding.verdict == OCTO_OPS_VALID)
+        run->checks |= (uint32_t)(finding.checked > 0) << PROGRAMS_CHECKED_CONSISTENCY;
+    else if (run->phase == PHASE_DONE && !run->history.unread)
+        (void)operations_refuse(world, "the history cannot be checked: %s", finding.why);
+    history_finding_free(&finding);
+}
+
+/* ---- The history ----------------------------------------------------------------------------- */
+
+static bool history_read(struct octo_world *world, struct history *history)
+{
+    const struct programs_run *const run = run_of(world);
+    const enum generated_kind workload = run->programs->workload;
+    const char *const model = workload == GENERATED_REGISTER ? "cas-register"
+                              : generates(world)             ? generated_kind_names[workload]
+                                                             : run->programs->texts[PROGRAMS_MODEL];
+    const struct history_options options = {
+        .format = HISTORY_FORMAT_LOG,
+        .model = (enum history_model)name_number(history_model_names, model),
+        .refusal = generates(world) ? HISTORY_REFUSAL_NOTHING : HISTORY_REFUSAL_SEEN,
+        .initial = run->programs->texts[PROGRAMS_INITIAL]};
+    char *const copy = malloc(run->history.size + 1);
+
+    octo_assert(copy != NULL);
+    if (history_take(history, memcpy(copy, run->history.text, run->history.size),
+                     run->history.size) &&
+        history_parse(history, &options))
+        return true;
+    const struct history_event *const event =
+        &run->history
+             .events[history->error_line - 1 < run->history.event_count ? history->error_line - 1
+                                                                        : 0];
+    const char *const line = strchr(run->history.text + event->at, ':');
+    return operations_refuse(world, "the history cannot be checked: %s prints '%.*s': %s",
+                             linux_name(run->model, event->computer),
+                             (int)octo_min_u64(strcspn(line, "\n"), SHOWN_BYTES), line,
+                             history->error);
+}
+
+bool operations_judge(struct octo_world *world)
+{
+    struct history history = {.count = 0};
+
+    if (run_of(world)->history.event_count == 0 ||
+        (world->options.tuning.unjudged >> OCTO_PROPERTY_LINEARIZABLE & 1) != 0)
+        return true;
+    operations_seal(world);
+    if (history_read(world, &history))
+        (history_has_ops(&history) ? anomalies_search : history_search)(world, &history);
+    history_free(&history);
+    return !world->over;
+}

@@ -1,0 +1,153 @@
+/* This reads the keys of the section `programs` that choose a workload and its checker
+ * (docs/workloads.md), and refuses those that do not go together. */
+#include "sim/scenario/values.h"
+
+#include <strings.h>
+
+#define WORKLOADS "register, set, list-append, log, queue or lock"
+
+static const char *const models[] = {"register", "cas-register", "kv",   "set", "list-append",
+                                     "log",      "queue",        "lock", NULL};
+static const char *const isolations[] = {"read-committed", "snapshot-isolation", "serializable",
+                                         "strict-serializable", NULL};
+static const char *const consistencies[] = {"eventual", "linearizable", NULL};
+
+/* These are Jepsen's names of workloads that Octo cannot check. */
+static bool is_unsupported(const struct apply *apply)
+{
+    static const char *const names[] = {"bank", "rw-register", "read-write-register", "wr"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcasecmp(apply->entry->value, names[i]) == 0)
+            return !entries_refuse(apply->entries, apply->entry->line,
+                                   "'%s: %s' is not supported: Octo checks neither banks nor "
+                                   "read-write registers; 'list-append' tests transactions",
+                                   apply->entry->key, names[i]);
+    }
+    return false;
+}
+
+bool workload_key_read(const struct apply *apply, enum programs_text key, const char **text)
+{
+    struct programs *const programs = programs_of(&apply->scenario->options);
+    const char *const *words = NULL, *wants = NULL;
+    uint32_t number = 0;
+
+    if (key == PROGRAMS_DUPLICATES)
+        return value_switch(apply, &programs->duplicates);
+    if ((key == PROGRAMS_WORKLOAD || key == PROGRAMS_MODEL) && is_unsupported(apply))
+        return false;
+    if (key == PROGRAMS_WORKLOAD) {
+        words = generated_kind_names + 1;
+        wants = WORKLOADS;
+    } else if (key == PROGRAMS_MODEL) {
+        words = models;
+        wants = "register, cas-register or kv, or set, list-append, log, queue or lock";
+    } else if (key == PROGRAMS_ISOLATION) {
+        words = isolations;
+        wants = "read-committed, snapshot-isolation, serializable or strict-serializable";
+    } else if (key == PROGRAMS_CONSISTENCY) {
+        words = consistencies;
+        wants = "eventual or linearizable";
+    }
+    if (words == NULL || !value_word(apply, words, wants, &number))
+        return words == NULL;
+    *text = words[number];
+    if (key == PROGRAMS_WORKLOAD)
+        programs->workload = (enum generated_kind)(number + 1);
+    programs->linearizable |= key == PROGRAMS_CONSISTENCY && number == 1;
+    return true;
+}
+
+/* ---- The keys together ----------------------------------------------------------------------- */
+
+/* Returns 0 if the section does not have the key. */
+static uint32_t line_of(const struct entries *entries, const char *key)
+{
+    for (uint32_t i = 0; i < entries->count; i++) {
+        if (strcmp(entries->items[i].section, "programs") == 0 &&
+            strcmp(entries->items[i].key, key) == 0)
+            return entries->items[i].line;
+    }
+    return 0;
+}
+
+/* Commas or spaces separate the names. */
+static bool functions_read(const struct entries *entries, struct programs *programs)
+{
+    const uint32_t all = generated_functions_of(programs->workload);
+    const char *text = programs->texts[PROGRAMS_FUNCTIONS];
+
+    programs->functions = text == NULL ? all : 0;
+    for (size_t size; text != NULL && *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
+        size = strcspn(text, ", \t\n");
+        const enum generated_function function =
+            generated_function_find(programs->workload, text, size);
+        if (function == FUNCTION_COUNT)
+            return entries_refuse(entries, line_of(entries, "functions"),
+                                  "the workload '%s' has no function '%.*s'; its operations are %s",
+                                  programs->texts[PROGRAMS_WORKLOAD], (int)octo_min_u64(size, 40),
+                                  text, generated_op_examples(programs->workload));
+        programs->functions |= 1u << function;
+    }
+    if (programs->functions == 0 ||
+        (programs->workload == GENERATED_LOCK && programs->functions != all))
+        return entries_refuse(entries, line_of(entries, "functions"), "'functions' wants %s",
+                              programs->functions == 0 ? "names such as 'read, write'"
+                                                       : "both acquire and release for a lock");
+    return true;
+}
+
+/* A key that means nothing for the model must not look like a check. A model that is detected may
+ * be any. */
+static bool model_keys_fit(const struct entries *entries, const struct programs *programs)
+{
+    static const struct {
+        const char *key, *models, *text;
+    } keys[] = {
+        {"isolation", " list-append ", "list-append"},
+        {"consistency", " set ", "set"},
+        {"duplicates", " log queue ", "log and queue"},
+        {"initial", " register cas-register kv ", "registers and kv"},
+    };
+    const char *const model =
+        programs->texts[programs->workload != GENERATED_NONE ? PROGRAMS_WORKLOAD : PROGRAMS_MODEL];
+    char word[32];
+
+    for (size_t i = 0; model != NULL && i < sizeof keys / sizeof keys[0]; i++) {
+        const uint32_t line = line_of(entries, keys[i].key);
+        (void)snprintf(word, sizeof word, " %s ", model);
+        if (line != 0 && strstr(keys[i].models, word) == NULL)
+            return entries_refuse(entries, line, "'%s' applies to %s, not to '%s'", keys[i].key,
+                                  keys[i].text, model);
+    }
+    return true;
+}
+
+bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
+{
+    static const char *const generated[] = {"invoke", "functions", "timeout"};
+    static const char *const printed[] = {"client", "model"};
+    struct programs *const programs = programs_of(&scenario->options);
+
+    if (programs == NULL)
+        return true;
+    const bool generates = programs->workload != GENERATED_NONE;
+    for (size_t i = 0; !generates && i < sizeof generated / sizeof generated[0]; i++) {
+        if (line_of(entries, generated[i]) != 0)
+            return entries_refuse(entries, line_of(entries, generated[i]),
+                                  "'%s' needs a 'workload': " WORKLOADS, generated[i]);
+    }
+    for (size_t i = 0; generates && i < sizeof printed / sizeof printed[0]; i++) {
+        if (line_of(entries, printed[i]) != 0)
+            return entries_refuse(entries, line_of(entries, printed[i]),
+                                  "'%s' is for clients that print their own operations; a "
+                                  "'workload' has the command 'invoke' instead",
+                                  printed[i]);
+    }
+    if (generates && programs->texts[PROGRAMS_INVOKE] == NULL)
+        return entries_refuse(entries, line_of(entries, "workload"),
+                              "'workload' needs the command 'invoke', which reads an operation, "
+                              "performs it and prints the outcome");
+    return model_keys_fit(entries, programs) && (!generates || functions_read(entries, programs));
+}

@@ -1,0 +1,396 @@
+/* A line is first checked against the grammar of JSON (RFC 8259). The value of an answer is then
+ * read in the one shape that its operation allows. */
+#include "sim/workload/generated/answer.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+struct json {
+    const char *at, *end;
+};
+
+static char json_peek(struct json *json)
+{
+    while (json->at < json->end && (*json->at == ' ' || *json->at == '\t' || *json->at == '\r'))
+        json->at++;
+    return (char)(json->at < json->end ? *json->at : '\0');
+}
+
+static bool json_take(struct json *json, const char *token)
+{
+    const size_t size = strlen(token);
+
+    (void)json_peek(json);
+    if ((size_t)(json->end - json->at) < size || memcmp(json->at, token, size) != 0)
+        return false;
+    json->at += size;
+    return true;
+}
+
+/* Moves past at most `most` bytes of a set, and returns how many there were. */
+static size_t json_span(struct json *json, const char *set, size_t most)
+{
+    size_t count = 0;
+
+    for (; count < most && json->at < json->end && *json->at != '\0' &&
+           strchr(set, *json->at) != NULL;
+         count++)
+        json->at++;
+    return count;
+}
+
+#define DIGITS "0123456789"
+
+static bool string_skip(struct json *json)
+{
+    if (!json_take(json, "\""))
+        return false;
+    while (json->at < json->end && (unsigned char)*json->at >= ' ') {
+        const char byte = *json->at++;
+        if (byte == '"')
+            return true;
+        if (byte == '\\' && json_span(json, "\"\\/bfnrt", 1) == 0 &&
+            (json_span(json, "u", 1) == 0 || json_span(json, DIGITS "abcdefABCDEF", 4) != 4))
+            return false;
+    }
+    return false;
+}
+
+static bool number_skip(struct json *json)
+{
+    (void)json_span(json, "-", 1);
+    if (json_span(json, "0", 1) == 0 && json_span(json, DIGITS, SIZE_MAX) == 0)
+        return false;
+    if (json_span(json, ".", 1) != 0 && json_span(json, DIGITS, SIZE_MAX) == 0)
+        return false;
+    if (json_span(json, "eE", 1) == 0)
+        return true;
+    (void)json_span(json, "+-", 1);
+    return json_span(json, DIGITS, SIZE_MAX) != 0;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is bounded. */
+static bool value_skip(struct json *json, uint32_t depth)
+{
+    const char first = json_peek(json);
+
+    if (first != '[' && first != '{')
+        return first == '"' ? string_skip(json)
+                            : json_take(json, "null") || json_take(json, "true") ||
+                                  json_take(json, "false") || number_skip(json);
+    const char *const closing = first == '[' ? "]" : "}";
+    json->at++;
+    if (json_take(json, closing))
+        return true;
+    do {
+        if (depth == ANSWER_DEPTH_MAX ||
+            (first == '{' && !(string_skip(json) && json_take(json, ":"))) ||
+            !value_skip(json, depth + 1))
+            return false;
+    } while (json_take(json, ","));
+    return json_take(json, closing);
+}
+
+/* The text must be valid JSON. */
+static bool integer_take(struct json *json, int64_t *number)
+{
+    const bool negative = json_take(json, "-");
+    const char *digit = json->at;
+
+    if (json_span(json, DIGITS, SIZE_MAX) == 0 || json_span(json, ".eE", 1) != 0)
+        return false;
+    for (*number = 0; digit < json->at; digit++) {
+        if (*number > (GENERATED_NUMBER_MAX - (*digit - '0')) / 10)
+            return false;
+        *number = 10 * *number + (*digit - '0');
+    }
+    *number = negative ? -*number : *number;
+    return true;
+}
+
+static bool json_is(struct json json, const char *token)
+{
+    return json.at != NULL && json_take(&json, token) && json.at == json.end;
+}
+
+/* ---- The members of an answer ---------------------------------------------------------------- */
+
+enum member { MEMBER_TYPE, MEMBER_VALUE, MEMBER_ERROR, MEMBER_FIRST, MEMBERS };
+
+struct members {
+    struct json of[MEMBERS]; /* `at` is NULL if the member is absent. */
+    bool repeated;
+};
+
+/* Returns false if the line is not exactly one object. */
+static bool members_find(struct json json, struct members *members)
+{
+    static const char *const names[MEMBERS] = {"\"type\"", "\"value\"", "\"error\"", "\"first\""};
+
+    if (!json_take(&json, "{"))
+        return false;
+    do {
+        (void)json_peek(&json);
+        struct json name = json;
+        if (!string_skip(&json))
+            return false;
+        name.end = json.at;
+        if (!json_take(&json, ":"))
+            return false;
+        (void)json_peek(&json);
+        const char *const value = json.at;
+        if (!value_skip(&json, 1))
+            return false;
+        for (enum member member = 0; member < MEMBERS; member++) {
+            if (!json_is(name, names[member]))
+                continue;
+            members->repeated |= members->of[member].at != NULL;
+            members->of[member] = (struct json){value, json.at};
+        }
+    } while (json_take(&json, ","));
+    return json_take(&json, "}") && json_peek(&json) == '\0' && json.at == json.end;
+}
+
+/* In a history, an error must not look like an operation, so no word of it begins with a colon. */
+void answer_error_set(struct answer *answer, const char *text)
+{
+    char *const error = answer->error;
+    size_t size = 0;
+
+    for (; *text != '\0' && size + 1 < ANSWER_TEXT_BYTES; text++) {
+        const char byte = (char)((unsigned char)*text < ' ' || *text == 0x7f ? ' ' : *text);
+        if ((byte != ' ' && byte != ':') || (size > 0 && error[size - 1] != ' '))
+            error[size++] = byte;
+    }
+    while (size > 0 && (error[size - 1] == ' ' || (*text != '\0' && (error[size - 1] & 0x80) != 0)))
+        size--;
+    error[size] = '\0';
+}
+
+/* The error may be any value. */
+static void error_take(struct json json, struct answer *answer)
+{
+    char text[2 * ANSWER_TEXT_BYTES];
+    size_t size = 0;
+
+    if (json.at == NULL || answer->type == ANSWER_OK || json_is(json, "null"))
+        json.end = json.at;
+    else if (*json.at == '"')
+        json = (struct json){json.at + 1, json.end - 1};
+    for (; json.at != json.end && size + 1 < sizeof text; json.at++) {
+        const bool escaped = *json.at == '\\' && json.at[1] != 'u';
+        json.at += escaped;
+        text[size++] = (char)(escaped && strchr("bfnrt", *json.at) != NULL ? ' ' : *json.at);
+    }
+    text[size] = '\0';
+    answer_error_set(answer, text);
+}
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+static bool number_add(struct json *json, struct answer *answer)
+{
+    if (answer->count == answer->capacity) {
+        answer->capacity = 2 * answer->capacity + 64;
+        answer->numbers = realloc(answer->numbers, answer->capacity * sizeof *answer->numbers);
+        octo_assert(answer->numbers != NULL);
+    }
+    return integer_take(json, &answer->numbers[answer->count++]);
+}
+
+static bool offset_add(struct json *json, struct answer *answer)
+{
+    return number_add(json, answer) && answer->numbers[answer->count - 1] >= 0;
+}
+
+static bool record_add(struct json *json, struct answer *answer)
+{
+    return json_take(json, "[") && offset_add(json, answer) && json_take(json, ",") &&
+           number_add(json, answer) && json_take(json, "]");
+}
+
+/* Go writes an empty list as null. */
+static bool list_add(struct json *json, bool (*item_add)(struct json *json, struct answer *answer),
+                     struct answer *answer)
+{
+    if (json_take(json, "null"))
+        return true;
+    if (!json_take(json, "["))
+        return false;
+    while (!json_take(json, "]")) {
+        if (!item_add(json, answer))
+            return false;
+        (void)json_take(json, ",");
+    }
+    return true;
+}
+
+static bool integer_is(struct json *json, int64_t expected)
+{
+    int64_t number;
+
+    return integer_take(json, &number) && number == expected;
+}
+
+static bool parts_add(const struct generated_op *op, struct json *json, struct answer *answer)
+{
+    for (uint32_t i = 0; i < op->count; i++) {
+        const struct generated_part *const part = &op->parts[i];
+        if (!json_take(json, i == 0 ? "[" : ",") || !json_take(json, "[") ||
+            !json_take(json, part->writes ? "\"append\"" : "\"r\"") || !json_take(json, ",") ||
+            !integer_is(json, part->key) || !json_take(json, ",") ||
+            !(part->writes ? integer_is(json, part->value) : list_add(json, number_add, answer)) ||
+            !json_take(json, "]"))
+            return false;
+        answer->ends[i] = answer->count;
+    }
+    return json_take(json, "]");
+}
+
+static bool has_read(const struct generated_op *op)
+{
+    bool reads = false;
+
+    for (uint32_t i = 0; i < op->count; i++)
+        reads |= !op->parts[i].writes;
+    return reads;
+}
+
+/* Returns what the value of an `ok` has to be, or NULL if it is that. */
+static const char *value_read(const struct generated_op *op, struct json json,
+                              struct answer *answer)
+{
+    const bool given = json.at != NULL, null = json_is(json, "null");
+
+    switch (op->function) {
+    case FUNCTION_READ:
+    case FUNCTION_DEQUEUE:
+    case FUNCTION_ACQUIRE:
+        return (given ? null || number_add(&json, answer) : op->function == FUNCTION_ACQUIRE)
+                   ? NULL
+                   : "an integer or null";
+    case FUNCTION_READ_SET:
+        return given && list_add(&json, number_add, answer) ? NULL : "a list of integers";
+    case FUNCTION_SEND:
+        return given && offset_add(&json, answer) ? NULL : "the offset, an integer from 0";
+    case FUNCTION_POLL:
+        return given && list_add(&json, record_add, answer)
+                   ? NULL
+                   : "a list of [offset, value] with integers";
+    case FUNCTION_TXN:
+        return (given && !null ? parts_add(op, &json, answer) : !has_read(op))
+                   ? NULL
+                   : "the operation's list, with a list of integers or null for each read";
+    case FUNCTION_WRITE:
+    case FUNCTION_CAS:
+    case FUNCTION_ADD:
+    case FUNCTION_ENQUEUE:
+    case FUNCTION_RELEASE:
+    case FUNCTION_COUNT:
+        break;
+    }
+    return NULL;
+}
+
+static enum answer_result malformed(struct answer *answer, const char *what, const char *wanted)
+{
+    (void)snprintf(answer->error, sizeof answer->error, "%s%s", what, wanted);
+    return ANSWER_MALFORMED;
+}
+
+enum answer_result answer_read(const struct generated_op *op, const char *text, size_t size,
+                               struct answer *answer)
+{
+    static const char mark[] = "\xef\xbb\xbf"; /* .NET begins its output with a byte-order mark. */
+    struct json json = {text, text + size};
+    struct members members = {.repeated = false};
+
+    (void)json_take(&json, mark);
+    if (!members_find(json, &members))
+        return json_peek(&json) == '{' && memmem(text, size, "type", 4) != NULL ? ANSWER_NOT_JSON
+                                                                                : ANSWER_OTHER_LINE;
+    const struct json type = members.of[MEMBER_TYPE];
+    if (!json_is(type, "\"ok\"") && !json_is(type, "\"fail\"") && !json_is(type, "\"info\""))
+        return ANSWER_OTHER_LINE;
+    answer->type = type.at[1] == 'o' ? ANSWER_OK : type.at[1] == 'f' ? ANSWER_FAIL : ANSWER_INFO;
+    answer->count = 0;
+    memset(answer->ends, 0, sizeof answer->ends);
+    if (op == NULL)
+        return malformed(answer, "it has no operation to answer; ",
+                         "each gets one answer, and logs in JSON belong on standard error");
+    if (members.repeated)
+        return malformed(answer, "a member occurs twice", "");
+    error_take(members.of[MEMBER_ERROR], answer);
+    struct json first = members.of[MEMBER_FIRST];
+    if (answer->type == ANSWER_FAIL && op->function == FUNCTION_POLL && first.at != NULL &&
+        !json_is(first, "null") && !offset_add(&first, answer))
+        return malformed(answer, "'first' has to be an offset, an integer from 0", "");
+    const char *const wanted =
+        answer->type == ANSWER_OK ? value_read(op, members.of[MEMBER_VALUE], answer) : NULL;
+    if (wanted == NULL)
+        return ANSWER_READ;
+    return malformed(answer,
+                     members.of[MEMBER_VALUE].at != NULL ? "'value' has to be "
+                                                         : "'value' is missing, and has to be ",
+                     wanted);
+}
+
+/* ---- EDN ------------------------------------------------------------------------------------- */
+
+static void list_edn(const struct answer *answer, size_t from, size_t to, FILE *out)
+{
+    fputc('[', out);
+    for (size_t i = from; i < to; i++)
+        fprintf(out, "%s%" PRId64, i > from ? " " : "", answer->numbers[i]);
+    fputc(']', out);
+}
+
+static void parts_edn(const struct generated_op *op, const struct answer *answer, FILE *out)
+{
+    for (uint32_t i = 0; i < op->count; i++) {
+        const struct generated_part *const part = &op->parts[i];
+        fprintf(out, "%s[:%s %" PRId64 " ", i == 0 ? "[" : " ", part->writes ? "append" : "r",
+                part->key);
+        if (part->writes)
+            fprintf(out, "%" PRId64, part->value);
+        else
+            list_edn(answer, i == 0 ? 0 : answer->ends[i - 1], answer->ends[i], out);
+        fputc(']', out);
+    }
+    fputc(']', out);
+}
+
+void answer_edn(const struct generated_op *op, const struct answer *answer, FILE *out)
+{
+    const bool ok = answer->type == ANSWER_OK;
+    const int64_t first = answer->count > 0 ? answer->numbers[0] : 0;
+
+    if (!ok && answer->count > 0) {
+        fprintf(out, "{:first %" PRId64 "}", first);
+    } else if (ok && op->function == FUNCTION_TXN) {
+        parts_edn(op, answer, out);
+    } else if (ok && op->function == FUNCTION_READ_SET) {
+        list_edn(answer, 0, answer->count, out);
+    } else if (ok && op->function == FUNCTION_POLL) {
+        fputc('[', out);
+        for (size_t i = 0; i < answer->count; i += 2) {
+            fputs(i > 0 ? " " : "", out);
+            list_edn(answer, i, i + 2, out);
+        }
+        fputc(']', out);
+    } else if (answer->count == 0) {
+        generated_op_edn(op, out);
+    } else if (op->function == FUNCTION_READ) {
+        fprintf(out, "[%" PRId64 " %" PRId64 "]", op->parts[0].key, first);
+    } else {
+        fprintf(out, "%" PRId64, first);
+    }
+}
+
+void answer_free(struct answer *answer)
+{
+    free(answer->numbers);
+    *answer = (struct answer){.numbers = NULL};
+}

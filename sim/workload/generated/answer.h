@@ -1,0 +1,43 @@
+/* The answers of a client to generated operations (docs/workloads.md). Private to sim/. */
+#ifndef OCTO_SIM_WORKLOAD_GENERATED_ANSWER_H
+#define OCTO_SIM_WORKLOAD_GENERATED_ANSWER_H
+
+#include "sim/workload/generated/operation.h"
+
+#define ANSWER_TEXT_BYTES 200u
+#define ANSWER_DEPTH_MAX  64u /* A line that nests deeper does not count as JSON. */
+
+enum answer_type { ANSWER_OK = 1, ANSWER_FAIL, ANSWER_INFO };
+
+/* A zeroed one is ready for answer_read, which reuses its memory. */
+struct answer {
+    enum answer_type type;
+    /* These are what an `ok` returns: one number, or none for null; the elements of a set; the
+     * offsets and values of a poll, alternating; or the lists of a transaction's reads, of which
+     * that of part i ends at ends[i]. A poll that fails has its `first`, if it gives one. */
+    int64_t *numbers;
+    size_t count, capacity;
+    size_t ends[GENERATED_PARTS_MAX];
+    char error[ANSWER_TEXT_BYTES]; /* the client's, on one line, or "" */
+};
+
+enum answer_result {
+    ANSWER_READ = 1,
+    ANSWER_OTHER_LINE, /* It is no JSON object with the type of an answer. */
+    ANSWER_NOT_JSON,   /* It is another line too, but it begins like an object and has "type". */
+    ANSWER_MALFORMED,  /* It is an answer, but not to this operation. `error` says why. */
+};
+
+/* answer_read reads a line of standard output. `op` is in flight, or NULL if none is. */
+enum answer_result answer_read(const struct generated_op *op, const char *text, size_t size,
+                               struct answer *answer);
+
+/* answer_error_set copies as much of a text as fits, and makes it safe for a history. */
+void answer_error_set(struct answer *answer, const char *text);
+
+/* answer_edn writes the value of the completion. */
+void answer_edn(const struct generated_op *op, const struct answer *answer, FILE *out);
+
+void answer_free(struct answer *answer);
+
+#endif

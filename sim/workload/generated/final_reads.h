@@ -1,0 +1,54 @@
+/* This remembers what has been acknowledged, chooses the operations that read everything from a
+ * node after the faults, and says whether a node has it all. The checkers give the verdict; this
+ * only decides when to stop asking. Private to sim/. */
+#ifndef OCTO_SIM_WORKLOAD_GENERATED_FINAL_READS_H
+#define OCTO_SIM_WORKLOAD_GENERATED_FINAL_READS_H
+
+#include "sim/workload/generated/answer.h"
+
+struct final_element {
+    int64_t key, value;
+    bool acknowledged; /* Otherwise it may or may not have been written. */
+    bool dequeued;
+};
+
+/* A zeroed one with its kind is empty. */
+struct final_reads {
+    enum generated_kind kind;
+    struct final_element *elements; /* sorted by key and value, from final_reads_begin on */
+    size_t count, capacity;
+    int64_t log_end;  /* This follows the highest offset that any client has seen. */
+    uint64_t missing; /* acknowledged elements that are still in the queue, */
+    uint64_t excused; /* and dequeues whose outcome is unknown */
+    uint64_t drained; /* The final reads have dequeued this many. */
+};
+
+/* final_reads_note takes the outcome of each operation before the final ones. final_reads_begin
+ * follows the last of those. */
+void final_reads_note(struct final_reads *reads, const struct generated_op *op,
+                      const struct answer *answer);
+void final_reads_begin(struct final_reads *reads);
+
+/* final_reads_next returns a node's next operation. Each node has a `position`, at first 0. */
+struct generated_op final_reads_next(const struct final_reads *reads, int64_t position);
+
+enum final_progress {
+    FINAL_FAILED = 1, /* The node has not answered `ok`. */
+    FINAL_LACKS,      /* It may yet catch up, so the operation is repeated later. */
+    FINAL_CONTINUES,
+    FINAL_COMPLETE,
+};
+
+struct final_step {
+    enum final_progress progress;
+    bool binds; /* What the answer lacks is lost. */
+};
+
+/* final_reads_take takes the answer to that operation, and advances the position. If it is the
+ * `last` attempt, the progress is never FINAL_LACKS. It may reorder the answer's numbers. */
+struct final_step final_reads_take(struct final_reads *reads, int64_t *position,
+                                   const struct generated_op *op, struct answer *answer, bool last);
+
+void final_reads_free(struct final_reads *reads);
+
+#endif

@@ -1,0 +1,321 @@
+#include "sim/workload/generated/generator.h"
+
+#include "sim/world/world.h"
+
+#define US            1000ull
+#define BURST_GAP_NS  (500 * US)
+#define HOLD_MAX_NS   (500 * OCTO_MS)
+#define SETTLE_NS     (500 * OCTO_MS)   /* A move starts a process, so a client stays this long. */
+#define WANDER_NS     (8 * OCTO_SECOND) /* It moves without a reason about this often. */
+#define REFUSALS_MAX  4u
+#define PROBES_A_NODE 4u
+
+/* These are details of DRAWING decisions. */
+enum {
+    ITEM_OPERATIONS = 224,
+    ITEM_BURST,
+    ITEM_TOGETHER,
+    ITEM_SPREAD,
+    ITEM_WRITES,
+    ITEM_PARTS,
+    ITEM_KEYS,
+    ITEM_KEY_WRITES,
+    ITEM_SKEWED,
+    ITEM_FIRST_NODE,
+    ITEM_ROLE,
+};
+
+/* An operation has a decision for each of these. */
+enum choice { CHOICE_OPERATION, CHOICE_AFTERWARDS };
+
+static uint64_t client_decide(const struct generator *generator, struct octo_world *world,
+                              uint32_t client, enum choice choice)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CLIENT_COMMAND,
+                                 .actor = (uint8_t)(OCTO_ACTOR_CLIENT + client),
+                                 .identity = {choice, generator->clients[client].sequence}};
+
+    return world_decide(world, &key);
+}
+
+/* These two take their result from the bits of a decision, and leave other bits there. */
+static uint64_t below(uint64_t *bits, uint64_t bound)
+{
+    *bits = octo_mix(*bits + OCTO_SPLITMIX_STEP);
+    return octo_range(*bits, bound);
+}
+
+static bool chance(uint64_t *bits, uint32_t ppm)
+{
+    return below(bits, 1000000) < ppm;
+}
+
+static bool allows(const struct generator *generator, enum generated_function function)
+{
+    return (generator->settings.functions >> function & 1) != 0;
+}
+
+/* ---- The shape of the load ------------------------------------------------------------------- */
+
+/* At most a third of the clients only read, or one of two. Consumers would keep a queue so short
+ * that it has nothing to lose, so seeds that mostly enqueue have none. */
+static enum generator_role role_draw(const struct generator *generator, struct octo_world *world,
+                                     uint32_t client)
+{
+    const struct generator_settings *const settings = &generator->settings;
+    const uint32_t readers = settings->clients == 2 ? 1 : settings->clients / 3;
+    uint64_t bits = swarm_bits(world, ITEM_ROLE, client);
+
+    if (client < settings->clients - readers || settings->kind == GENERATED_LOCK ||
+        (settings->kind == GENERATED_QUEUE && generator->write_ppm > 600000) ||
+        !chance(&bits, settings->clients == 2 ? 400000 : 750000))
+        return ROLE_MIXED;
+    return chance(&bits, 700000) ? ROLE_FOLLOWER : ROLE_READER;
+}
+
+void generator_init(struct generator *generator, struct octo_world *world,
+                    const struct generator_settings *settings)
+{
+    const bool lists = settings->kind == GENERATED_LIST_APPEND;
+    const bool keyed = lists || settings->kind == GENERATED_REGISTER;
+    const uint64_t operations = swarm_scaled(world, ITEM_OPERATIONS, 200, 1600);
+    const uint64_t first_node = swarm_between(world, ITEM_FIRST_NODE, 1, world->options.node_count);
+
+    octo_assert(settings->clients <= GENERATOR_CLIENTS_MAX);
+    *generator = (struct generator){.settings = *settings};
+    generator->burst = (uint32_t)swarm_between(world, ITEM_BURST, 1, 4);
+    generator->period_ns = settings->time_ns * settings->clients * generator->burst / operations;
+    generator->period_ns = octo_min_u64(octo_max_u64(generator->period_ns, OCTO_MS), OCTO_SECOND);
+    if (swarm_chance(world, ITEM_TOGETHER, 800000))
+        generator->spread_ns = swarm_scaled(world, ITEM_SPREAD, 20 * US, 2 * OCTO_MS);
+    generator->write_ppm = (uint32_t)(keyed ? swarm_between(world, ITEM_WRITES, 300000, 700000)
+                                            : swarm_between(world, ITEM_WRITES, 500000, 900000));
+    generator->parts_max = (uint32_t)swarm_between(world, ITEM_PARTS, 3, 6);
+    generator->key_count =
+        (uint32_t)swarm_scaled(world, ITEM_KEYS, lists ? 2 : 1, GENERATOR_KEYS_MAX);
+    generator->key_writes = (uint32_t)swarm_scaled(world, ITEM_KEY_WRITES, 8, 32);
+    generator->skewed = swarm_chance(world, ITEM_SKEWED, 500000);
+    for (uint32_t i = 0; i < generator->key_count; i++)
+        generator->keys[i].key = ++generator->last_key;
+    for (uint32_t i = 0; i < settings->clients; i++)
+        generator->clients[i] = (struct generator_client){
+            .role = role_draw(generator, world, i),
+            .node = 1 + (octo_node_id)((first_node + i) % world->options.node_count)};
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+static const enum generated_function reading[] = {
+    [GENERATED_REGISTER] = FUNCTION_READ,   [GENERATED_SET] = FUNCTION_READ_SET,
+    [GENERATED_LIST_APPEND] = FUNCTION_TXN, [GENERATED_LOG] = FUNCTION_POLL,
+    [GENERATED_QUEUE] = FUNCTION_DEQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE};
+static const enum generated_function writing[] = {
+    [GENERATED_REGISTER] = FUNCTION_WRITE,  [GENERATED_SET] = FUNCTION_ADD,
+    [GENERATED_LIST_APPEND] = FUNCTION_TXN, [GENERATED_LOG] = FUNCTION_SEND,
+    [GENERATED_QUEUE] = FUNCTION_ENQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE};
+
+/* Some stores cannot read before their first write, so every fourth probe writes. A dequeue without
+ * an answer would excuse a loss, so the probes of a queue always do. */
+struct generated_op generator_probe(struct generator *generator, const struct octo_world *world,
+                                    uint32_t client, uint32_t attempt)
+{
+    const enum generated_kind kind = generator->settings.kind;
+    const uint32_t nodes = world->options.node_count;
+    const uint32_t moves = generator->settings.clients < nodes ? attempt / PROBES_A_NODE : 0;
+    const bool writes = kind != GENERATED_LOCK && allows(generator, writing[kind]) &&
+                        (attempt % PROBES_A_NODE == PROBES_A_NODE - 1 || kind == GENERATED_QUEUE ||
+                         !allows(generator, reading[kind]));
+    struct generated_op op =
+        generated_op_of(writes ? writing[kind] : reading[kind], 0,
+                        writes ? GENERATED_VALUE_LIMIT + ++generator->probes : 0);
+
+    op.parts[0].writes = writes;
+    op.node = 1 + (generator->clients[client].node - 1 + moves) % nodes;
+    return op;
+}
+
+static struct generator_key *key_choose(struct generator *generator, uint64_t *bits)
+{
+    uint32_t slot = generator->skewed ? 0 : (uint32_t)below(bits, generator->key_count);
+
+    while (generator->skewed && slot + 1 < generator->key_count && chance(bits, 500000))
+        slot++;
+    struct generator_key *const key = &generator->keys[slot];
+    if (key->writes >= generator->key_writes)
+        *key = (struct generator_key){.key = ++generator->last_key};
+    return key;
+}
+
+static struct generated_part part_choose(struct generator *generator, bool writes, uint64_t *bits,
+                                         int64_t *latest)
+{
+    struct generator_key *const key = key_choose(generator, bits);
+
+    *latest = key->value;
+    key->writes += writes;
+    return (struct generated_part){writes, key->key, writes ? ++generator->last_value : 0};
+}
+
+static struct generated_op transaction_choose(struct generator *generator, bool may_write,
+                                              uint64_t *bits)
+{
+    struct generated_op op = {.function = FUNCTION_TXN,
+                              .count = 1 + (uint32_t)below(bits, generator->parts_max)};
+    int64_t latest;
+
+    for (uint32_t i = 0; i < op.count; i++)
+        op.parts[i] =
+            part_choose(generator, may_write && chance(bits, generator->write_ppm), bits, &latest);
+    return op;
+}
+
+/* Most compare-and-sets expect the latest value, so that many succeed. */
+static struct generated_op register_choose(struct generator *generator, bool writes, uint64_t *bits)
+{
+    struct generated_op op = {.function = writes ? FUNCTION_WRITE : FUNCTION_READ, .count = 1};
+
+    op.parts[0] = part_choose(generator, writes, bits, &op.expected);
+    if (writes && allows(generator, FUNCTION_CAS) &&
+        (!allows(generator, FUNCTION_WRITE) || (op.expected != 0 && chance(bits, 400000))))
+        op.function = FUNCTION_CAS;
+    if (op.expected > 1 && chance(bits, 100000))
+        op.expected--;
+    return op;
+}
+
+static struct generated_op op_choose(struct generator *generator,
+                                     const struct generator_client *client, uint64_t *bits)
+{
+    const enum generated_kind kind = generator->settings.kind;
+    const bool can_write = (generator->settings.functions & ~(1u << reading[kind])) != 0;
+    const bool writes =
+        !allows(generator, reading[kind]) ||
+        (can_write && client->role == ROLE_MIXED && chance(bits, generator->write_ppm));
+
+    if (kind == GENERATED_LIST_APPEND)
+        return transaction_choose(generator, client->role == ROLE_MIXED, bits);
+    if (kind == GENERATED_REGISTER)
+        return register_choose(generator, writes, bits);
+    if (writes && kind != GENERATED_LOCK)
+        return generated_op_of(writing[kind], 0, ++generator->last_value);
+    /* A log has to keep its old records too, so some polls start again. */
+    return generated_op_of(reading[kind], 0, chance(bits, 20000) ? 0 : client->offset);
+}
+
+struct generated_op generator_next(struct generator *generator, struct octo_world *world,
+                                   uint32_t number, bool holds)
+{
+    struct generator_client *const client = &generator->clients[number];
+
+    client->sequence++;
+    client->began = world->now;
+    uint64_t bits = client_decide(generator, world, number, CHOICE_OPERATION);
+    struct generated_op op =
+        holds ? generated_op_of(FUNCTION_RELEASE, 0, 0) : op_choose(generator, client, &bits);
+    if (client->follows != 0 && !op.parts[0].writes)
+        op.parts[0].key = client->follows;
+    client->follows = 0;
+    op.node = client->node;
+    return op;
+}
+
+/* ---- After an operation ---------------------------------------------------------------------- */
+
+static void values_learn(struct generator *generator, struct generator_client *client,
+                         const struct generated_op *op, const struct answer *answer)
+{
+    if (op->function == FUNCTION_POLL && answer->count > 0) {
+        const int64_t last = answer->numbers[answer->count - (answer->type == ANSWER_OK ? 2 : 1)];
+        client->offset = last + (answer->type == ANSWER_OK && last < GENERATED_NUMBER_MAX);
+    }
+    if (generator->settings.kind != GENERATED_REGISTER || answer->type != ANSWER_OK)
+        return;
+    const int64_t value = answer->count > 0 ? answer->numbers[0] : op->parts[0].value;
+    for (uint32_t i = 0; i < generator->key_count; i++) {
+        if (generator->keys[i].key == op->parts[0].key && value >= 0 &&
+            value < GENERATED_VALUE_LIMIT)
+            generator->keys[i].value = value;
+    }
+}
+
+/* A follower reads at most about as often as all writers write. */
+static void followers_wake(struct generator *generator, const struct octo_world *world,
+                           const struct generated_op *op)
+{
+    const octo_time_ns gap = generator->period_ns / generator->burst / generator->settings.clients;
+    uint32_t part = op->count - 1;
+
+    while (!op->parts[part].writes)
+        part--;
+    for (uint32_t i = 0; i < generator->settings.clients; i++) {
+        struct generator_client *const client = &generator->clients[i];
+        if (client->role != ROLE_FOLLOWER || world->now < client->began + gap)
+            continue;
+        if (client->node == op->node && world->options.node_count > 1) {
+            client->refusals++;
+            continue;
+        }
+        client->refusals = 0;
+        client->follows = op->parts[part].key;
+        client->due = octo_min_u64(client->due, world->now);
+    }
+}
+
+/* A writer looks for a node that takes its writes. Readers stay, even if their node is cut off,
+ * because that is where stale reads come from. A follower only leaves the node of the writers. */
+static void node_choose(const struct generator *generator, const struct octo_world *world,
+                        struct generator_client *client, bool lost, uint64_t *bits)
+{
+    const bool impatient = generator->settings.impatient;
+    const uint32_t nodes = world->options.node_count;
+    const octo_time_ns stay =
+        impatient ? SETTLE_NS / 4 : SETTLE_NS << octo_min_u64(client->moves, 3);
+    const bool refused =
+        client->refusals >= (impatient ? 1 : REFUSALS_MAX) && world->now >= client->moved + stay;
+    const bool wanders = below(bits, WANDER_NS * generator->burst) < generator->period_ns;
+
+    if (lost ? client->role == ROLE_MIXED || impatient || chance(bits, 250000) : refused)
+        client->node = client->node % nodes + 1;
+    else if (wanders)
+        client->node = 1 + (octo_node_id)below(bits, nodes);
+    else
+        return;
+    client->moved = world->now;
+    client->moves++;
+    client->refusals = 0;
+}
+
+static octo_time_ns due_choose(const struct generator *generator, const struct octo_world *world,
+                               const struct generator_client *client, bool holds, uint64_t *bits)
+{
+    const octo_time_ns period = generator->period_ns;
+
+    if (holds)
+        return world->now + below(bits, octo_min_u64(period, HOLD_MAX_NS));
+    if (client->sequence % generator->burst != 0)
+        return world->now + below(bits, BURST_GAP_NS);
+    if (generator->spread_ns != 0)
+        return (world->now / period + 1) * period + below(bits, generator->spread_ns);
+    return world->now + below(bits, 2 * period);
+}
+
+void generator_ended(struct generator *generator, struct octo_world *world, uint32_t number,
+                     const struct generated_op *op, const struct answer *answer, bool lost)
+{
+    struct generator_client *const client = &generator->clients[number];
+    const bool ok = answer->type == ANSWER_OK, writes = generated_op_writes(op);
+    uint64_t bits = client_decide(generator, world, number, CHOICE_AFTERWARDS);
+
+    values_learn(generator, client, op, answer);
+    if (ok && writes)
+        followers_wake(generator, world, op);
+    if (writes || generator->settings.kind == GENERATED_LOCK || generator->settings.impatient) {
+        client->refusals = ok ? 0 : client->refusals + 1;
+        client->moves = ok ? 0 : client->moves;
+    }
+    node_choose(generator, world, client, lost, &bits);
+    client->due =
+        due_choose(generator, world, client, ok && op->function == FUNCTION_ACQUIRE, &bits);
+    if (!ok && generator->settings.impatient)
+        client->due = octo_min_u64(client->due, world->now + GENERATOR_RETRY_NS);
+}

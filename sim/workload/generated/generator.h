@@ -1,0 +1,78 @@
+/* This chooses the operations of a workload for programs, their times and their nodes. The shape of
+ * the load is part of the swarm configuration, and each operation is a decision of its client.
+ * Private to sim/. */
+#ifndef OCTO_SIM_WORKLOAD_GENERATED_GENERATOR_H
+#define OCTO_SIM_WORKLOAD_GENERATED_GENERATOR_H
+
+#include "sim/sim.h"
+#include "sim/workload/generated/answer.h"
+
+#define GENERATOR_CLIENTS_MAX 64u
+#define GENERATOR_KEYS_MAX    8u /* are in use at a time */
+
+/* An impatient client begins its next operation this soon after one that has not succeeded. */
+#define GENERATOR_RETRY_NS (50 * OCTO_MS)
+
+struct generator_settings {
+    enum generated_kind kind;
+    uint32_t functions; /* bits of enum generated_function */
+    uint32_t clients;
+    octo_time_ns time_ns; /* The clients work for about this long. */
+    bool impatient;       /* Their waits are judged, so they soon try another node. */
+};
+
+enum generator_role {
+    ROLE_MIXED = 0,
+    ROLE_READER,
+    ROLE_FOLLOWER, /* It reads at once what has just been written on another node. */
+};
+
+struct generator_client {
+    enum generator_role role;
+    octo_node_id node;
+    octo_time_ns due, began, moved;
+    uint32_t sequence;
+    uint32_t refusals; /* writes in a row that have not succeeded */
+    uint32_t moves;    /* to other nodes since one has */
+    int64_t offset;    /* of its next poll */
+    int64_t follows;   /* It reads this key next. 0: any. */
+};
+
+struct generator {
+    struct generator_settings settings;
+    octo_time_ns period_ns; /* A client performs `burst` operations in about this time. */
+    octo_time_ns spread_ns; /* If this is not 0, all bursts begin within it. */
+    uint32_t burst;
+    uint32_t write_ppm;
+    uint32_t parts_max;
+    uint32_t key_count, key_writes; /* A key is retired after so many writes. */
+    bool skewed;                    /* Each key is used half as often as the one before it. */
+    struct generator_key {
+        int64_t key, value; /* The value is the latest that has been written or read. */
+        uint32_t writes;
+    } keys[GENERATOR_KEYS_MAX];
+    int64_t last_key, last_value; /* Both count from 1. */
+    int64_t probes;
+    struct generator_client clients[GENERATOR_CLIENTS_MAX];
+};
+
+/* generator_init draws the shape of the load. Clients are numbered from 0. */
+void generator_init(struct generator *generator, struct octo_world *world,
+                    const struct generator_settings *settings);
+
+/* generator_probe returns an operation that finds out whether the cluster serves. It depends on no
+ * operation of generator_next. `attempt` counts the client's probes. */
+struct generated_op generator_probe(struct generator *generator, const struct octo_world *world,
+                                    uint32_t client, uint32_t attempt);
+
+/* generator_next returns the operation that a client begins now, at or after its `due`. A client
+ * that `holds` the lock releases it. */
+struct generated_op generator_next(struct generator *generator, struct octo_world *world,
+                                   uint32_t client, bool holds);
+
+/* generator_ended follows each such operation. It sets `due` of the client, and may bring that of
+ * others forward. The client's process is `lost` if it has exited or timed out. */
+void generator_ended(struct generator *generator, struct octo_world *world, uint32_t client,
+                     const struct generated_op *op, const struct answer *answer, bool lost);
+
+#endif

@@ -1,0 +1,185 @@
+#include "sim/workload/generated/op_lines.h"
+
+#include "sim/plan/table.h"
+#include "sim/scenario/programs.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* Lines name a client as its computer is called, from c1. One without `by=` has c0. */
+uint32_t op_line_client(const struct octo_plan_line *line)
+{
+    octo_assert(line->key.purpose == OCTO_PLAN_OP);
+    return line->key.actor > OCTO_ACTOR_CLIENT ? line->key.actor - OCTO_ACTOR_CLIENT - 1 : 0;
+}
+
+bool op_line_read(enum generated_kind kind, const uint8_t *data, const struct octo_plan_line *line,
+                  struct generated_op *op)
+{
+    if (!plan_line_has(line, VALUE_COMMAND))
+        return false;
+    const struct plan_bytes text = plan_line_bytes(data, line, VALUE_COMMAND);
+    if (!generated_op_parse(kind, (const char *)text.bytes, text.size, op))
+        return false;
+    op->node =
+        plan_line_has(line, VALUE_NODE) ? (octo_node_id)plan_line_value(line, VALUE_NODE) : 1;
+    return true;
+}
+
+bool op_line_write(struct octo_plan *plan, struct octo_plan_line *line,
+                   const struct generated_op *op)
+{
+    char text[GENERATED_TEXT_BYTES];
+
+    plan_line_set(line, VALUE_NODE, op->node);
+    return plan_line_set_bytes(plan, line, VALUE_COMMAND, text, generated_op_text(op, text));
+}
+
+void op_lines_record(const struct octo_world *world, uint32_t client, const struct generated_op *op)
+{
+    struct octo_plan *const recorder = plan_recorder();
+    const struct octo_plan_line line = {
+        .key = {.purpose = OCTO_PLAN_OP, .actor = (uint8_t)(OCTO_ACTOR_CLIENT + client + 1)},
+        .at_ns = world->now,
+        .timed = true,
+        .readable = true};
+
+    if (recorder == NULL)
+        return;
+    const uint32_t index = plan_record_line(&line);
+    const bool stored = op_line_write(recorder, &recorder->lines[index], op);
+    octo_assert(stored); /* out of memory: an incomplete recording would mislead */
+}
+
+/* ---- Checking a plan ------------------------------------------------------------------------- */
+
+/* Returns what is wrong with a line, or NULL. */
+static const char *line_flaw(const struct octo_plan *plan, const struct octo_plan_line *line,
+                             struct generated_op *op, char text[OCTO_PLAN_ERROR_BYTES])
+{
+    const enum generated_kind kind = programs_of(&plan->options)->workload;
+
+    if (plan_line_has(line, VALUE_BYTES) || plan_line_has(line, VALUE_READ) ||
+        plan_line_has(line, VALUE_RESULT) || plan_line_has(line, VALUE_MALFORMED))
+        return "it may have only by=, time=, node=, command= and repeat=";
+    if (!op_line_read(kind, plan->data, line, op)) {
+        (void)snprintf(text, OCTO_PLAN_ERROR_BYTES, "expected %s, and numbers below %" PRId64,
+                       generated_op_examples(kind), GENERATED_VALUE_LIMIT);
+        return text;
+    }
+    if (op_line_client(line) >= plan->options.tuning.engine_values[PROGRAMS_CLIENTS])
+        return "the plan has no such client";
+    return op->node > plan->options.node_count ? "the cluster has no such node" : NULL;
+}
+
+static int by_number(const void *left, const void *right)
+{
+    const int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
+
+    return (a > b) - (a < b);
+}
+
+/* `values` has space for every part of every line. */
+static bool lines_fit(const struct octo_plan *plan, int64_t *values,
+                      char error[OCTO_PLAN_ERROR_BYTES])
+{
+    char shown[OCTO_PLAN_LINE_BYTES], text[OCTO_PLAN_ERROR_BYTES];
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        struct generated_op op = {.count = 0};
+        const char *const flaw = plan->lines[i].key.purpose == OCTO_PLAN_OP
+                                     ? line_flaw(plan, &plan->lines[i], &op, text)
+                                     : NULL;
+        if (flaw != NULL) {
+            plan_line_describe(plan, &plan->lines[i], shown);
+            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "the line '%.100s' is wrong: %.130s",
+                           shown, flaw);
+            return false;
+        }
+        for (uint32_t k = 0; k < op.count; k++) {
+            if (op.parts[k].writes)
+                values[count++] = op.parts[k].value;
+        }
+    }
+    qsort(values, count, sizeof *values, by_number);
+    for (size_t i = 1; i < count; i++) {
+        if (values[i] == values[i - 1]) {
+            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                           "the plan writes %" PRId64 " twice, but values have to be unique",
+                           values[i]);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool op_lines_fit(const struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    int64_t *const values =
+        malloc(((size_t)plan_operations(plan) * GENERATED_PARTS_MAX + 1) * sizeof *values);
+
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "out of memory");
+    const bool fits = values != NULL && lines_fit(plan, values, error);
+    free(values);
+    return fits;
+}
+
+/* ---- Following a plan ------------------------------------------------------------------------ */
+
+static uint32_t line_after(const struct octo_world_plan *plan, uint32_t client, uint32_t from)
+{
+    while (from < plan->operation_count && op_line_client(&plan->operations[from].line) != client)
+        from++;
+    return from;
+}
+
+bool op_lines_begin(struct op_lines *lines, const struct octo_world *world)
+{
+    if (world->plan == NULL || world->plan->operation_count == 0)
+        return false;
+    for (uint32_t client = 0; client < GENERATOR_CLIENTS_MAX; client++) {
+        lines->next[client] = line_after(world->plan, client, 0);
+        lines->running[client] = world->plan->operation_count;
+    }
+    return true;
+}
+
+octo_time_ns op_lines_due(const struct op_lines *lines, const struct octo_world *world,
+                          uint32_t client)
+{
+    const struct octo_world_plan *const plan = world->plan;
+    const uint32_t next = lines->next[client];
+
+    if (next == plan->operation_count)
+        return OCTO_NEVER;
+    if (plan->operations[next].line.timed)
+        return plan->operations[next].line.at_ns;
+    if (next == 0)
+        return 0;
+    const uint32_t other = op_line_client(&plan->operations[next - 1].line);
+    return lines->next[other] > next - 1 && lines->running[other] != next - 1 ? 0 : OCTO_NEVER;
+}
+
+struct generated_op op_lines_peek(const struct op_lines *lines, const struct octo_world *world,
+                                  uint32_t client)
+{
+    struct generated_op op;
+
+    octo_assert(lines->next[client] < world->plan->operation_count);
+    const bool read = op_line_read(programs_of(&world->options)->workload, world->plan->data,
+                                   &world->plan->operations[lines->next[client]].line, &op);
+    octo_assert(read); /* op_lines_fit has accepted the plan. */
+    return op;
+}
+
+void op_lines_take(struct op_lines *lines, const struct octo_world *world, uint32_t client)
+{
+    lines->running[client] = lines->next[client];
+    lines->next[client] = line_after(world->plan, client, lines->next[client] + 1);
+}
+
+void op_lines_ended(struct op_lines *lines, const struct octo_world *world, uint32_t client)
+{
+    lines->running[client] = world->plan->operation_count;
+}

@@ -1,0 +1,47 @@
+/* Generated operations as the `op` lines of a plan (docs/workloads.md). A plan that has such lines
+ * replaces the generator. Private to the simulator and the minimizer. */
+#ifndef OCTO_SIM_WORKLOAD_GENERATED_OP_LINES_H
+#define OCTO_SIM_WORKLOAD_GENERATED_OP_LINES_H
+
+#include "sim/plan/values.h"
+#include "sim/workload/generated/generator.h"
+
+/* op_line_client returns the client of a line, from 0. */
+uint32_t op_line_client(const struct octo_plan_line *line);
+
+/* op_line_read returns false if a line has no operation of this workload. `data` is that of its
+ * plan. op_line_write replaces the operation, and returns false if memory is exhausted. */
+bool op_line_read(enum generated_kind kind, const uint8_t *data, const struct octo_plan_line *line,
+                  struct generated_op *op) OCTO_MUST_USE;
+bool op_line_write(struct octo_plan *plan, struct octo_plan_line *line,
+                   const struct generated_op *op) OCTO_MUST_USE;
+
+/* op_lines_fit is octo_plan_fits for a plan whose scenario has a workload. */
+bool op_lines_fit(const struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* op_lines_record adds an operation that begins now to the recording, if there is one. */
+void op_lines_record(const struct octo_world *world, uint32_t client,
+                     const struct generated_op *op);
+
+/* ---- Following a plan ------------------------------------------------------------------------ */
+
+/* Each client performs its own lines in order. A line without a time waits for the end of the line
+ * before it. Both arrays hold indexes of `op` lines, or their number. */
+struct op_lines {
+    uint32_t next[GENERATOR_CLIENTS_MAX];
+    uint32_t running[GENERATOR_CLIENTS_MAX];
+};
+
+/* op_lines_begin returns false if the world has no plan with `op` lines. */
+bool op_lines_begin(struct op_lines *lines, const struct octo_world *world);
+/* op_lines_due returns when a client's next line may begin, or OCTO_NEVER if that is not known. */
+octo_time_ns op_lines_due(const struct op_lines *lines, const struct octo_world *world,
+                          uint32_t client);
+/* op_lines_peek returns the operation of that line. op_lines_take begins it, and op_lines_ended
+ * follows its end. */
+struct generated_op op_lines_peek(const struct op_lines *lines, const struct octo_world *world,
+                                  uint32_t client);
+void op_lines_take(struct op_lines *lines, const struct octo_world *world, uint32_t client);
+void op_lines_ended(struct op_lines *lines, const struct octo_world *world, uint32_t client);
+
+#endif

@@ -1,0 +1,372 @@
+/* A server for each generated workload, and its client.
+ *
+ *     workloads serve WORKLOAD [FLAW...]
+ *     workloads invoke
+ *
+ * The client sends each operation to its node as it is, and prints the answer. The node n1 has all
+ * data, which it restores from a journal. Other nodes pass operations on to it. The flaws are:
+ *
+ *     forgets     there is no journal
+ *     caches      other nodes repeat their last answer to a read, for half a second
+ *     lags        other nodes leave the latest element out of a set, for 10 s after an add
+ *     standby     other nodes answer only `fail`
+ *     skews       a transaction reads a snapshot, and conflicts only with writers of its keys
+ *     repeats     every fifth element of a log or a queue is there twice
+ *     shares      every fifth acquire succeeds although the lock is held
+ *     compacts    the log keeps its last 20 records
+ *
+ * Every other node passes on one operation at a time, and a lock ends with its connection. */
+#include <arpa/inet.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define PORT        7000
+#define CONNECTIONS 256
+#define ITEMS       100000
+#define LINE        (1 << 20)
+
+struct item {
+    long key, value;
+};
+
+struct connection {
+    int upstream; /* to n1, on other nodes */
+    char request[700];
+    size_t size;
+    bool waits; /* Its transaction has a snapshot, and commits at `commits`. */
+    long snapshot, commits;
+};
+
+static struct item items[ITEMS];
+static long count, head, tokens, last_write;
+static int holder = -1;
+static char **words;
+static FILE *journal;
+static char answer[LINE];
+static struct pollfd files[CONNECTIONS];
+static struct connection connections[CONNECTIONS];
+
+static bool has(const char *word)
+{
+    for (char **at = words; *at != NULL; at++) {
+        if (strcmp(*at, word) == 0)
+            return true;
+    }
+    return false;
+}
+
+static long now_ms(void)
+{
+    struct timespec time;
+
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    return time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+
+#define SAY(...) snprintf(answer + strlen(answer), LINE - strlen(answer), __VA_ARGS__)
+
+static int dial(const char *host)
+{
+    const struct sockaddr_in address = {
+        AF_INET, htons(PORT), {htonl(0x0a000000u + (unsigned)atoi(host + 1))}, {0}};
+    const int file = socket(AF_INET, SOCK_STREAM, 0);
+
+    if (connect(file, (const struct sockaddr *)&address, sizeof address) == 0)
+        return file;
+    close(file);
+    return -1;
+}
+
+/* Sends a line, and reads one into `answer`. */
+static bool exchange(int file, const char *request)
+{
+    size_t size = 0;
+
+    if (write(file, request, strlen(request)) < 0)
+        return false;
+    while (size == 0 || answer[size - 1] != '\n') {
+        const ssize_t got = read(file, answer + size, LINE - 1 - size);
+        if (got <= 0)
+            return false;
+        size += (size_t)got;
+    }
+    answer[size] = '\0';
+    return true;
+}
+
+static int invoke(void)
+{
+    char request[700];
+
+    for (int file = -1; fgets(request, sizeof request, stdin) != NULL;) {
+        if (file < 0 && (file = dial(strstr(request, "\"node\":\"") + 8)) < 0) {
+            puts("{\"type\":\"fail\",\"error\":\"no connection\"}");
+        } else if (exchange(file, request)) {
+            fputs(answer, stdout);
+        } else {
+            fputs("the connection is lost\n", stderr);
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/* ---- The data -------------------------------------------------------------------------------- */
+
+static void append(long key, long value)
+{
+    items[count++] = (struct item){key, value};
+    last_write = now_ms();
+    if (journal != NULL)
+        fprintf(journal, "%ld %ld\n", key, value);
+}
+
+static void list_say(long key, long until, long own_from)
+{
+    const char *before = "";
+
+    SAY("[");
+    for (long i = 0; i < count; i++) {
+        if (items[i].key == key && (i < until || i >= own_from)) {
+            SAY("%s%ld", before, items[i].value);
+            before = ",";
+        }
+    }
+    SAY("]");
+}
+
+static void register_do(const char *function, const char *value, long key)
+{
+    long at = count - 1, first, second;
+
+    while (at >= 0 && items[at].key != key)
+        at--;
+    if (*function == 'r') {
+        SAY(at < 0 ? "{\"type\":\"ok\",\"value\":null}" : "{\"type\":\"ok\",\"value\":%ld}",
+            at < 0 ? 0 : items[at].value);
+        return;
+    }
+    const bool compares = sscanf(value, "[%ld,%ld]", &first, &second) == 2;
+    const bool writes = !compares || (at >= 0 && items[at].value == first);
+    if (writes)
+        append(key, compares ? second : atol(value));
+    SAY("{\"type\":\"%s\"}", writes ? "ok" : "fail");
+}
+
+static void transaction_do(const char *value, long snapshot)
+{
+    const long before = count;
+    long key, element;
+
+    for (const char *at = value; (at = strstr(at + 1, "[\"append")) != NULL;) {
+        for (long i = snapshot; i < count; i++) {
+            if (items[i].key == atol(at + 10)) {
+                SAY("{\"type\":\"fail\",\"error\":\"conflict\"}");
+                return;
+            }
+        }
+    }
+    SAY("{\"type\":\"ok\",\"value\":[");
+    for (const char *at = value; (at = strstr(at + 1, "[\"")) != NULL;) {
+        SAY("%s", at == value + 1 ? "" : ",");
+        if (sscanf(at, "[\"append\",%ld,%ld", &key, &element) == 2) {
+            append(key, element);
+            SAY("[\"append\",%ld,%ld]", key, element);
+        } else {
+            SAY("[\"r\",%ld,", atol(at + 5));
+            list_say(atol(at + 5), snapshot, before);
+            SAY("]");
+        }
+    }
+    SAY("]}");
+}
+
+static void poll_do(long offset)
+{
+    if (has("compacts") && offset < count - 20) {
+        SAY("{\"type\":\"fail\",\"first\":%ld}", count - 20);
+        return;
+    }
+    SAY("{\"type\":\"ok\",\"value\":[");
+    for (long i = offset; i < count && i < offset + 50; i++)
+        SAY("%s[%ld,%ld]", i > offset ? "," : "", i, items[i].value);
+    SAY("]}");
+}
+
+/* The journal has a dequeue as the key 1. */
+static void dequeue_do(void)
+{
+    while (head < count && items[head].key != 0)
+        head++;
+    if (head == count) {
+        SAY("{\"type\":\"ok\",\"value\":null}");
+        return;
+    }
+    SAY("{\"type\":\"ok\",\"value\":%ld}", items[head].value);
+    append(1, ++head);
+}
+
+static void lock_do(const char *function, int file)
+{
+    if (*function == 'r') {
+        holder = holder == file ? -1 : holder;
+        SAY("{\"type\":\"ok\"}");
+    } else if (holder < 0 || (has("shares") && ++tokens % 5 == 0)) {
+        holder = file;
+        append(0, 0);
+        SAY(has("shares") ? "{\"type\":\"ok\"}" : "{\"type\":\"ok\",\"value\":%ld}", count);
+    } else {
+        SAY("{\"type\":\"fail\",\"error\":\"held\"}");
+    }
+}
+
+static void perform(const char *request, int file, long snapshot)
+{
+    const char *const function = request + 6, *const value = strstr(request, "\"value\":") + 8;
+
+    *answer = '\0';
+    if (has("register")) {
+        register_do(function, value, atol(strstr(request, "\"key\":") + 6));
+    } else if (has("list-append")) {
+        transaction_do(value, snapshot);
+    } else if (has("lock")) {
+        lock_do(function, file);
+    } else if (*function == 'p') {
+        poll_do(atol(value));
+    } else if (*function == 'd') {
+        dequeue_do();
+    } else if (*function == 'r') {
+        SAY("{\"type\":\"ok\",\"value\":");
+        list_say(0,
+                 count - (strstr(request, "\"n1\"") == NULL && has("lags") &&
+                          now_ms() < last_write + 10000),
+                 count);
+        SAY("}");
+    } else {
+        SAY("{\"type\":\"ok\",\"value\":%ld}", count);
+        append(0, atol(value));
+        if (has("repeats") && count % 5 == 0)
+            append(0, atol(value));
+    }
+    SAY("\n");
+    if (journal != NULL)
+        fflush(journal);
+}
+
+/* ---- Serving --------------------------------------------------------------------------------- */
+
+/* Returns false if the outcome is unknown. */
+static bool pass_on(struct connection *connection)
+{
+    static char question[700], cached[LINE];
+    static long cached_at;
+    const bool reads = strstr(connection->request, "\"read\"") != NULL;
+
+    if (reads && has("caches") && strcmp(question, connection->request) == 0 &&
+        now_ms() < cached_at + 500) {
+        strcpy(answer, cached);
+        return true;
+    }
+    if (has("standby") || (connection->upstream < 0 && (connection->upstream = dial("n1")) < 0)) {
+        strcpy(answer, "{\"type\":\"fail\",\"error\":\"no primary\"}\n");
+        return true;
+    }
+    if (!exchange(connection->upstream, connection->request))
+        return false;
+    if (reads) {
+        strcpy(question, connection->request);
+        strcpy(cached, answer);
+        cached_at = now_ms();
+    }
+    return true;
+}
+
+/* Returns false if the connection is to be closed. */
+static bool connection_serve(int number, bool primary)
+{
+    struct connection *const connection = &connections[number];
+
+    if (files[number].revents != 0) {
+        const ssize_t got = read(files[number].fd, connection->request + connection->size,
+                                 sizeof connection->request - 1 - connection->size);
+        if (got <= 0)
+            return false;
+        connection->request[connection->size += (size_t)got] = '\0';
+    }
+    if (connection->size == 0 || connection->request[connection->size - 1] != '\n')
+        return true;
+    if (primary && has("skews") && !connection->waits) {
+        connection->waits = true;
+        connection->snapshot = count;
+        connection->commits = now_ms() + 5;
+    }
+    if (connection->waits && now_ms() < connection->commits)
+        return true;
+    if (primary)
+        perform(connection->request, number, connection->waits ? connection->snapshot : count);
+    else if (!pass_on(connection))
+        return false;
+    connection->size = 0;
+    connection->waits = false;
+    return write(files[number].fd, answer, strlen(answer)) > 0;
+}
+
+static void journal_open(void)
+{
+    FILE *const old = fopen("journal", "r");
+
+    for (long key, value; old != NULL && fscanf(old, "%ld %ld", &key, &value) == 2;) {
+        append(key, value);
+        head = has("queue") && key == 1 ? value : head;
+    }
+    journal = fopen("journal", "a");
+}
+
+static int serve(void)
+{
+    const struct sockaddr_in address = {AF_INET, htons(PORT), {INADDR_ANY}, {0}};
+    const bool primary = strcmp(getenv("OCTO_NODE"), "1") == 0;
+    int used = 1;
+
+    if (!has("forgets"))
+        journal_open();
+    files[0] = (struct pollfd){socket(AF_INET, SOCK_STREAM, 0), POLLIN, 0};
+    setsockopt(files[0].fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    if (bind(files[0].fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
+        listen(files[0].fd, 64) != 0)
+        return 1;
+    for (bool waits = false; poll(files, (nfds_t)used, waits ? 1 : -1) >= 0;) {
+        int unused = used;
+        waits = false;
+        for (int i = used - 1; i > 0; i--) {
+            if (files[i].fd >= 0 && !connection_serve(i, primary)) {
+                close(files[i].fd);
+                if (connections[i].upstream >= 0)
+                    close(connections[i].upstream);
+                files[i].fd = -1;
+                holder = holder == i ? -1 : holder;
+            }
+            unused = files[i].fd < 0 ? i : unused;
+            waits |= files[i].fd >= 0 && connections[i].waits;
+        }
+        if (files[0].revents != 0 && unused < CONNECTIONS) {
+            files[unused] = (struct pollfd){accept(files[0].fd, NULL, NULL), POLLIN, 0};
+            connections[unused] = (struct connection){.upstream = -1};
+            used += unused == used;
+        }
+    }
+    return 1;
+}
+
+int main(int argc, char **argv)
+{
+    words = argv + 1;
+    signal(SIGPIPE, SIG_IGN);
+    return argc > 2 ? serve() : invoke();
+}
