@@ -82,6 +82,7 @@ kernel_sources = files(
   'ship/receiving.c',
   'ship/sending.c',
   'ship/ship.c',
+  'inspect/inspect.c',
   'snapshot/adopt.c',
   'snapshot/boot.c',
   'snapshot/codec.c',

@@ -91,6 +91,11 @@ enum octo_server_event_kind {
                          */
 
     OCTO_SERVER_DATAGRAM, /* A datagram has arrived at the UDP port for peers. */
+
+    /* A path no longer leads to the open directory or to one of its files. The host checks that
+     * with each sync, and reports it before the completion. It also checks at least once a second.
+     */
+    OCTO_SERVER_DISPLACED,
 };
 
 enum octo_call_kind {
@@ -129,7 +134,13 @@ struct octo_server_event {
             /* This may be NULL. Otherwise it outlives the process (kernel/event.h), and stays valid
              * until the next OPEN. */
             struct octo_apply_record *applying;
+            /* The host's inspection has found this data of a later release, unless it is NULL. */
+            const struct octo_unknown_format *unknown;
         } opened;
+        struct {
+            const char *file; /* This is a name in the directory, or "" for the directory. */
+            bool replaced;    /* Something else is at its path. */
+        } displaced;
         const struct octo_datagram *datagram;
         const struct octo_event *disk; /* This is the kernel's OCTO_EVENT_DISK. */
         struct {

@@ -35,6 +35,7 @@ if posixdisk_sources.length() > 0
     'system/clock.c',
     'system/device.c',
     'system/error_text.c',
+    'system/formats.c',
     'system/key_file.c',
     'system/keys.c',
     'system/listen.c',

@@ -404,6 +404,8 @@ if shim_sources.length() > 0
     suite: ['cli', 'timed'], kwargs: usual)
   faulty_machine = executable('octo-faulty-machine', 'cli/faulty_machine.c', dependencies: shim, c_args: strict,
     kwargs: plain)
+  test('directory', python, args: [runner, files('cli/test_directory.py'), octod, octoctl, octo_wal], suite: 'cli',
+    kwargs: usual)
   test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],

@@ -24,6 +24,7 @@ wal_tool_sources = files(
   'wal/directory.c',
   'wal/dump.c',
   'wal/explain.c',
+  'wal/formats.c',
   'wal/identity.c',
   'wal/judge.c',
   'wal/meaning.c',

@@ -31,6 +31,7 @@ if host_machine.system() == 'linux'
     'posixdisk_directory.c',
     'posixdisk_execute.c',
     'posixdisk_files.c',
+    'watch/watch.c',
   )
   posixdisk_lib = static_library('octo-posixdisk', posixdisk_sources, include_directories: root,
     c_args: strict + ['-D_GNU_SOURCE'], dependencies: threads)

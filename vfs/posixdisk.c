@@ -91,10 +91,17 @@ static void *thread_main(void *context)
     struct octo_posixdisk *disk = context;
     pthread_mutex_lock(&disk->queue_lock);
     for (;;) {
-        while (disk->todo.first == NULL && !disk->closing)
+        while (disk->todo.first == NULL && !disk->closing && !disk->watch.requested)
             pthread_cond_wait(&disk->submitted, &disk->queue_lock);
         if (disk->closing)
             break;
+        if (disk->watch.requested) {
+            disk->watch.requested = false;
+            pthread_mutex_unlock(&disk->queue_lock);
+            posixdisk_watch_all(disk);
+            pthread_mutex_lock(&disk->queue_lock);
+            continue;
+        }
         struct posixdisk_pending *pending = list_take(&disk->todo);
         pthread_mutex_unlock(&disk->queue_lock);
         posixdisk_execute(disk, pending);
@@ -149,7 +156,7 @@ enum octo_err octo_posixdisk_open(const char *directory,
         return OCTO_ERR_FULL;
     }
     made->calls = options->calls != NULL ? options->calls : &octo_posix_calls;
-    made->directory = made->lock = made->event = -1;
+    made->directory = made->lock = made->event = made->watch.origin = -1;
     made->direct_writes = options->direct;
     made->log_synced = options->log_synced;
     atomic_init(&made->direct_works, true);
@@ -157,7 +164,8 @@ enum octo_err octo_posixdisk_open(const char *directory,
     pthread_mutex_init(&made->queue_lock, NULL);
     pthread_cond_init(&made->submitted, NULL);
     enum octo_err err = posixdisk_directory_open(made, directory, options->create, why, why_bytes);
-    if (err == OCTO_ERR_OK && !(memory_take(made, pending_max) && threads_start(made, threads))) {
+    if (err == OCTO_ERR_OK && !(posixdisk_watch_begin(made, directory) &&
+                                memory_take(made, pending_max) && threads_start(made, threads))) {
         snprintf(why, why_bytes, "%s: out of memory, threads or file descriptors", directory);
         err = OCTO_ERR_FULL;
     }
@@ -193,6 +201,7 @@ void octo_posixdisk_close(struct octo_posixdisk *disk)
     if (disk->directory >= 0)
         close(disk->directory);
     posixdisk_unlock(disk); /* last: whoever gets it next finds nothing going on */
+    posixdisk_watch_end(disk);
     pthread_cond_destroy(&disk->submitted);
     pthread_mutex_destroy(&disk->queue_lock);
     pthread_mutex_destroy(&disk->files_lock);

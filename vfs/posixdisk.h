@@ -7,7 +7,7 @@
 #ifndef OCTO_VFS_POSIXDISK_H
 #define OCTO_VFS_POSIXDISK_H
 
-#include "vfs/vfs.h"
+#include "vfs/watch/watch.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -25,11 +25,27 @@
 /* Room for a file's name in the directory, its end included. */
 #define POSIXDISK_NAME_BYTES 32u
 
+#define POSIXDISK_LOCK_NAME "lock"
+
+struct posixdisk_inode {
+    uint64_t device, number;
+};
+
+struct posixdisk_watch {
+    char *path, *lock_path;
+    int origin; /* Relative paths start at this directory. It is -1 for absolute ones. */
+    struct posixdisk_inode directory, lock;
+    bool requested;     /* queue_lock protects this. */
+    atomic_bool failed; /* Once this is set, `found` does not change. */
+    struct octo_displacement found;
+};
+
 /* An open file. It goes with its name through a rename, and keeps what it means to the operations
  * that use it when the name is gone. */
 struct posixdisk_file {
     struct posixdisk_file *next; /* the one used before it */
     struct octo_file name;       /* of kind OCTO_FILE_NONE when it has none any more */
+    struct posixdisk_inode inode;
     int descriptor;
     int direct;       /* the same file with O_DIRECT; -1: not needed so far, or not to be had */
     uint32_t users;   /* operations */
@@ -73,6 +89,7 @@ struct octo_posixdisk {
     int directory;
     int lock;
     bool locked;
+    struct posixdisk_watch watch;
     int event;          /* eventfd: not 0 while `done` holds what the owner waits for */
     bool direct_writes; /* the options */
     bool log_synced;
@@ -109,6 +126,17 @@ enum octo_err posixdisk_directory_open(struct octo_posixdisk *disk, const char *
 
 /* posixdisk_unlock ends what it began, if it did. */
 void posixdisk_unlock(struct octo_posixdisk *disk);
+
+/* posixdisk_watch_begin follows posixdisk_directory_open, and returns false if memory or
+ * descriptors are exhausted. posixdisk_watch_end releases them in either case. */
+bool posixdisk_watch_begin(struct octo_posixdisk *disk, const char *path);
+void posixdisk_watch_end(struct octo_posixdisk *disk);
+bool posixdisk_inode_of(int descriptor, struct posixdisk_inode *inode);
+
+/* posixdisk_in_place checks the lock and a file that is in use, and returns false if any check has
+ * ever failed. posixdisk_watch_all checks the lock and all open files. */
+bool posixdisk_in_place(struct octo_posixdisk *disk, const struct posixdisk_file *file);
+void posixdisk_watch_all(struct octo_posixdisk *disk);
 
 /* posixdisk_name writes a file's name in the directory. */
 void posixdisk_name(struct octo_file file, char name[POSIXDISK_NAME_BYTES]);

@@ -14,8 +14,6 @@
 
 #include <linux/fs.h>
 
-#define LOCK_NAME "lock"
-
 /* ---- Names ----------------------------------------------------------------------------------- */
 
 /* Whether there are many files of the kind, told apart by their numbers. Of the others one with a
@@ -186,10 +184,11 @@ static enum octo_err refuse_locked(int lock, const char *path, char *why, size_t
 static enum octo_err lock_take(struct octo_posixdisk *disk, const char *path, char *why,
                                size_t why_bytes)
 {
-    disk->lock =
-        openat(disk->directory, LOCK_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    disk->lock = openat(disk->directory, POSIXDISK_LOCK_NAME,
+                        O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (disk->lock < 0)
-        return refuse(path, "cannot open its file `" LOCK_NAME "`: ", errno, why, why_bytes);
+        return refuse(path, "cannot open its file `" POSIXDISK_LOCK_NAME "`: ", errno, why,
+                      why_bytes);
     while (flock(disk->lock, LOCK_EX | LOCK_NB) != 0) {
         if (errno == EWOULDBLOCK)
             return refuse_locked(disk->lock, path, why, why_bytes);

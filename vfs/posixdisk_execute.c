@@ -214,6 +214,9 @@ static enum octo_err execute_on_file(struct octo_posixdisk *disk, struct posixdi
         changed = true;
         err = posixdisk_allocate(disk, file, op);
     }
+    if ((op->kind == OCTO_DISK_SYNC || posixdisk_log_write(disk, op)) &&
+        !posixdisk_in_place(disk, file))
+        err = OCTO_ERR_IO;
     posixdisk_file_release(disk, file, changed);
     /* The file is there, whatever the system says about what lies in it. */
     return err == OCTO_ERR_NOT_FOUND ? OCTO_ERR_IO : err;

@@ -59,12 +59,15 @@ static void take_out(struct octo_posixdisk *disk, const struct posixdisk_file *f
     disk->open_count--;
 }
 
-/* Closes the one that was not used for the longest time, of those that may be closed. */
+/* Closes the segment that was not used for the longest time, of those that may be closed. The other
+ * files are few, and stay open so that they are watched. */
 static void make_room(struct octo_posixdisk *disk)
 {
     struct posixdisk_file *oldest = NULL;
     for (struct posixdisk_file *file = disk->files; file != NULL; file = file->next) {
-        if (file->users == 0 && file->changes == file->synced)
+        const bool segment =
+            file->name.kind == OCTO_FILE_MAIN || file->name.kind == OCTO_FILE_RECOVERY;
+        if (segment && file->users == 0 && file->changes == file->synced)
             oldest = file;
     }
     if (oldest != NULL) {
@@ -92,13 +95,15 @@ static enum octo_err open_file(struct octo_posixdisk *disk, struct octo_file nam
     const int descriptor = open_in(disk, text, make ? O_CREAT : 0);
     if (descriptor < 0)
         return posixdisk_error(errno);
-    struct posixdisk_file *file = malloc(sizeof *file);
+    struct posixdisk_inode inode;
+    struct posixdisk_file *file =
+        posixdisk_inode_of(descriptor, &inode) ? malloc(sizeof *file) : NULL;
     if (file == NULL) {
         close(descriptor);
         return OCTO_ERR_IO;
     }
     *file = (struct posixdisk_file){
-        .next = disk->files, .name = name, .descriptor = descriptor, .direct = -1};
+        .next = disk->files, .name = name, .inode = inode, .descriptor = descriptor, .direct = -1};
     disk->files = file;
     disk->open_count++;
     *opened = file;

@@ -239,12 +239,19 @@ static bool restore_field(struct kv_restore *restore, struct piece *piece, uint3
     return true;
 }
 
+bool octo_kv_snapshot_unknown(const uint8_t *head)
+{
+    const uint32_t version = octo_get_u32(head + 4);
+
+    return octo_get_u32(head) == MAGIC && (version < VERSION_1 || version > VERSION_WATCHES);
+}
+
 static enum octo_err restore_header(struct kv_restore *restore, struct piece *piece)
 {
     if (!restore_field(restore, piece, AT_TOTALS, RESTORE_TOTALS))
         return OCTO_ERR_OK;
     const uint32_t version = octo_get_u32(restore->field + 4);
-    if (octo_get_u32(restore->field) != MAGIC || version < VERSION_1 || version > VERSION_WATCHES)
+    if (octo_get_u32(restore->field) != MAGIC || octo_kv_snapshot_unknown(restore->field))
         return OCTO_ERR_MALFORMED;
     restore->version = (uint8_t)version;
     return OCTO_ERR_OK;

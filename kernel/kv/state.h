@@ -36,4 +36,8 @@ enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_
 /* octo_kv_due tells the host when the next entry expires. */
 void octo_kv_due(struct octo_machine_context *context);
 
+/* octo_kv_snapshot_unknown returns true if these eight bytes start a snapshot of the store in a
+ * version that this code cannot read. */
+bool octo_kv_snapshot_unknown(const uint8_t *head);
+
 #endif

@@ -81,8 +81,8 @@ enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
         return OCTO_ERR_MALFORMED;
     if (octo_get_u64(at + HEADER_CHECKSUM) != header_checksum(at, cluster))
         return OCTO_ERR_CHECKSUM;
-    if (!all_zero(at + HEADER_VERSION + 1, 3))
-        return OCTO_ERR_MALFORMED;
+    if (!all_zero(at + HEADER_VERSION + 1, 3)) /* The checksum of version 1 leaves these out. */
+        return at[HEADER_VERSION] == 1 ? OCTO_ERR_MALFORMED : OCTO_ERR_VERSION;
     if (at[HEADER_VERSION] < OCTO_SNAPSHOT_VERSION_MIN ||
         at[HEADER_VERSION] > OCTO_SNAPSHOT_MEMBERS + OCTO_SNAPSHOT_VERSIONED)
         return OCTO_ERR_VERSION;
@@ -190,6 +190,28 @@ static enum octo_err block_open(const uint8_t *data, uint32_t stored, uint8_t *r
     return OCTO_ERR_OK;
 }
 
+bool octo_block_known(const uint8_t *at)
+{
+    return octo_get_u32(at + BLOCK_MAGIC) == OCTO_BLOCK_MAGIC && all_zero(at + BLOCK_ZERO, 8);
+}
+
+/* Only the checksum tells a later release's block from a damaged one. Stale bytes seldom have the
+ * right number, and block 0 of zeros has no stored bytes. */
+static enum octo_err unknown_decode(const uint8_t *at, uint32_t size, uint64_t seed,
+                                    struct octo_block *block)
+{
+    const uint32_t stored = octo_get_u32(at + BLOCK_STORED);
+
+    if (stored == 0 || stored > OCTO_BLOCK_RAW_MAX)
+        return OCTO_ERR_MALFORMED;
+    block->bytes = block_bytes(stored);
+    if (size < block->bytes)
+        return OCTO_ERR_TRUNCATED;
+    return octo_get_u64(at + BLOCK_CHECKSUM) == block_checksum(at, stored, seed)
+               ? OCTO_ERR_VERSION
+               : OCTO_ERR_MALFORMED;
+}
+
 enum octo_err octo_block_decode(const uint8_t *at, uint32_t size, uint32_t number, uint64_t seed,
                                 uint8_t *raw, struct octo_block *block)
 {
@@ -198,9 +220,11 @@ enum octo_err octo_block_decode(const uint8_t *at, uint32_t size, uint32_t numbe
         return OCTO_ERR_TRUNCATED;
     const uint32_t stored = octo_get_u32(at + BLOCK_STORED);
     const uint32_t raw_bytes = octo_get_u32(at + BLOCK_RAW);
-    if (octo_get_u32(at + BLOCK_MAGIC) != OCTO_BLOCK_MAGIC ||
-        octo_get_u32(at + BLOCK_NUMBER) != number || !all_zero(at + BLOCK_ZERO, 8) ||
-        !sizes_ok(stored, raw_bytes))
+    if (octo_get_u32(at + BLOCK_NUMBER) != number)
+        return OCTO_ERR_MALFORMED;
+    if (!octo_block_known(at))
+        return unknown_decode(at, size, seed, block);
+    if (!sizes_ok(stored, raw_bytes))
         return OCTO_ERR_MALFORMED;
     block->bytes = block_bytes(stored);
     block->raw = raw_bytes;

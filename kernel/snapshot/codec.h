@@ -59,10 +59,14 @@ struct octo_block {
     uint64_t raw_hash;
 };
 
+/* octo_block_known returns true if a block's header has the magic and zeros of this code. */
+bool octo_block_known(const uint8_t *at);
+
 /* octo_block_decode verifies block `number`, which begins at `at`, of a file with this seed; size
  * bytes are there. raw has room for OCTO_BLOCK_RAW_MAX bytes.
  *   TRUNCATED  more bytes are needed: block->bytes of them if it is not 0; never more than
  *              OCTO_BLOCK_BYTES_MAX
+ *   VERSION    the checksum matches, but this code does not know the kind of block
  *   CHECKSUM, MALFORMED  damaged; raw holds anything then */
 enum octo_err octo_block_decode(const uint8_t *at, uint32_t size, uint32_t number, uint64_t seed,
                                 uint8_t *raw, struct octo_block *block) OCTO_MUST_USE;

@@ -151,6 +151,8 @@ enum octo_scan_verdict octo_snapshot_scan_blocks(struct octo_snapshots *snapshot
         *err = octo_block_decode(at, scan->have, scan->block, scan->seed, snapshots->raw, &block);
         if (*err == OCTO_ERR_TRUNCATED)
             break;
+        if (*err == OCTO_ERR_VERSION)
+            return OCTO_SCAN_REFUSED;
         if (*err != OCTO_ERR_OK) {
             *err = OCTO_ERR_OK;
             return damage(snapshots);

@@ -271,6 +271,10 @@ static void vote_read(struct octo_wal *wal, struct octo_step *step)
         vote_want(wal);
         return;
     }
+    if (err == OCTO_ERR_VERSION) {
+        octo_wal_fail(wal, err);
+        return;
+    }
     wal->boot.in_use = octo_wal_votes_newest(wal) >= GENERATION_IN_USE;
     if (!wal->boot.identified) {
         if (!wal->boot.format || wal->boot.in_use)

@@ -21,7 +21,8 @@ static bool record_brought(const struct octo_wal *wal, const struct wal_reader *
         const uint64_t seed = wal_record_seed(wal, octo_segment_place(reader->file.number, at));
         struct octo_record record;
         uint64_t needed;
-        if (octo_record_parse(bytes, end - at, seed, &record, &needed) == OCTO_ERR_OK)
+        const enum octo_err err = octo_record_parse(bytes, end - at, seed, &record, &needed);
+        if (err == OCTO_ERR_OK || err == OCTO_ERR_VERSION)
             return true;
     }
     return false;

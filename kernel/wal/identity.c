@@ -46,8 +46,7 @@ static bool zeros(const uint8_t *at, uint32_t size)
     return true;
 }
 
-/* The bytes are an identity that was written whole. */
-static enum octo_err identity_valid(const uint8_t *at, uint32_t size)
+enum octo_err octo_identity_valid(const uint8_t *at, uint32_t size)
 {
     if (size < OCTO_IDENTITY_OLD_BYTES || octo_get_u32(at + AT_MAGIC) != OCTO_IDENTITY_MAGIC)
         return OCTO_ERR_UNFORMATTED;
@@ -67,7 +66,7 @@ static enum octo_err identity_valid(const uint8_t *at, uint32_t size)
 enum octo_err octo_identity_check(const uint8_t *at, uint32_t size,
                                   const struct octo_config *config, struct octo_identity *identity)
 {
-    const enum octo_err err = identity_valid(at, size);
+    const enum octo_err err = octo_identity_valid(at, size);
 
     *identity =
         (struct octo_identity){.sector = config->sector_bytes, .limits = octo_limits_of(config)};

@@ -24,6 +24,7 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
         const enum octo_err err =
             octo_record_parse(bytes, scan->filled - in, seed, record, &needed);
         more = more || err == OCTO_ERR_TRUNCATED;
+        look->unknown = look->unknown || err == OCTO_ERR_VERSION;
         /* The other copy is compared, which is cheaper than a second checksum. */
         if (err == OCTO_ERR_OK) {
             look->topics = topics_agree(scan, in, needed) ? WAL_BOTH : 1u << topic;

@@ -108,16 +108,20 @@ static bool payload_ok(uint8_t kind, uint32_t size)
     return false;
 }
 
-/* The fields that can be judged before the checksum: they say how far it reaches. */
-static bool fields_ok(const uint8_t *at)
+static bool numbers_ok(const uint8_t *at)
+{
+    return octo_get_u64(at + AT_SEQUENCE) <= OCTO_FORMAT_NUMBER_MAX &&
+           octo_get_u64(at + AT_INDEX) <= OCTO_FORMAT_NUMBER_MAX &&
+           octo_get_u64(at + AT_TERM) <= OCTO_FORMAT_NUMBER_MAX;
+}
+
+/* Whether this code writes records with such a header. */
+static bool layout_known(const uint8_t *at)
 {
     const uint32_t size = octo_get_u32(at + AT_SIZE);
 
-    if (octo_get_u64(at + AT_SEQUENCE) > OCTO_FORMAT_NUMBER_MAX ||
-        octo_get_u64(at + AT_INDEX) > OCTO_FORMAT_NUMBER_MAX ||
-        octo_get_u64(at + AT_TERM) > OCTO_FORMAT_NUMBER_MAX)
+    if (at[AT_VERSION] != OCTO_RECORD_VERSION)
         return false;
-
     if (at[AT_ZERO] != 0 || octo_get_u32(at + AT_ZERO_TOO) != 0)
         return false;
     if (at[AT_TYPE] < OCTO_RECORD_ENTRY || at[AT_TYPE] > OCTO_RECORD_CUT)
@@ -125,6 +129,37 @@ static bool fields_ok(const uint8_t *at)
     if (at[AT_TYPE] != OCTO_RECORD_ENTRY)
         return at[AT_KIND] == 0 && size == 0;
     return payload_ok(at[AT_KIND], size);
+}
+
+const char *octo_record_unknown_field(const uint8_t *at, uint32_t *value)
+{
+    *value = at[AT_VERSION];
+    if (*value != OCTO_RECORD_VERSION)
+        return "record version";
+    *value = at[AT_TYPE];
+    if (*value < OCTO_RECORD_ENTRY || *value > OCTO_RECORD_CUT)
+        return "record type";
+    *value = at[AT_KIND];
+    if (at[AT_TYPE] == OCTO_RECORD_ENTRY &&
+        (*value < OCTO_ENTRY_NOOP || *value > OCTO_ENTRY_VERSION))
+        return "entry kind";
+    return NULL;
+}
+
+/* Only the checksum tells a later release's record from a damaged one. Every version keeps it and
+ * the size where they are. A size that does not suit a known kind is not worth another read. */
+__attribute__((noinline)) static enum octo_err unknown_parse(const uint8_t *at, uint64_t available,
+                                                             uint64_t seed, uint64_t *needed)
+{
+    const uint32_t size = octo_get_u32(at + AT_SIZE);
+    uint32_t value;
+
+    *needed = (uint64_t)OCTO_RECORD_HEADER_BYTES + size;
+    if (*needed > available)
+        return octo_record_unknown_field(at, &value) != NULL ? OCTO_ERR_TRUNCATED
+                                                             : OCTO_ERR_MALFORMED;
+    return octo_get_u64(at + AT_CHECKSUM) == checksum(at, size, seed) ? OCTO_ERR_VERSION
+                                                                      : OCTO_ERR_MALFORMED;
 }
 
 enum octo_err octo_record_parse(const uint8_t *at, uint64_t available, uint64_t seed,
@@ -136,9 +171,9 @@ enum octo_err octo_record_parse(const uint8_t *at, uint64_t available, uint64_t 
         return OCTO_ERR_MALFORMED;
     if (available < OCTO_RECORD_HEADER_BYTES)
         return OCTO_ERR_TRUNCATED;
-    if (at[AT_VERSION] != OCTO_RECORD_VERSION)
-        return OCTO_ERR_VERSION;
-    if (!fields_ok(at))
+    if (!layout_known(at))
+        return unknown_parse(at, available, seed, needed);
+    if (!numbers_ok(at))
         return OCTO_ERR_MALFORMED;
 
     const uint32_t size = octo_get_u32(at + AT_SIZE);

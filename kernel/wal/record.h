@@ -52,11 +52,15 @@ void octo_record_view(const uint8_t *at, struct octo_record *record);
 /* octo_record_parse verifies the record at `at`, of which available bytes can be seen, and fills
  * record; its command points into at. Untrusted input. The padding need not be in sight.
  *   MALFORMED  no record begins here, or a field is not as the format says
- *   VERSION    a record of a version that this code does not know
+ *   VERSION    the checksum matches, but this code does not know the version, kind or layout
  *   TRUNCATED  may be valid, but does not end within available; *needed is the length to show
  *   CHECKSUM   looks like a record and is damaged */
 enum octo_err octo_record_parse(const uint8_t *at, uint64_t available, uint64_t seed,
                                 struct octo_record *record, uint64_t *needed) OCTO_MUST_USE;
+
+/* octo_record_unknown_field names the version, type or entry kind in a record's header if this code
+ * does not know it, and stores its value. Otherwise it returns NULL. */
+const char *octo_record_unknown_field(const uint8_t *at, uint32_t *value);
 
 /* octo_record_entry is the log entry that an ENTRY record holds; its chain is left to
  * octo_log_append. */

@@ -212,6 +212,10 @@ __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
         }
         struct octo_record record;
         const struct wal_look look = octo_wal_look(wal, &record);
+        if (look.unknown) {
+            octo_wal_fail(wal, OCTO_ERR_VERSION);
+            break;
+        }
         if (look.more && octo_wal_window_widen(wal))
             continue;
         if (look.more && wal_sector_start(wal, scan->at) > scan->base)

@@ -34,6 +34,7 @@ void octo_wal_window_take(struct octo_wal *wal);
 struct wal_look {
     uint32_t topics;     /* that hold the record; 0 if none does */
     bool more;           /* none does, perhaps because the window ends too early */
+    bool unknown;        /* a copy has a record of a later release there */
     bool damaged;        /* none does, and the topics differ: a record may have come to harm */
     uint64_t stray_end;  /* of the last record that begins further on in the sector; 0: none does */
     octo_sequence stray; /* the highest one of an entry among those; 0: none is */

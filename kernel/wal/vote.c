@@ -105,6 +105,51 @@ static bool slot_parse(const struct octo_wal *wal, const uint8_t *at, uint32_t s
            ballot->generation <= OCTO_FORMAT_NUMBER_MAX && ballot->term <= OCTO_FORMAT_NUMBER_MAX;
 }
 
+static bool verifies(const uint8_t *at, uint64_t seed)
+{
+    return octo_get_u32(at + AT_MAGIC) == OCTO_VOTE_MAGIC &&
+           octo_get_u64(at + AT_CHECKSUM) ==
+               octo_hash(at + AT_GENERATION, OCTO_VOTE_BYTES - AT_GENERATION, seed);
+}
+
+/* The checksum of version 1 leaves out the version, so one flipped bit looks like a later version.
+ * That is believed only if both copies agree, or if the first eight bytes are in the seed. */
+const uint8_t *octo_vote_pair_unknown(const struct wal_vote_pair *pair)
+{
+    const uint8_t *const *copies = pair->copies;
+    uint32_t suspects = 0;
+
+    for (uint32_t copy = 0; copy < 2; copy++) {
+        const uint8_t *at = copies[copy];
+        const bool marked = at[AT_VERSION] != OCTO_VOTE_VERSION || octo_get_u16(at + AT_ZERO) != 0;
+        const bool extended =
+            octo_get_u32(at + AT_ZERO_TOO) != 0 || octo_get_u64(at + AT_ZERO_TOO + 4) != 0;
+        if ((marked && verifies(at, pair->seeds[copy] ^ octo_get_u64(at))) ||
+            (extended && verifies(at, pair->seeds[copy])))
+            return at;
+        suspects += marked && verifies(at, pair->seeds[copy]);
+    }
+    return suspects == 2 && copies[0][AT_VERSION] == copies[1][AT_VERSION] ? copies[0] : NULL;
+}
+
+static bool pairs_unknown(const struct octo_wal *wal, uint32_t spacing, uint32_t size)
+{
+    for (uint32_t first = 0; first < OCTO_VOTE_SLOTS; first += 2) {
+        struct wal_vote_pair pair;
+        for (uint32_t copy = 0; copy < 2; copy++) {
+            const uint64_t offset = (uint64_t)(first + copy) * spacing;
+            if (offset + OCTO_VOTE_BYTES > size)
+                return false;
+            pair.copies[copy] = wal->votes.buffer + offset;
+            pair.seeds[copy] = octo_format_seed(wal->config.cluster_id, wal->config.node_id,
+                                                OCTO_FILE_VOTE, offset);
+        }
+        if (octo_vote_pair_unknown(&pair) != NULL)
+            return true;
+    }
+    return false;
+}
+
 void octo_wal_votes_format(struct octo_wal *wal)
 {
     struct wal_votes *votes = &wal->votes;
@@ -241,6 +286,8 @@ enum octo_err octo_wal_votes_read(struct octo_wal *wal, struct octo_step *step, 
         pair_judge(votes, step, pair, &slots);
     if (newest != OCTO_VOTE_SLOTS)
         newest_take(votes, &slots, newest);
+    if (pairs_unknown(wal, wal->config.sector_bytes, size) || pairs_unknown(wal, wal->grain, size))
+        return OCTO_ERR_VERSION;
     for (uint32_t pair = 0; pair < 2; pair++) {
         if (newest_of(&slots, 2 * pair, 2) == OCTO_VOTE_SLOTS)
             return OCTO_ERR_VOTE_UNKNOWN;

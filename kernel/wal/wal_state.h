@@ -578,9 +578,18 @@ bool octo_wal_fill_move(struct octo_wal *wal, struct octo_step *step, struct wal
 void octo_wal_votes_format(struct octo_wal *wal);
 
 /* octo_wal_votes_read takes `size` bytes of the vote file, in the buffer. VOTE_UNKNOWN if both
- * copies of a pair are damaged; the newest valid generation, if any, is known even then. */
+ * copies of a pair are damaged; the newest valid generation, if any, is known even then. VERSION if
+ * a later release has written a pair. */
 enum octo_err octo_wal_votes_read(struct octo_wal *wal, struct octo_step *step,
                                   uint32_t size) OCTO_MUST_USE;
+
+struct wal_vote_pair {
+    const uint8_t *copies[2]; /* Each has OCTO_VOTE_BYTES. */
+    uint64_t seeds[2];        /* These are the format seeds of their places. */
+};
+
+/* octo_vote_pair_unknown returns a copy that a later release has written, or NULL. */
+const uint8_t *octo_vote_pair_unknown(const struct wal_vote_pair *pair);
 
 /* octo_wal_votes_respace puts what was read into the buffer as a file with a sector of the
  * configuration for each slot. */
@@ -600,6 +609,9 @@ void octo_wal_votes_check(const struct octo_wal *wal);
 /* octo_identity_encode fills sector_bytes at `at`. */
 void octo_identity_encode(uint8_t *at, const struct octo_config *config,
                           const struct octo_identity *identity);
+
+/* octo_identity_valid returns OK for an intact identity, and else UNFORMATTED or VERSION. */
+enum octo_err octo_identity_valid(const uint8_t *at, uint32_t size) OCTO_MUST_USE;
 
 /* octo_identity_check judges the size bytes of an identity file.
  *   UNFORMATTED  there is no valid identity

@@ -287,6 +287,8 @@ static enum octo_err stopped_take(const struct octo_storage *storage, const char
     copy_remove(storage, copy.text); /* A command that was killed may have left one. */
     err = octo_directory_complete(storage, directory);
     if (err == OCTO_ERR_OK)
+        err = octo_directory_known(storage, directory);
+    if (err == OCTO_ERR_OK)
         err = copy_make(&stopped);
     if (err == OCTO_ERR_OK)
         err = copy_run(&stopped);

@@ -69,6 +69,8 @@ struct octo_storage_calls {
 
     /* If this is set, it is called after each step of a kernel, which it may inspect. */
     void (*stepped)(void *context, const struct octo_node *node);
+    /* If this is set, it inspects a directory for data of a later release, and fills *unknown. */
+    void (*inspect)(void *context, const char *directory, struct octo_unknown_format *unknown);
 };
 
 /* This is what one command works with. */

@@ -3,6 +3,7 @@
 #define MAGIC        0x4b54434fu /* "OCTK" */
 #define VERSION      1u
 #define HEADER_BYTES 96u
+#define NEWER        "the backup was made by a newer version: use its octoctl"
 #define ATTEMPTS     10u /* A running node may recycle a snapshot while it is being copied. */
 
 #define SNAPSHOT_PREFIX   "snapshot-"
@@ -46,7 +47,7 @@ static const char *header_decode(struct octo_backup_file *backup, enum octo_err 
         return "the backup is damaged in its first bytes";
     *err = OCTO_ERR_VERSION;
     if (header[AT_VERSION] != VERSION)
-        return "the backup was made by a newer version: use its octoctl";
+        return NEWER;
     backup->told = (struct octo_shim_backup){
         .cluster = octo_get_u64(header + AT_CLUSTER),
         .node = octo_get_u32(header + AT_NODE),
@@ -87,12 +88,47 @@ static const char *snapshot_verify(struct octo_backup_file *backup, enum octo_er
     return *err == OCTO_ERR_OK ? NULL : "the snapshot in the backup is damaged";
 }
 
+static uint32_t snapshot_read(void *context, struct octo_file file, uint64_t offset, uint8_t *bytes,
+                              uint32_t size)
+{
+    const struct octo_backup_file *backup = context;
+    const uint64_t end = backup->size - HEADER_BYTES;
+
+    (void)file;
+    if (offset >= end)
+        return 0;
+    size = (uint32_t)octo_min_u64(size, end - offset);
+    memcpy(bytes, backup->snapshot + offset, size);
+    return size;
+}
+
+/* The header has been decoded. */
+static struct octo_unknown_format snapshot_inspect(struct octo_backup_file *backup)
+{
+    struct octo_inspection inspection = {.context = backup,
+                                         .read = snapshot_read,
+                                         .buffer = backup->work,
+                                         .buffer_bytes = (uint32_t)octo_adopt_bytes(),
+                                         .cluster = backup->told.cluster};
+
+    octo_inspect_file(&inspection, (struct octo_file){OCTO_FILE_SNAPSHOT, 1});
+    return inspection.unknown;
+}
+
 static enum octo_err verify(const struct octo_storage *storage, const char *file,
                             struct octo_backup_file *backup)
 {
     enum octo_err err;
     const char *defect = header_decode(backup, &err);
 
+    if (err == OCTO_ERR_VERSION)
+        return octo_storage_fail(storage, err, "%s: %s (unknown backup version %u)", file, defect,
+                                 backup->bytes[AT_VERSION]);
+    const struct octo_unknown_format unknown =
+        defect == NULL ? snapshot_inspect(backup) : (struct octo_unknown_format){.field = NULL};
+    if (unknown.field != NULL)
+        return octo_storage_fail(storage, OCTO_ERR_VERSION, "%s: " NEWER " (unknown %s %u)", file,
+                                 unknown.field, unknown.value);
     if (defect == NULL)
         defect = snapshot_verify(backup, &err);
     return defect == NULL ? OCTO_ERR_OK : octo_storage_fail(storage, err, "%s: %s", file, defect);

@@ -75,6 +75,19 @@ enum octo_err octo_directory_complete(const struct octo_storage *storage, const 
                              "%s: octoctl restore has not ended there: run it again", directory);
 }
 
+enum octo_err octo_directory_known(const struct octo_storage *storage, const char *directory)
+{
+    struct octo_unknown_format unknown = {.field = NULL};
+    char text[OCTO_HALT_TEXT_BYTES];
+
+    if (storage->calls->inspect != NULL)
+        storage->calls->inspect(storage->context, directory, &unknown);
+    if (unknown.field == NULL)
+        return OCTO_ERR_OK;
+    return octo_storage_fail(storage, OCTO_ERR_VERSION, "%s: %s. Use the octoctl of that version.",
+                             directory, octo_halt_of_format(&unknown, text).happened);
+}
+
 /* ---- The state machine ----------------------------------------------------------------------- */
 
 /* A directory without the file has the key-value store. */

@@ -51,4 +51,9 @@ uint64_t octo_restored_cluster(uint64_t cluster_id, uint64_t origin);
 /* octo_cluster_matches returns true if settings with `cluster_id` fit a node of `cluster`. */
 bool octo_cluster_matches(uint64_t cluster, uint64_t cluster_id);
 
+/* octo_directory_known returns VERSION, and describes it, if a later release has used the
+ * directory. */
+enum octo_err octo_directory_known(const struct octo_storage *storage,
+                                   const char *directory) OCTO_MUST_USE;
+
 #endif

@@ -48,7 +48,10 @@ enum octo_err octo_runner_open(struct octo_runner *runner, bool create)
     enum octo_err err = storage->calls->disk_open(storage->context, runner->directory, create);
     if (err != OCTO_ERR_OK)
         return octo_storage_fail(storage, err, "%s", storage->calls->error(storage->context));
-    err = memory_take(runner);
+    if (create) /* Otherwise the directory is a copy of one that was inspected. */
+        err = octo_directory_known(storage, runner->directory);
+    if (err == OCTO_ERR_OK)
+        err = memory_take(runner);
     if (err == OCTO_ERR_OK)
         err = octo_directory_machine(storage, runner->directory, runner->effects.machine, create);
     if (err != OCTO_ERR_OK)

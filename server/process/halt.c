@@ -120,3 +120,37 @@ void octo_halt_name_versions(struct octo_halt *halt, const struct octo_node *nod
         versions.needed, machine->name, machine->version);
     halt->happened = text;
 }
+
+struct octo_halt octo_halt_of_format(const struct octo_unknown_format *unknown,
+                                     char text[OCTO_HALT_TEXT_BYTES])
+{
+#define KIND_TEXT(name, value, word) [value] = (word),
+    static const char *const kinds[] = {OCTO_FILES(KIND_TEXT)};
+#undef KIND_TEXT
+    struct octo_halt halt = octo_halt_explain(OCTO_ERR_VERSION);
+    char number[16] = "";
+
+    octo_assert(unknown->field != NULL);
+    if (unknown->file.number != 0)
+        (void)snprintf(number, sizeof number, "-%010u", unknown->file.number);
+    (void)snprintf(text, OCTO_HALT_TEXT_BYTES, "%s: unknown %s %u in %s%s at byte %llu",
+                   halt.happened, unknown->field, unknown->value, kinds[unknown->file.kind], number,
+                   (unsigned long long)unknown->offset);
+    halt.happened = text;
+    return halt;
+}
+
+/* A restart would take whatever is at the path now, which may be an older copy or empty. */
+struct octo_halt octo_halt_of_displacement(const char *file, bool replaced,
+                                           char text[OCTO_HALT_TEXT_BYTES])
+{
+    (void)snprintf(text, OCTO_HALT_TEXT_BYTES, "the %s%s was %s while the node ran",
+                   file[0] != '\0' ? "file " : "directory", file,
+                   replaced ? "replaced or unmounted" : "removed, renamed or unmounted");
+    return (struct octo_halt){
+        text,
+        "Put the original back or mount its volume, and start the node. If the original is gone, "
+        "octo-wal explain DIRECTORY says whether the node can start without it. If it cannot, "
+        "replace the node. Never start it on a copy.",
+        false};
+}

@@ -2,7 +2,7 @@
 #ifndef OCTO_SERVER_PROCESS_HALT_H
 #define OCTO_SERVER_PROCESS_HALT_H
 
-#include "kernel/kernel.h"
+#include "kernel/inspect/inspect.h"
 
 struct octo_halt {
     const char *happened; /* in words that need no knowledge of Octo's inside */
@@ -19,5 +19,13 @@ struct octo_halt octo_halt_explain(enum octo_err reason);
  * description with both versions to `text`, and points halt->happened to it. */
 void octo_halt_name_versions(struct octo_halt *halt, const struct octo_node *node,
                              const struct octo_machine *machine, char text[OCTO_HALT_TEXT_BYTES]);
+
+/* octo_halt_of_format explains a halt on data of a later release. Its description is in `text`. */
+struct octo_halt octo_halt_of_format(const struct octo_unknown_format *unknown,
+                                     char text[OCTO_HALT_TEXT_BYTES]);
+
+/* octo_halt_of_displacement explains the event DISPLACED of server/server.h in the same way. */
+struct octo_halt octo_halt_of_displacement(const char *file, bool replaced,
+                                           char text[OCTO_HALT_TEXT_BYTES]);
 
 #endif

@@ -56,6 +56,10 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         return OCTO_ERR_RANGE;
     }
     commit_file_load(server, event->opened.commit);
+    if (event->opened.unknown != NULL) { /* The kernel then halts before its first operation. */
+        server->lifecycle.unknown = *event->opened.unknown;
+        server->commit_file.saved.halt = OCTO_ERR_VERSION;
+    }
     if (server_kernel_boot(server, event->opened.applying))
         return OCTO_ERR_OK;
     (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the system has no %zu MiB of memory for the node",
@@ -98,12 +102,38 @@ static void restart_schedule(struct octo_server *server)
         octo_min_u64(2 * lifecycle->restart_pause, server->sizes.restart_pause_max_ns);
 }
 
+/* Logs the halt, and exits unless a restart can help. */
+static void halt_report(struct octo_server *server, const struct octo_halt *halt)
+{
+    struct server_lifecycle *lifecycle = &server->lifecycle;
+    const char *directory = server->options.directory;
+    char text[OCTO_LOG_QUOTE_BYTES];
+
+    lifecycle->halt_reason = server->kernel.halted;
+    lifecycle->halt_wall = server->wall;
+    server_log(server, OCTO_SHIM_ERROR, "halted", "directory=%s reason=\"%s\" do=\"%s\" restart=%s",
+               octo_log_quote(directory, strlen(directory), text), halt->happened, halt->todo,
+               halt->again ? "\"by itself\"" : "no");
+    if (halt->again)
+        return;
+    (void)snprintf(text, sizeof text, "%s: %s. %s", directory, halt->happened, halt->todo);
+    server_exit(server, OCTO_EXIT_HALTED, lifecycle->halt_reason, text);
+}
+
+void server_displaced(struct octo_server *server, const struct octo_server_event *event)
+{
+    char happened[OCTO_HALT_TEXT_BYTES];
+    const struct octo_halt halt =
+        octo_halt_of_displacement(event->displaced.file, event->displaced.replaced, happened);
+
+    server->kernel.halted = OCTO_ERR_NOT_FOUND;
+    halt_report(server, &halt);
+}
+
 static void halted(struct octo_server *server)
 {
     struct server_lifecycle *lifecycle = &server->lifecycle;
     struct octo_halt halt = octo_halt_explain(server->kernel.halted);
-    const char *directory = server->options.directory;
-    char text[OCTO_LOG_QUOTE_BYTES];
     char happened[OCTO_HALT_TEXT_BYTES];
 
     octo_assert(server->kernel.halted != OCTO_ERR_OK);
@@ -114,16 +144,11 @@ static void halted(struct octo_server *server)
                        (unsigned long long)server->commit_file.saved.halt_index);
         halt.happened = happened;
     }
-    lifecycle->halt_reason = server->kernel.halted;
-    lifecycle->halt_wall = server->wall;
-    server_log(server, OCTO_SHIM_ERROR, "halted", "directory=%s reason=\"%s\" do=\"%s\" restart=%s",
-               octo_log_quote(directory, strlen(directory), text), halt.happened, halt.todo,
-               halt.again ? "\"by itself\"" : "no");
-    if (!halt.again) {
-        (void)snprintf(text, sizeof text, "%s: %s. %s", directory, halt.happened, halt.todo);
-        server_exit(server, OCTO_EXIT_HALTED, lifecycle->halt_reason, text);
+    if (lifecycle->unknown.field != NULL)
+        halt = octo_halt_of_format(&lifecycle->unknown, happened);
+    halt_report(server, &halt);
+    if (!halt.again)
         return;
-    }
     /* A kernel that ran for long has met a new problem, which starts with the shortest pause. */
     if (server->now - server->kernel.booted > server->sizes.restart_pause_max_ns)
         lifecycle->restart_pause = server->sizes.restart_pause_ns;

@@ -247,6 +247,9 @@ static bool dispatch(struct octo_server *server, const struct octo_server_event 
     case OCTO_SERVER_DISK_DONE:
         server_disk_done(server, event->disk);
         break;
+    case OCTO_SERVER_DISPLACED:
+        server_displaced(server, event);
+        break;
     case OCTO_SERVER_LISTENING:
         server_port_listening(server, event);
         break;

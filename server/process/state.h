@@ -40,7 +40,8 @@ struct server_lifecycle {
     octo_time_ns stop_by;
     enum octo_err halt_reason; /* This describes the last halt. It is OK if there was none. */
     octo_time_ns halt_wall;
-    octo_time_ns restart_at; /* This is OCTO_NEVER unless a restart is due. */
+    struct octo_unknown_format unknown; /* The last OPEN has found this. */
+    octo_time_ns restart_at;            /* This is OCTO_NEVER unless a restart is due. */
     octo_time_ns restart_pause;
     uint32_t restarts;
 };
@@ -163,6 +164,7 @@ octo_time_ns server_deadline(const struct octo_server *server);
 
 void server_start(struct octo_server *server);
 void server_opened(struct octo_server *server, const struct octo_server_event *event);
+void server_displaced(struct octo_server *server, const struct octo_server_event *event);
 void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
                  const char *why);
 void server_stop(struct octo_server *server, const char *why);

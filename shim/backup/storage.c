@@ -1,6 +1,7 @@
 #include "shim/backup/storage.h"
 #include "shim/shim.h"
 #include "shim/system/clock.h"
+#include "shim/system/formats.h"
 #include "shim/system/pages.h"
 
 #include <dirent.h>
@@ -14,7 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define COPY_BYTES_MAX (2u << 20)
+#define COPY_BYTES_MAX   (2u << 20)
+#define RECORD_BYTES_MAX (65u << 20) /* No configuration allows a longer log record. */
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
@@ -274,6 +276,12 @@ static uint64_t on_random(void *context)
     return getentropy(&random, sizeof random) == 0 ? random : octo_mix(octo_clock_wall());
 }
 
+static void on_inspect(void *context, const char *directory, struct octo_unknown_format *unknown)
+{
+    (void)context;
+    octo_formats_inspect(directory, RECORD_BYTES_MAX, unknown);
+}
+
 const struct octo_storage *octo_system_storage(struct octo_system_storage *system, char *why,
                                                size_t why_bytes)
 {
@@ -301,6 +309,7 @@ const struct octo_storage *octo_system_storage(struct octo_system_storage *syste
         .now = on_now,
         .wall = on_wall,
         .random = on_random,
+        .inspect = on_inspect,
     };
 
     *system = (struct octo_system_storage){

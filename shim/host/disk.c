@@ -3,15 +3,41 @@
 #include "shim/host/apply_record.h"
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
+#include "shim/system/formats.h"
 #include "shim/system/log.h"
+#include "vfs/watch/watch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #define PENDING_MAX     1024u
 #define THREADS         12u  /* This covers all batches of both log copies, and the other files. */
 #define COMPLETIONS_MAX 256u /* After this many in a row, the loop polls its sockets. */
 #define DRAIN_NS        OCTO_SECOND
+#define WATCH_MS        400u /* One tick requests a check of the directory, and the next has its result. \
+                              */
+
+static void displacement_report(struct octo_host *host)
+{
+    const struct octo_displacement *found = octo_watch_result(host->disk);
+
+    if (found == NULL || host->ended)
+        return;
+    struct octo_server_event event = {.kind = OCTO_SERVER_DISPLACED,
+                                      .displaced = {found->file, found->replaced}};
+    (void)octo_host_step(host, &event);
+}
+
+static void on_watch(uv_timer_t *timer)
+{
+    struct octo_host *host = timer->loop->data;
+
+    if (host->disk == NULL)
+        return;
+    octo_watch_request(host->disk);
+    displacement_report(host);
+}
 
 bool octo_host_disk_poll(struct octo_host *host)
 {
@@ -22,6 +48,7 @@ bool octo_host_disk_poll(struct octo_host *host)
            octo_posixdisk_wait(host->disk, 0, &completion)) {
         struct octo_server_event event = {.kind = OCTO_SERVER_DISK_DONE, .disk = &completion};
         host->disk_pending--;
+        displacement_report(host);
         (void)octo_host_step(host, &event);
         count++;
     }
@@ -44,11 +71,40 @@ static void disk_release(struct octo_host *host)
 {
     if (host->disk_poll != NULL)
         uv_close((uv_handle_t *)host->disk_poll, on_closed);
-    octo_apply_record_unmap(host->options.directory, host->applying);
+    /* The paths of a displaced directory may lead to the files of another process. */
+    const bool displaced = host->disk != NULL && octo_watch_result(host->disk) != NULL;
+    if (!displaced)
+        octo_apply_record_unmap(host->options.directory, host->applying);
+    else if (host->applying != NULL)
+        (void)munmap(host->applying, sizeof *host->applying);
+    host->pid_written = host->pid_written && !displaced;
     host->applying = NULL;
     octo_posixdisk_close(host->disk);
     host->disk_poll = NULL;
     host->disk = NULL;
+}
+
+static struct octo_apply_record *apply_record_open(struct octo_host *host)
+{
+    host->applying = octo_apply_record_map(host->options.directory);
+    if (host->applying == NULL)
+        octo_log(OCTO_SHIM_WARNING, "not-recording",
+                 "file=" OCTO_APPLY_FILE " why=\"it cannot be "
+                 "written or mapped, so an entry that crashes this process will not be named\"");
+    return host->applying;
+}
+
+static void handles_start(struct octo_host *host)
+{
+    const int error =
+        uv_poll_init(&host->loop, host->disk_poll, octo_posixdisk_descriptor(host->disk));
+
+    octo_assert(error == 0);
+    (void)uv_poll_start(host->disk_poll, UV_READABLE, on_readable);
+    if (host->disk_watch.loop != NULL) /* The timer runs on from an earlier OPEN. */
+        return;
+    (void)uv_timer_init(&host->loop, &host->disk_watch);
+    (void)uv_timer_start(&host->disk_watch, on_watch, WATCH_MS, WATCH_MS);
 }
 
 void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opened,
@@ -79,15 +135,13 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     opened->opened.founders = owner.nodes;
     if (octo_commit_file_of(directory, host->commit_file))
         opened->opened.commit = host->commit_file;
-    opened->opened.applying = host->applying = octo_apply_record_map(directory);
-    if (host->applying == NULL)
-        octo_log(OCTO_SHIM_WARNING, "not-recording",
-                 "file=" OCTO_APPLY_FILE " why=\"it cannot be "
-                 "written or mapped, so an entry that crashes this process will not be named\"");
-    const int error =
-        uv_poll_init(&host->loop, host->disk_poll, octo_posixdisk_descriptor(host->disk));
-    octo_assert(error == 0);
-    (void)uv_poll_start(host->disk_poll, UV_READABLE, on_readable);
+    octo_formats_inspect(directory, octo_server_sizes(&host->options).kernel.read_bytes,
+                         &host->unknown);
+    if (host->unknown.field != NULL)
+        opened->opened.unknown = &host->unknown;
+    else
+        opened->opened.applying = apply_record_open(host);
+    handles_start(host);
 }
 
 void octo_host_disk_close(struct octo_host *host)

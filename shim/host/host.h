@@ -39,6 +39,8 @@ struct octo_host {
     uv_poll_t *disk_poll;                        /* It frees itself when it is closed. */
     uint8_t commit_file[OCTO_COMMIT_FILE_BYTES]; /* The event OPENED points to this. */
     struct octo_apply_record *applying; /* This is mapped while the directory is open, or NULL. */
+    struct octo_unknown_format unknown; /* The event OPENED may point to this. */
+    uv_timer_t disk_watch;
     uint32_t disk_pending;
     struct octo_sockets sockets;
     struct octo_certificate certificate;

@@ -2,6 +2,7 @@
 #include "shim/backup/storage.h"
 #include "shim/system/clock.h"
 #include "shim/journal/state.h"
+#include "shim/system/formats.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -194,6 +195,19 @@ static const char *complaint(enum octo_err err)
     }
 }
 
+static enum octo_err formats_check(const char *directory, const struct octo_config *config,
+                                   char *why, size_t why_bytes)
+{
+    struct octo_unknown_format unknown;
+
+    octo_formats_inspect(directory, config->read_bytes, &unknown);
+    if (unknown.field == NULL)
+        return OCTO_ERR_OK;
+    (void)snprintf(why, why_bytes, "%s: %s (unknown %s %u)", directory, complaint(OCTO_ERR_VERSION),
+                   unknown.field, unknown.value);
+    return OCTO_ERR_VERSION;
+}
+
 enum octo_err octo_journal_open(const char *directory, const struct octo_journal_options *options,
                                 struct octo_journal **journal, char *why, size_t why_bytes)
 {
@@ -208,6 +222,8 @@ enum octo_err octo_journal_open(const char *directory, const struct octo_journal
     why[0] = '\0';
     if (err == OCTO_ERR_OK)
         err = octo_posixdisk_open(directory, &disk, &made->disk, why, why_bytes);
+    if (err == OCTO_ERR_OK)
+        err = formats_check(directory, &made->config, why, why_bytes);
     if (err == OCTO_ERR_OK)
         err = octo_claim_make(directory, &journal_machine, why, why_bytes);
     if (err == OCTO_ERR_OK)

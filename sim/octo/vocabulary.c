@@ -56,6 +56,7 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAILS_NAMED     32u
 #define DETAIL_INTRUDER   64u
 #define DETAIL_LOG_ERASED 65u
+#define DETAIL_DIRECTORY  104u /* The next two follow it. */
 #define DETAIL_TCP_ONLY   80u
 #define DETAIL_SMALL_MTU  81u
 #define DETAIL_DIGESTS    112u /* The next two follow it. */
@@ -107,6 +108,7 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                         "never-leads",
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};
+    static const char *const directory[] = {"directory-faults", "later-release", "displaced"};
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};
     static const char *const actions[DETAILS_NAMED] = {
         NULL, "query", "mistake", "without-faults", "init", "backup", "can-stop", "stays-down"};
@@ -132,6 +134,9 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
         return "intruder";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_LOG_ERASED)
         return "log-erased";
+    if (purpose == OCTO_DECIDE_SERVER && detail >= DETAIL_DIRECTORY &&
+        detail < DETAIL_DIRECTORY + 3)
+        return directory[detail - DETAIL_DIRECTORY];
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_TCP_ONLY)
         return "tcp-only";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SMALL_MTU)

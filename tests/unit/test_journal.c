@@ -2,6 +2,8 @@
  * all kinds, and what it says when the disk does not. */
 #include "shim/journal/journal.h"
 
+#include "kernel/wal/record.h"
+
 #include <criterion/criterion.h>
 #include <dirent.h>
 #include <stdio.h>
@@ -231,4 +233,50 @@ Test(journal, says_why_it_does_not_open)
     clear();
     snprintf(directory, sizeof directory, "/tmp/octo-no/such/place");
     cr_assert_eq(refused(NULL), OCTO_ERR_NOT_FOUND);
+}
+
+static uint8_t *file_start(const char *name, uint8_t bytes[4096], bool write)
+{
+    char path[512];
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    FILE *file = fopen(path, "r+b");
+    cr_assert_not_null(file);
+    cr_assert_geq(write ? fwrite(bytes, 1, 4096, file) : fread(bytes, 1, 4096, file), 64);
+    cr_assert_eq(fclose(file), 0);
+    return bytes;
+}
+
+Test(journal, of_a_later_release)
+{
+    uint8_t identity[4096], log[4096], vote[4096] = {0}, vote_after[4096] = {0};
+
+    make();
+    octo_journal_close(opened(NULL));
+    file_start("identity", identity, false);
+    file_start("vote", vote, false);
+    file_start("main-0000000001", log, false)[4] = 3;
+    octo_record_stamp(log,
+                      octo_format_seed(octo_get_u64(identity + 16), octo_get_u32(identity + 24),
+                                       OCTO_FILE_MAIN, octo_segment_place(1, 0)));
+    file_start("main-0000000001", log, true);
+    for (int attempt = 0; attempt < 2; attempt++) { /* Two boots would rewrite both pairs. */
+        cr_assert_eq(refused(&(struct octo_journal_options){.after_loss = true}), OCTO_ERR_VERSION);
+        cr_assert_not_null(strstr(why, "record version 3"), "%s", why);
+    }
+    cr_assert_arr_eq(file_start("vote", vote_after, false), vote, sizeof vote);
+    clear();
+}
+
+Test(journal, syncs_nothing_into_removed_files)
+{
+    make();
+    struct octo_journal *journal = opened(NULL);
+    add(journal, 1);
+    cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
+    each("main", take_away);
+    add(journal, 1);
+    cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_IO);
+    octo_journal_close(journal);
+    clear();
 }

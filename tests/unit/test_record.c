@@ -172,7 +172,7 @@ Test(record, refusals)
         uint8_t value;
         enum octo_err err;
     } rows[] = {
-        {0, 0, OCTO_ERR_MALFORMED},  {4, 1, OCTO_ERR_VERSION},      {4, 3, OCTO_ERR_VERSION},
+        {0, 0, OCTO_ERR_MALFORMED},  {4, 1, OCTO_ERR_MALFORMED},    {4, 3, OCTO_ERR_MALFORMED},
         {5, 5, OCTO_ERR_MALFORMED},  {5, 3, OCTO_ERR_MALFORMED},    {5, 4, OCTO_ERR_MALFORMED},
         {5, 0, OCTO_ERR_MALFORMED},  {5, 2, OCTO_ERR_MALFORMED},    {6, 1, OCTO_ERR_MALFORMED},
         {6, 3, OCTO_ERR_MALFORMED},  {6, 9, OCTO_ERR_MALFORMED},    {7, 1, OCTO_ERR_MALFORMED},
@@ -190,7 +190,26 @@ Test(record, refusals)
     }
 }
 
-/* What is no entry has neither kind nor command, whatever its checksum says. */
+/* The same changes as above, but with a checksum that confirms them. */
+Test(record, of_a_later_release)
+{
+    static const uint8_t rows[][2] = {{4, 1}, {4, 3}, {5, 5}, {6, 11}, {6, 1}, {7, 1}, {68, 1}};
+    struct octo_record record;
+    uint64_t needed;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        uint8_t bytes[2048] = {0};
+        octo_record_encode(bytes, &samples[3], SEED);
+        bytes[rows[i][0]] = rows[i][1];
+        octo_record_stamp(bytes, SEED);
+        cr_assert_eq(octo_record_parse(bytes, sizeof bytes, SEED, &record, &needed),
+                     OCTO_ERR_VERSION, "row %zu", i);
+        cr_assert_eq(octo_record_parse(bytes, sizeof bytes, SEED + 1, &record, &needed),
+                     OCTO_ERR_MALFORMED, "row %zu", i);
+    }
+}
+
+/* What is no entry has neither kind nor command, unless a later release has written it. */
 Test(record, only_entries_have_commands)
 {
     struct octo_record record;
@@ -204,11 +223,11 @@ Test(record, only_entries_have_commands)
         bytes[64] = 8;
         octo_record_stamp(bytes, SEED);
         cr_assert(octo_record_parse(bytes, sizeof bytes, SEED, &record, &needed) ==
-                  OCTO_ERR_MALFORMED);
+                  OCTO_ERR_VERSION);
         bytes[64] = 0;
         bytes[6] = OCTO_ENTRY_NOOP;
         octo_record_stamp(bytes, SEED);
         cr_assert(octo_record_parse(bytes, sizeof bytes, SEED, &record, &needed) ==
-                  OCTO_ERR_MALFORMED);
+                  OCTO_ERR_VERSION);
     }
 }

@@ -469,9 +469,30 @@ enum damage {
     DAMAGE_SECTOR,
     DAMAGE_SMALL_LOG,
     DAMAGE_EMPTY,
+    DAMAGE_RECORD_VERSION,
+    DAMAGE_VOTE_VERSION,
+    DAMAGE_VOTE_VERSION_ROTS,
 };
 
 static const struct octo_file identity = {.kind = OCTO_FILE_IDENTITY};
+
+/* Raises the version of what starts a sector. The checksum of a vote does not cover it. */
+static void version_raise(struct world *world, struct octo_file file, uint64_t at)
+{
+    uint8_t sector[512];
+    const struct octo_disk_op op = {.kind = OCTO_DISK_WRITE,
+                                    .file = file,
+                                    .offset = at,
+                                    .length = sizeof sector,
+                                    .data = sector};
+
+    memcpy(sector, octo_simdisk_durable_sector(world->disk, file, at / 512), sizeof sector);
+    sector[4]++;
+    if (file.kind != OCTO_FILE_VOTE)
+        octo_record_stamp(sector, octo_format_seed(world->config.cluster_id, world->config.node_id,
+                                                   OCTO_FILE_MAIN, octo_segment_place(1, at)));
+    cr_assert(world_disk_do(world, &op) == OCTO_ERR_OK);
+}
 
 static void do_damage(struct world *world, enum damage damage)
 {
@@ -509,6 +530,14 @@ static void do_damage(struct world *world, enum damage damage)
     case DAMAGE_EMPTY:
         octo_simdisk_wipe(world->disk, &host);
         return;
+    case DAMAGE_RECORD_VERSION:
+        version_raise(world, (struct octo_file){OCTO_FILE_MAIN, 1}, 0);
+        return;
+    case DAMAGE_VOTE_VERSION:
+    case DAMAGE_VOTE_VERSION_ROTS:
+        for (uint32_t slot = 0; slot < (damage == DAMAGE_VOTE_VERSION ? 2 : 1); slot++)
+            version_raise(world, (struct octo_file){OCTO_FILE_VOTE, 0}, 512 * slot);
+        return;
     }
     cr_assert(world_disk_do(world, &op) == OCTO_ERR_OK);
 }
@@ -531,6 +560,9 @@ Test(wal, refusals)
         {DAMAGE_SECTOR, false, OCTO_ERR_OK}, /* larger ones are no damage */
         {DAMAGE_SMALL_LOG, false, OCTO_ERR_FULL},
         {DAMAGE_EMPTY, false, OCTO_ERR_UNFORMATTED},
+        {DAMAGE_RECORD_VERSION, false, OCTO_ERR_VERSION},
+        {DAMAGE_VOTE_VERSION, true, OCTO_ERR_VERSION},
+        {DAMAGE_VOTE_VERSION_ROTS, false, OCTO_ERR_OK},
     };
     struct world *world = world_make();
 

@@ -27,7 +27,7 @@ static const char *kind_text(uint8_t kind)
 
 static bool is_numbered(uint8_t kind)
 {
-    return kind != OCTO_FILE_IDENTITY && kind != OCTO_FILE_VOTE;
+    return kind != OCTO_FILE_IDENTITY && kind != OCTO_FILE_VOTE && kind != OCTO_FILE_COMMIT;
 }
 
 void file_name(uint8_t kind, uint32_t number, char name[NAME_BYTES])

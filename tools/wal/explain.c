@@ -240,7 +240,7 @@ static void tell_hints(const struct survey *survey, FILE *out)
 void explain_print(const struct survey *survey, FILE *out)
 {
     tell_owner(survey, out);
-    if (survey->owner.source != SOURCE_NONE) {
+    if (survey->owner.source != SOURCE_NONE && survey->unknown.field == NULL) {
         tell_vote(survey, out);
         tell_snapshot(survey, out);
         tell_log(survey, out);
@@ -249,7 +249,7 @@ void explain_print(const struct survey *survey, FILE *out)
     }
     tell_damage(survey, out);
     tell_boot(survey, out);
-    if (!survey->arguments->quiet)
+    if (!survey->arguments->quiet && survey->unknown.field == NULL)
         tell_hints(survey, out);
     if (survey->arguments->json)
         summary_json(survey, out);

@@ -334,6 +334,24 @@ static void judge_log(struct survey *survey)
 
 /* ---- The whole ------------------------------------------------------------------------------- */
 
+/* Nothing else is judged: what looks damaged or lost may be intact for the later release. */
+static void judge_unknown(struct survey *survey)
+{
+    const struct octo_unknown_format *unknown = &survey->unknown;
+    const char *what = text_of("unknown %s %u", unknown->field, unknown->value);
+    char name[NAME_BYTES];
+
+    boot_foresee(survey);
+    survey->recovering = survey->floor_unknown = false;
+    file_name(unknown->file.kind, unknown->file.number, name);
+    struct finding *finding =
+        found(survey, SEVERITY_FATAL, name, "%s, with a valid checksum", what);
+    finding->placed = true;
+    finding->offset = unknown->offset;
+    finding->remedy = "start the newer release on this directory, and use its octo-wal";
+    refuses(survey, text_of("a newer release has written it (%s)", what));
+}
+
 void survey_judge(struct survey *survey)
 {
     const struct directory *directory = &survey->directory;
@@ -351,6 +369,10 @@ void survey_judge(struct survey *survey)
     if (survey->owner.source == SOURCE_NONE) {
         found(survey, SEVERITY_NOTE, "", "without the identity nothing else can be verified")
             ->remedy = "give --cluster ID and --node N";
+        return;
+    }
+    if (survey->unknown.field != NULL) {
+        judge_unknown(survey);
         return;
     }
     judge_vote(survey);

@@ -207,6 +207,7 @@ bool survey_make(struct survey *survey, const struct tool_arguments *arguments)
     owner_find(&survey->owner, &survey->directory, arguments);
     if (!owner_usable(survey))
         return false;
+    survey->unknown = formats_inspect(&survey->directory);
     snapshots_read(survey);
     segments_list(survey);
     if (survey->owner.source == SOURCE_NONE)

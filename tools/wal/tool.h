@@ -1,8 +1,8 @@
 /* octo-wal: reads a node's directory for people. Private to tools/wal/.
  *
  * A third reader of docs/formats.md, beside the kernel's and the oracle's, and written from that
- * page: of the kernel it uses magics, seeds and the hash, nothing else. Nothing is ever written to
- * the directory.
+ * page: of the kernel it uses magics, seeds, the hash and the inspection of formats. Nothing is
+ * ever written to the directory.
  *
  *     arguments.c   the command line
  *     directory.c   names, files, the lock
@@ -10,6 +10,7 @@
  *     vote.c        term and vote
  *     snapshot.c    snapshot files, block by block
  *     scan.c        the topics, place by place
+ *     formats.c     data of a later release, which the node's own inspection finds
  *     meaning.c     from records to the log
  *     run.c         from the line to the report
  *     survey.c      all of that together
@@ -22,7 +23,7 @@
 
 #include "common/json/json.h"
 #include "common/text/text.h"
-#include "kernel/kernel.h"
+#include "kernel/inspect/inspect.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -435,6 +436,7 @@ struct survey {
     uint64_t covered_end;      /* what stands before this place was durable in both topics */
     struct lack *lacks;
     uint32_t lack_count;
+    struct octo_unknown_format unknown;
     /* What a boot would come to. */
     bool starts;
     const char *refusal; /* why not */
@@ -451,6 +453,9 @@ struct survey {
 
 /* survey_make looks at everything. False if there is nothing to look at: it has complained. */
 bool survey_make(struct survey *survey, const struct tool_arguments *arguments) OCTO_MUST_USE;
+
+/* formats_inspect returns what keeps a node from starting as data of a later release. */
+struct octo_unknown_format formats_inspect(const struct directory *directory);
 
 /* survey_judge makes the findings and the status. */
 void survey_judge(struct survey *survey);

@@ -81,6 +81,7 @@ static bool engine_create(struct octo_world *world)
         supervisor_create(machine);
         process_create(machine);
     }
+    directory_create(world);
     settings_create(world);
     intruder_create(world);
     return server_clients_create(world) && operator_create(world);

@@ -14,6 +14,7 @@
 
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/host/datagrams.h"
+#include "sim/octo/server/host/directory.h"
 #include "sim/octo/server/host/heap.h"
 #include "sim/octo/server/clients/overload.h"
 #include "sim/octo/server/host/rollback.h"
@@ -23,6 +24,9 @@
 /* The other details of SERVER decisions are in settings.c. */
 #define SERVER_DETAIL_INTRUDER    64u
 #define SERVER_DETAIL_LOG_ERASED  65u
+#define SERVER_DETAIL_DIRECTORY   104u
+#define SERVER_DETAIL_LATER       105u
+#define SERVER_DETAIL_DISPLACED   106u
 #define SERVER_DETAIL_TCP_ONLY    80u
 #define SERVER_DETAIL_SMALL_MTU   81u
 #define SERVER_DETAIL_DATAGRAM    98u /* This is the type of message in the keys of datagrams. */
@@ -115,6 +119,7 @@ struct process {
     struct call *calls;
     struct octo_server_effect exit; /* Its kind is 0 until the server emits EXIT. */
 
+    struct directory_state directory;
     struct contract contract;
     struct monitor monitor;
     struct octo_quic_endpoint *quic;
@@ -175,7 +180,7 @@ struct machine {
     bool failed;          /* Its process has exited for good. The host is `held` for that reason. */
     octo_time_ns down_ns; /* Whoever has stopped the process starts it again after this time. */
     octo_time_ns disk_since; /* The operator last emptied the directory at this time. */
-    struct timer ordered, terminated, opened, listened, called;
+    struct timer ordered, terminated, opened, listened, called, displaced;
 };
 
 struct server_engine {
@@ -186,6 +191,7 @@ struct server_engine {
     struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
     struct flow *flows;
     bool redis, listens;
+    bool directory_faults;   /* The run has the faults of host/directory.h. */
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
     bool name_server_lost;   /* Each look-up takes look_up_failover_ns, even after healing. */

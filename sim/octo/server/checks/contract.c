@@ -236,7 +236,8 @@ static bool exit_justified(const struct machine *machine)
     case OCTO_EXIT_STOPPED:
         return process->stop_requests > 0;
     case OCTO_EXIT_HALTED:
-        return operator_expects_halt(machine->world, machine->id, process->exit.exit.reason) ||
+        return directory_explains_exit(machine) ||
+               operator_expects_halt(machine->world, machine->id, process->exit.exit.reason) ||
                (process->contract.halt != OCTO_ERR_OK && !halt_may_pass(process->contract.halt));
     case OCTO_EXIT_NOT_STARTED:
         if (process->contract.listen_pending)

@@ -73,6 +73,8 @@ static void on_opened(struct octo_world *world, void *context)
 
     if (machine_defers(machine, &machine->opened))
         return;
+    if (!process->open_failed)
+        event.opened.unknown = directory_inspect(machine);
     if (process->ports == 0 && !process->stopping)
         process->ports =
             1u << OCTO_PORT_ADMIN | (cluster_listens(world) ? 1u << OCTO_PORT_CLIENT : 0);
@@ -230,6 +232,7 @@ static void emit(void *context, const struct octo_server_effect *effect)
     machine->process.effects += effect->kind != OCTO_SERVER_LOG;
     trace_server_effect(machine, effect);
     OBSERVERS_NOTIFY(machine->world, emitted, machine->id, effect);
+    directory_emitted(machine, effect);
     contract_emitted(machine, effect);
     execute(machine, effect);
     step_leave_if_ended(machine);
@@ -244,7 +247,7 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
         event->boot.format = !machine->host->formatted;
     if (machine->rollback.active)
         rollback_kernel_step(machine->world, machine->id, node, event, effects);
-    else
+    else if (!directory_kernel_step(machine, node, event, effects))
         replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
     contract_kernel_stepped(machine, event, effects);
@@ -366,6 +369,8 @@ void process_disk_done(struct octo_host_node *host, struct octo_event *completio
     struct machine *const machine = machine_of(host->world, host->id);
     struct octo_server_event event = {.kind = OCTO_SERVER_DISK_DONE, .disk = completion};
 
+    if (!directory_completing(machine))
+        return;
     machine->process.disk_busy--;
     if (machine->process.unreadable)
         identity_read_fail(machine, completion);
@@ -443,6 +448,7 @@ void process_begin(struct machine *machine)
     process->settings.options.nodes = process->settings.nodes;
     operator_process_begins(machine->world, machine->id);
     digests_process_begins(machine);
+    directory_process_begins(machine);
     process->server = server_create(machine);
     if (process->server != NULL) {
         process_deliver(machine, &event);
@@ -468,6 +474,7 @@ void process_end(struct machine *machine, bool power_loss)
     process->ports = 0;
     timer_set(world, &machine->opened, OCTO_NEVER);
     timer_set(world, &machine->listened, OCTO_NEVER);
+    directory_process_ends(machine);
     connections_end(machine, power_loss);
     if (servers_of(world)->stepping == machine) {
         datagrams_end(machine);

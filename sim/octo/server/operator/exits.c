@@ -46,6 +46,7 @@ static bool stays_down(const struct machine *machine)
  *
  *     a failed allocation or open   checks/contract.c   none; the cause has passed
  *     a corrupted state             checks/digests.c    `digest-check: alarm`
+ *     a later or moved directory    host/directory.c    the right program; the original
  *     an older release              rollout.c           the next release
  *     a forgotten --joins           stray.c             `init --joins`, and a start of its own
  */
@@ -54,7 +55,8 @@ octo_time_ns operator_exit_handle(struct octo_world *world, octo_node_id id)
     struct machine *const machine = machine_of(world, id);
     const enum octo_err reason = machine->process.exit.exit.reason;
 
-    if (machine->process.exit.exit.status == OCTO_EXIT_NOT_STARTED || digests_exited(machine))
+    if (machine->process.exit.exit.status == OCTO_EXIT_NOT_STARTED ||
+        directory_explains_exit(machine) || digests_exited(machine))
         return START_NS;
     if (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on)
         return INSTALL_NS;

@@ -1,0 +1,47 @@
+/* An inspection searches a node's files for data that a later release wrote (docs/formats.md,
+ * "Versions"). It only reads.
+ *
+ * A kernel halts on such data, but by then its boot may have rewritten the vote and renamed the
+ * snapshot. A host that inspects the directory first leaves it unchanged, and can name the format.
+ */
+#ifndef OCTO_KERNEL_INSPECT_INSPECT_H
+#define OCTO_KERNEL_INSPECT_INSPECT_H
+
+#include "kernel/kernel.h"
+
+/* This describes data that has a valid checksum, and that this code cannot interpret. */
+struct octo_unknown_format {
+    const char *field; /* This is static, such as "record version". It is NULL if all is known. */
+    uint32_t value;    /* The field has this value. */
+    struct octo_file file;
+    uint64_t offset; /* The record, slot, header or block starts at this byte. */
+};
+
+/* This much memory holds a block of a snapshot, both stored and uncompressed. */
+#define OCTO_INSPECT_BYTES_MIN (2u * OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES)
+
+struct octo_inspection {
+    void *context;
+    /* read returns how many bytes it has stored. That is less than `size` only at the end of the
+     * file or after an error. The inspection of the file ends there. */
+    uint32_t (*read)(void *context, struct octo_file file, uint64_t offset, uint8_t *bytes,
+                     uint32_t size);
+    /* The caller owns this memory, of at least OCTO_INSPECT_BYTES_MIN. A log record is verified if
+     * it is at least OCTO_BLOCK_RAW_MAX bytes shorter. */
+    uint8_t *buffer;
+    uint32_t buffer_bytes;
+
+    /* The inspection of the identity sets these. They seed the checksums of the other files. */
+    uint64_t cluster;
+    octo_node_id node;
+    uint32_t sector_bytes;
+
+    /* This is the result. Of several files, it names the one with the lowest kind and number. */
+    struct octo_unknown_format unknown;
+};
+
+/* octo_inspect_file inspects one file. The identity must come first; without a valid one, only
+ * snapshots can be verified. The order of the other files does not matter. */
+void octo_inspect_file(struct octo_inspection *inspection, struct octo_file file);
+
+#endif
