@@ -48,8 +48,8 @@ static void admit(struct octo_gateway *gateway, octo_time_ns now, struct caller 
     octo_assert(!caller->admitted);
     octo_assert(caller->phase == PHASE_OPENING || caller->phase == PHASE_ASKING);
     caller->ticket.opens = caller->phase == PHASE_OPENING;
-    window_admit(&gateway->windows[gate_of(caller)], now, caller->request.size, &caller->ticket);
     caller->ticket.waited = waited;
+    window_admit(&gateway->windows[gate_of(caller)], now, caller->request.size, &caller->ticket);
     caller->admitted = true;
 }
 

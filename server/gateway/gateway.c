@@ -104,6 +104,8 @@ void octo_gateway_leader(struct octo_gateway *gateway, octo_time_ns now, octo_no
         return;
     gateway->leader = leader;
     gateway->leader_since = now;
+    for (uint32_t gate = 0; gate < GATES; gate++)
+        window_leader_changed(&gateway->windows[gate]);
     if (leader != 0)
         callers_leader(gateway, now);
 }

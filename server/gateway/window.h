@@ -6,6 +6,12 @@
  * (Little's law). The window is what that rate completes in a target latency. A healthy cluster
  * answers in milliseconds, so a few answers open the window beyond any load.
  *
+ * That estimate is far too low if most of L is distance, or the time for a sync. So until such a
+ * node is overloaded, its window is in *slow start*: the least latency counts as distance, and only
+ * what exceeds it as queueing. The window doubles in each round trip, and quadruples once a higher
+ * load has shown no higher latency. Two rounds with long queues end that; one may have been a
+ * stall.
+ *
  * Each node has its own window, and all see about the same latency. They converge to equal shares
  * because a node's target is the lower, the more of the log's entries are its own.
  */
@@ -54,6 +60,14 @@ struct window {
     octo_time_ns measured_at;
     octo_time_ns answered_at, answered_ticket_at; /* These describe the latest answer. */
 
+    struct slow_start {
+        octo_time_ns least_ns; /* This is the least latency since `first_at`, or OCTO_NEVER. */
+        octo_time_ns first_at;
+        struct load first;                    /* This was in flight then. */
+        octo_time_ns queued_since, queued_at; /* Answers have shown long queues in this interval. */
+    } start;
+    octo_time_ns waited_at; /* A request that had waited for admission was last measured then. */
+
     /* A probe drains the window, and sends one request. Its latency is the base. */
     bool probes;
     bool base_alone; /* No other node's requests were ahead of the latest probe. */
@@ -70,11 +84,15 @@ struct window {
 void window_init(struct window *window, octo_time_ns timeout_ns, octo_time_ns horizon_ns,
                  struct load initial);
 
+/* window_leader_changed forgets the distance to the previous leader. */
+void window_leader_changed(struct window *window);
+
 /* window_open returns true if one more request may be admitted. That is always so if none is in
  * flight. */
 bool window_open(const struct window *window, octo_time_ns now);
 
-/* window_admit fills in the ticket, except for `opens` and `waited`. window_end takes it back. */
+/* window_admit fills in the ticket, whose `opens` and `waited` are set. window_end takes it back.
+ */
 void window_admit(struct window *window, octo_time_ns now, uint32_t command_bytes,
                   struct ticket *ticket);
 void window_end(struct window *window, octo_time_ns now, const struct ticket *ticket,

@@ -6,6 +6,7 @@
 #include <criterion/criterion.h>
 
 #define CLIENTS 400u
+#define BURST   1500u
 #define QUEUE   4096u
 #define FIRST   (1ull << 63)
 #define TIMEOUT (2 * OCTO_SECOND)
@@ -23,7 +24,7 @@ static struct {
     octo_time_ns service_ns, latency_ns; /* Commands queue for the former, but not the latter. */
     octo_time_ns busy_until;
     bool reconnects; /* Odd clients reconnect after a refusal. */
-    struct client clients[CLIENTS];
+    struct client clients[BURST];
     struct {
         octo_time_ns at;
         struct octo_effect effect;
@@ -61,13 +62,14 @@ static octo_time_ns stopwatch(void *context)
     return world.stopwatch;
 }
 
-static void world_make(octo_time_ns service_ns, octo_time_ns latency_ns)
+static void world_make_with(octo_time_ns service_ns, octo_time_ns latency_ns,
+                            octo_time_ns timeout_ns)
 {
     const struct octo_gateway_options options = {.node_id = 1,
-                                                 .callers_max = CLIENTS,
-                                                 .asks_max = 2 * CLIENTS,
+                                                 .callers_max = BURST,
+                                                 .asks_max = 2 * BURST,
                                                  .command_bytes_max = 1,
-                                                 .timeout_ns = TIMEOUT,
+                                                 .timeout_ns = timeout_ns,
                                                  .attempt_ns = OCTO_SECOND,
                                                  .session_idle_ns = OCTO_SECOND,
                                                  .query_ns_max = 25 * OCTO_MS};
@@ -80,6 +82,11 @@ static void world_make(octo_time_ns service_ns, octo_time_ns latency_ns)
     world.latency_ns = latency_ns;
     world.gateway = octo_gateway_create(&options, &host);
     octo_gateway_leader(world.gateway, world.now, 1);
+}
+
+static void world_make(octo_time_ns service_ns, octo_time_ns latency_ns)
+{
+    world_make_with(service_ns, latency_ns, TIMEOUT);
 }
 
 static void begin(struct client *client, bool reads)
@@ -189,6 +196,66 @@ Test(admission, a_slow_commit_is_no_overload)
         const uint32_t acknowledged = run(200, 10 * latency);
         cr_assert_geq(acknowledged, 9 * 200, "%u ms: %u", (unsigned)(latency / OCTO_MS),
                       acknowledged);
+        octo_gateway_free(world.gateway);
+    }
+}
+
+/* Each client writes once. Returns how many writes were acknowledged. */
+static uint32_t burst(octo_time_ns stall_ns)
+{
+    const uint32_t before = world.fates[OCTO_FATE_DONE];
+
+    for (uint32_t i = 0; i < BURST; i++)
+        begin(&world.clients[i], false);
+    (void)run(0, 3 * world.latency_ns + OCTO_MS);
+    world.busy_until = world.now + stall_ns;
+    while (octo_gateway_counts(world.gateway)->busy > 0)
+        (void)run(0, OCTO_GATEWAY_TICK_NS);
+    return world.fates[OCTO_FATE_DONE] - before;
+}
+
+/* The timeouts are the default ones. The second burst finds the sessions open. */
+Test(admission, an_idle_cluster_serves_a_burst_at_any_distance)
+{
+    for (octo_time_ns latency = 10 * OCTO_MS; latency <= 700 * OCTO_MS; latency += 30 * OCTO_MS) {
+        world_make_with(OCTO_MS / 20, latency, 10 * OCTO_SECOND);
+        cr_assert_eq(burst(0), BURST, "%u ms", (unsigned)(latency / OCTO_MS));
+        world.now += 30 * OCTO_SECOND;
+        cr_assert_eq(burst(0), BURST, "%u ms, again", (unsigned)(latency / OCTO_MS));
+        octo_gateway_free(world.gateway);
+    }
+}
+
+Test(admission, one_stall_does_not_end_a_slow_start)
+{
+    world_make_with(0, 150 * OCTO_MS, 10 * OCTO_SECOND);
+    cr_assert_eq(burst(600 * OCTO_MS), BURST);
+    octo_gateway_free(world.gateway);
+}
+
+Test(admission, the_distance_is_measured_anew_for_a_new_leader)
+{
+    world_make_with(0, OCTO_MS, 10 * OCTO_SECOND);
+    (void)run(1, OCTO_MS);
+    (void)run(0, 10 * OCTO_MS);
+    octo_gateway_leader(world.gateway, world.now, 0);
+    octo_gateway_leader(world.gateway, world.now, 1);
+    world.latency_ns = 300 * OCTO_MS;
+    cr_assert_eq(burst(0), BURST);
+    octo_gateway_free(world.gateway);
+}
+
+Test(admission, a_distant_cluster_sheds_an_overload_and_then_serves_a_burst)
+{
+    for (octo_time_ns latency = 100 * OCTO_MS; latency <= 500 * OCTO_MS; latency += 200 * OCTO_MS) {
+        world_make_with(20 * OCTO_MS, latency, 10 * OCTO_SECOND);
+        cr_assert_geq(run(CLIENTS, 30 * OCTO_SECOND), 1100, "%u ms", (unsigned)(latency / OCTO_MS));
+        cr_assert_eq(world.fates[OCTO_FATE_UNKNOWN], 0);
+        cr_assert_gt(world.prompt, world.fates[OCTO_FATE_BUSY] / 10 * 9);
+        world.service_ns = 0;
+        (void)run(1, 5 * OCTO_SECOND);
+        (void)run(0, OCTO_SECOND);
+        cr_assert_eq(burst(0), BURST, "%u ms", (unsigned)(latency / OCTO_MS));
         octo_gateway_free(world.gateway);
     }
 }

@@ -91,13 +91,19 @@ static struct heap_block *block_of(void *bytes, size_t size)
     return block;
 }
 
+/* The third allocation of a process is its gateway. The key of its failure names a fixed size, so
+ * that a new member of that struct changes no seed and no plan. */
+#define GATEWAY_ALLOCATION 2u
+#define GATEWAY_KEY_BYTES  1408u
+
 /* A block always moves, so that a pointer into the old one is never valid by schedule seed. */
 static void *resize(void *context, void *old, size_t old_size, size_t size)
 {
     struct heap *const heap = context;
     struct heap_block *const block = old != NULL ? block_of(old, old_size) : NULL;
 
-    if (size > 0 && allocation_fails(heap, size))
+    if (size > 0 &&
+        allocation_fails(heap, heap->allocations == GATEWAY_ALLOCATION ? GATEWAY_KEY_BYTES : size))
         return NULL;
     void *const bytes = size > 0 ? block_take(heap, size) : NULL;
     if (block == NULL)
