@@ -12,6 +12,11 @@
 bool octo_server_admits(struct octo_server *server, octo_connection connection,
                         octo_time_ns now) OCTO_MUST_USE;
 
+/* octo_server_query_is_stale tells `kernel_query` of struct octo_server_setup, by the result that
+ * it was given, whether the query is for a stale read or a wait, and not for a linearizable read.
+ */
+bool octo_server_query_is_stale(const struct octo_server *server, const struct octo_buffer *result);
+
 /* octo_server_sentinel_port makes the server play only a Sentinel's part for the client connections
  * whose local end has this port. Call it before the first ACCEPTED. */
 void octo_server_sentinel_port(struct octo_server *server, uint16_t port);

@@ -410,6 +410,11 @@ bool octo_server_admits(struct octo_server *server, octo_connection connection, 
     return client_share_admits(&redis->shares[client->established], &client->round, now);
 }
 
+bool octo_server_query_is_stale(const struct octo_server *server, const struct octo_buffer *result)
+{
+    return result->bytes == server->stale_result;
+}
+
 /* ---- Creation -------------------------------------------------------------------------------- */
 
 /* All connections share one budget. One that needs more than is left gets disconnected. */

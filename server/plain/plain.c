@@ -118,3 +118,25 @@ struct octo_transport octo_transport_plain(void)
     transport.init = init;
     return transport;
 }
+
+static enum octo_err init_tight(void *block, size_t size,
+                                const struct octo_transport_config *config, octo_time_ns now,
+                                struct octo_endpoint **endpoint)
+{
+    const enum octo_err err = init(block, size, config, now, endpoint);
+
+    for (octo_stream i = 0; err == OCTO_ERR_OK && i < (*endpoint)->dialed_count; i++) {
+        struct link *const link = &(*endpoint)->links[i];
+        link->out_capacity = (uint32_t)octo_min_u64(
+            link->out_capacity, 2 * (RECORD_HEADER_BYTES + suite.message_bytes_max));
+    }
+    return err;
+}
+
+struct octo_transport octo_transport_plain_tight(void)
+{
+    struct octo_transport transport = octo_transport_plain();
+
+    transport.init = init_tight;
+    return transport;
+}

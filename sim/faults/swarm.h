@@ -88,8 +88,8 @@ uint64_t swarm_scaled(struct octo_world *world, uint8_t item, uint64_t low, uint
 
 /* ---- Scenario settings (tuning.c) ------------------------------------------------------------ */
 
-/* This bit of `engine_set` stands for `overload: on`. A user's engine has fewer settings. */
-#define SCENARIO_OVERLOAD (1u << 31)
+#define SCENARIO_OVERLOAD (1u << 31) /* These bits of `engine_set` stand for `overload: on` and */
+#define SCENARIO_BURST    (1u << 30) /* `distant-burst: on`. An engine has fewer settings. */
 
 /* tuning_ok returns true if every value is within its limits. */
 bool tuning_ok(const struct octo_sim_tuning *tuning);

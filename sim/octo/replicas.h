@@ -136,6 +136,7 @@ enum feature {
     FEATURE_INTACT_DISKS,
     FEATURE_OVERLOAD,
     FEATURE_STRICT,
+    FEATURE_BURST, /* This is a kind of FEATURE_OVERLOAD, which is then on as well. */
 };
 
 /* This is where the strict phase stands (strict/strict.c). */

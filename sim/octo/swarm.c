@@ -256,8 +256,9 @@ static bool overload_drawn(struct octo_world *world)
 
     if (!runs_servers(world) || world->machine != &octo_machine_kv || octo_machine_tests() != NULL)
         return false;
-    if ((world->options.tuning.engine_set & SCENARIO_OVERLOAD) != 0) {
-        replicas->features |= 1u << FEATURE_OVERLOAD;
+    if ((world->options.tuning.engine_set & (SCENARIO_OVERLOAD | SCENARIO_BURST)) != 0) {
+        if ((world->options.tuning.engine_set & SCENARIO_BURST) != 0)
+            replicas->features |= 1u << FEATURE_BURST;
         replicas->overload_bits = swarm_bits(world, ITEM_OVERLOAD, 0);
         return true;
     }
@@ -265,7 +266,8 @@ static bool overload_drawn(struct octo_world *world)
            replicas->config.segment_bytes >= 32 * replicas->config.sector_bytes &&
            !world->permanent.drawn && !world->fault_free.drawn && world->swarm.founders >= 3 &&
            world->options.operations >= OVERLOAD_OPERATIONS &&
-           feature_drawn(world, FEATURE_OVERLOAD, 3, &replicas->overload_bits);
+           (feature_drawn(world, FEATURE_OVERLOAD, 3, &replicas->overload_bits) ||
+            feature_drawn(world, FEATURE_BURST, 3, &replicas->overload_bits));
 }
 
 static void draw_features(struct octo_world *world)
@@ -273,8 +275,10 @@ static void draw_features(struct octo_world *world)
     uint64_t bits;
 
     (void)feature_drawn(world, FEATURE_STRICT, 1, &replicas_of(world)->strict.bits);
-    if (overload_drawn(world))
+    if (overload_drawn(world)) {
+        replicas_of(world)->features |= 1u << FEATURE_OVERLOAD;
         return;
+    }
     if (world->swarm.on[OCTO_FAULT_DISK_STALL] &&
         feature_drawn(world, FEATURE_SLOW_INSTALLS, 2, &bits))
         replicas_of(world)->load_stall_ns =

@@ -68,7 +68,7 @@ static const char *feature_detail(uint8_t detail)
         NULL,           "aimed-faults", "all-commands",  "read-only",
         "nearly-full",  "shipments",    "node-requests", "dialogs",
         "early-timers", "low-latency",  "slow-installs", "intact-disks",
-        "overload",     "strict-phase"};
+        "overload",     "strict-phase", "distant-burst"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }
@@ -128,7 +128,10 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                       [22] = "crowds",
                                                       [23] = "crowd",
                                                       [24] = "subscriber",
-                                                      [25] = "watches-last"};
+                                                      [25] = "watches-last",
+                                                      [26] = "slow-reads",
+                                                      [27] = "slow-spell",
+                                                      [28] = "half-sent"};
 
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
         return "intruder";

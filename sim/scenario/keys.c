@@ -354,14 +354,24 @@ static bool set_engine(const struct apply *apply, uint32_t setting)
     return valid;
 }
 
-static bool set_overload(const struct apply *apply)
+static bool set_workload(const struct apply *apply, uint32_t bit)
 {
     bool on = false;
 
     if (!value_switch(apply, &on))
         return false;
-    apply->scenario->options.tuning.engine_set |= on ? SCENARIO_OVERLOAD : 0;
+    apply->scenario->options.tuning.engine_set |= on ? bit : 0;
     return true;
+}
+
+static bool set_overload(const struct apply *apply)
+{
+    return set_workload(apply, SCENARIO_OVERLOAD);
+}
+
+static bool set_burst(const struct apply *apply)
+{
+    return set_workload(apply, SCENARIO_BURST);
 }
 
 /* ---- Which key is it ---------------------------------------------------------------------------
@@ -387,6 +397,7 @@ static const struct {
     {"schedule", "rot-target", set_rot_target},
     {"disk", "file-system", set_file_system},
     {"workload", "overload", set_overload},
+    {"workload", "distant-burst", set_burst},
     {"consensus", "pre-vote", set_pre_vote},
     {"consensus", "check-quorum", set_check_quorum},
     {"ceilings", "excused", set_excused},

@@ -7,6 +7,7 @@
  */
 #include "sim/world/socket.h"
 
+#include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 #include "vfs/pool/pool.h"
 
@@ -157,6 +158,19 @@ static bool reset_occurs(struct octo_world *world, struct socket *from, const ui
     signal_send(world, from->other, PACKET_RESET);
     from->shut = from->other->shut = true;
     return true;
+}
+
+octo_time_ns socket_break(struct octo_world *world, struct socket *socket, octo_time_ns delay_ns)
+{
+    const struct octo_key key = socket_key(socket, OCTO_DECIDE_MESSAGE_LATENCY);
+    const octo_time_ns at = world->now + delay_ns + network_latency_of(world, &key, 0);
+
+    record_fault(world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target, socket->stream->number);
+    harms_link(world, socket->machine, socket->other->machine, at);
+    packet_add(world, socket, at, PACKET_RESET, NULL, 0);
+    packet_add(world, socket->other, at, PACKET_RESET, NULL, 0);
+    socket->shut = socket->other->shut = true;
+    return at;
 }
 
 /* On a slow link the bytes of a write arrive little by little, and the last of them at `arrives`.

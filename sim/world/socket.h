@@ -93,6 +93,11 @@ void socket_shutdown(struct octo_world *world, struct socket *socket);
  * full. */
 void socket_pause(struct octo_world *world, struct socket *socket, bool paused);
 
+/* socket_break injects a fault: what either end writes from now on is lost, and both see a reset
+ * after `delay_ns` and the latency. It returns the time of that, unless earlier packets are late.
+ */
+octo_time_ns socket_break(struct octo_world *world, struct socket *socket, octo_time_ns delay_ns);
+
 /* socket_idle_since returns when the latest bytes arrived at either end, or OCTO_NEVER while any
  * are in transit. Bytes that the other end leaves in its socket have arrived. */
 octo_time_ns socket_idle_since(const struct socket *socket);

@@ -145,7 +145,8 @@ static void connections_draw(struct octo_world *world)
     struct server_engine *const servers = servers_of(world);
     uint64_t bits;
 
-    servers->plain = octo_transport_plain();
+    servers->half_sent = connections_half_send(world);
+    servers->plain = servers->half_sent ? octo_transport_plain_tight() : octo_transport_plain();
     servers->transport = &servers->plain;
     if (world->options.transport || world->options.quic != OCTO_SIM_QUIC_OFF ||
         unusual(world, UNUSUAL_NOISE, 32, &bits))
@@ -165,8 +166,9 @@ static void connections_draw(struct octo_world *world)
     }
     servers->peer_buffer_bytes =
         (uint32_t)swarm_scaled(world, ITEM_PEER_BUFFER, 8 * KIB, 256 * KIB);
-    if (feature_on(world,
-                   FEATURE_OVERLOAD)) /* This is small beside a link's rate, as in the shim. */
+    if (feature_on(world, FEATURE_BURST)) /* A full buffer would limit a long link. */
+        servers->peer_buffer_bytes = 256 * KIB;
+    else if (feature_on(world, FEATURE_OVERLOAD)) /* The shim's is as small for a link's rate. */
         servers->peer_buffer_bytes = 2 * KIB;
     servers->client_buffer_bytes = (uint32_t)swarm_scaled(world, ITEM_CLIENT_BUFFER, 512, 64 * KIB);
 }
@@ -210,7 +212,7 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
         (uint32_t)swarm_scaled(world, ITEM_REQUEST_TIMEOUT, 2 * election_ms, 20 * election_ms);
     options->session_timeout_ms = 3 * options->request_timeout_ms;
     if (feature_on(world, FEATURE_OVERLOAD)) {
-        options->request_timeout_ms = OVERLOAD_TIMEOUTS * election_ms;
+        options->request_timeout_ms = (uint32_t)(overload_timeout_ns(world) / OCTO_MS);
         options->session_timeout_ms = 6 * options->request_timeout_ms; /* This is as by default. */
     }
     options->stop_timeout_ms =

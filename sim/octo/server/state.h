@@ -51,6 +51,8 @@ struct connection {
     bool owed;        /* The server has begun a request of this client, and not written since. */
     bool blocked;     /* The write waits for space in the buffers. */
     bool listed;      /* The connection is in the list `writes`. */
+    /* The connection is breaking, and the system takes no more bytes until this time. */
+    octo_time_ns stuck_until;
     struct connection *next;
 };
 
@@ -200,6 +202,7 @@ struct server_engine {
     octo_time_ns turn_ns; /* A TURN follows the first event of an iteration after this time. */
     uint32_t split_ppm;   /* This share of the writes arrives in several parts. */
     uint32_t partial_ppm; /* The system takes this share of the writes partly or late. */
+    bool half_sent;       /* Connections get stuck in the middle of a write, and then break. */
     struct octo_shim_options options; /* All machines begin with these. */
 
     struct block_pool pool;
@@ -311,6 +314,8 @@ void process_disk_done(struct octo_host_node *host, struct octo_event *completio
 
 /* ---- connection.c ---------------------------------------------------------------------------- */
 
+/* connections_half_send decides on `half_sent`, once the rates of the faults are drawn. */
+bool connections_half_send(struct octo_world *world);
 /* connection_execute executes the effects ADOPT .. CLOSE. */
 void connection_execute(struct machine *machine, const struct octo_server_effect *effect);
 /* If the first name server is down, the resolver asks the second one after this time. It is longer
@@ -370,7 +375,7 @@ uint64_t digests_compute(void *context, const struct octo_node *node);
 void digests_logged(struct machine *machine, const char *event, const char *fields);
 bool digests_exited(struct machine *machine);
 
-/* apply_crash_stopwatch is the `stopwatch` of a server, with the machine as its context.
+/* apply_crash_stopwatch is part of a server's `stopwatch`, with the machine as its context.
  * apply_crash_stepped judges a step of the kernel, and may end the process. */
 octo_time_ns apply_crash_stopwatch(void *context);
 void apply_crash_stepped(struct machine *machine, const struct octo_node *node,

@@ -4,6 +4,8 @@
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/state.h"
 
+#define TIMEOUTS        5u  /* The request timeout is this many election timeouts, */
+#define BURST_TIMEOUTS  12u /* or this many in a run with bursts. */
 #define FACTOR          50u
 #define CLIENTS         100u
 #define VALUE_BYTES     400u
@@ -28,9 +30,16 @@ static struct overload *overload_of(const struct octo_world *world)
     return &servers_of(world)->overload;
 }
 
-static octo_time_ns timeout_ns(const struct octo_world *world)
+octo_time_ns overload_timeout_ns(const struct octo_world *world)
 {
-    return OVERLOAD_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
+    return (feature_on(world, FEATURE_BURST) ? BURST_TIMEOUTS : TIMEOUTS) *
+           replicas_of(world)->config.election_timeout_ns;
+}
+
+bool overload_disturbed(const struct octo_world *world)
+{
+    return memchr(world->swarm.on, true, sizeof world->swarm.on) != NULL ||
+           world->options.tuning.step_count != 0;
 }
 
 /* ---- The configuration ----------------------------------------------------------------------- */
@@ -74,23 +83,27 @@ void overload_configure(struct octo_world *world)
     /* A default seed has operations for only some 200 writes, each of which takes a tenth of an
      * election timeout. The initial windows of five nodes, or one batch on a disk or a processor,
      * would decide such a short measurement. */
-    const bool brief = churn_usual(&world->options);
+    const bool brief = churn_usual(&world->options) || feature_on(world, FEATURE_BURST);
     overload->limit = brief ? LIMIT_LINK : (uint8_t)(replicas->overload_bits % LIMITS);
     overload->placement =
         (uint8_t)(replicas->overload_bits / LIMITS % (brief ? AT_ALL : PLACEMENTS));
     if (!tuning_has(&world->options.tuning, OCTO_TUNE_CLIENTS))
         swarm->client_count = CLIENTS;
     const uint64_t per_second =
-        1 + swarm->client_count * OCTO_SECOND / (FLOOD_TIMEOUTS * timeout_ns(world));
+        1 + swarm->client_count * OCTO_SECOND / (FLOOD_TIMEOUTS * overload_timeout_ns(world));
     swarm->sample = write_sample;
     swarm->calls_ppm = swarm->read_ppm = 0;
     swarm->burst_ns = swarm->burst_operations = 0;
     swarm->think_ns = OCTO_MS;
     swarm->latency_base_ns = swarm->latency_jitter_ns = FAST_NS;
     swarm->disk_latency_ns = swarm->disk_jitter_ns = FAST_NS;
-    swarm->faults_end_ns += world->options.operations * OCTO_SECOND / per_second;
     memset(replicas->lead_asked_ns, 0, sizeof replicas->lead_asked_ns);
     sizes_restore(&replicas->config);
+    if (feature_on(world, FEATURE_BURST)) {
+        burst_configure(world);
+        return;
+    }
+    swarm->faults_end_ns += world->options.operations * OCTO_SECOND / per_second;
     if (overload->limit == LIMIT_LINK)
         swarm->bandwidth_bytes = per_second * (VALUE_BYTES + ENTRY_EXTRA);
     else if (overload->limit == LIMIT_DISK) /* The log has two copies. */
@@ -108,6 +121,8 @@ bool overload_paces(const struct octo_world *world)
 
 bool overload_holds(const struct octo_world *world, uint32_t number)
 {
+    if (feature_on(world, FEATURE_BURST))
+        return burst_holds(world);
     if (overload_of(world)->flood_at != 0 || world->quiet)
         return false;
     return number * FACTOR >= world->clients->count || replicas_leader(world) == 0;
@@ -116,9 +131,10 @@ bool overload_holds(const struct octo_world *world, uint32_t number)
 void overload_target(const struct octo_world *world, uint32_t number, octo_node_id *machine)
 {
     const struct overload *overload = overload_of(world);
-    const uint32_t step = overload->flood_at == 0 || overload->placement == AT_LEADER ? 0
-                          : overload->placement == AT_FOLLOWER                        ? 1
-                                                                                      : number;
+    const bool measures = overload->flood_at == 0 && !feature_on(world, FEATURE_BURST);
+    const uint32_t step = measures || overload->placement == AT_LEADER ? 0
+                          : overload->placement == AT_FOLLOWER         ? 1
+                                                                       : number;
     const uint32_t founders = cluster_founders(world);
     const octo_node_id wanted = 1 + (replicas_leader(world) + founders - 1 + step) % founders;
 
@@ -131,7 +147,9 @@ octo_time_ns overload_next_start(struct octo_world *world, uint32_t number, bool
 {
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
 
-    return world->now + 1 + (failed ? client_delay(world, &key, timeout_ns(world)) : 0);
+    if (feature_on(world, FEATURE_BURST))
+        return burst_next_start(world);
+    return world->now + 1 + (failed ? client_delay(world, &key, overload_timeout_ns(world)) : 0);
 }
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
@@ -191,6 +209,10 @@ void overload_ended(struct octo_world *world, uint32_t number, enum octo_fate ou
     struct overload *const overload = overload_of(world);
     const bool acked = outcome == OCTO_FATE_DONE;
 
+    if (feature_on(world, FEATURE_BURST)) {
+        burst_ended(world, number, outcome);
+        return;
+    }
     if (overload->flood_at == 0) {
         overload->peak.acked += acked && overload->peak.began != 0;
         if (overload->peak.began == 0 && world->clients->acked >= WARM_UP)
@@ -199,7 +221,7 @@ void overload_ended(struct octo_world *world, uint32_t number, enum octo_fate ou
             return;
         overload->flood_at = world->now;
         /* Every client opens a session first, which costs a write that is not counted. */
-        overload->flood.began = world->now + timeout_ns(world);
+        overload->flood.began = world->now + overload_timeout_ns(world);
         return;
     }
     overload->served[number] += acked;
@@ -210,9 +232,8 @@ void overload_ended(struct octo_world *world, uint32_t number, enum octo_fate ou
         return;
     overload->judged = true;
     /* A scenario may add faults, or have too few operations for a measurement. */
-    if (memchr(world->swarm.on, true, sizeof world->swarm.on) != NULL ||
-        world->options.tuning.step_count != 0 ||
-        world->now < overload->flood.began + FLOOD_TIMEOUTS * timeout_ns(world)) {
+    if (overload_disturbed(world) ||
+        world->now < overload->flood.began + FLOOD_TIMEOUTS * overload_timeout_ns(world)) {
         case_not_judged(world, CHECK_OVERLOAD);
         return;
     }

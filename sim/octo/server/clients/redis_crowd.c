@@ -57,25 +57,34 @@ void crowds_create(struct octo_world *world)
     timer_set(world, &clients->crowds->timer, world->swarm.window_ns);
 }
 
+bool read_admitted(struct octo_world *world, struct socket *socket)
+{
+    struct machine *const machine = machine_of(world, socket->machine);
+    const struct connection *const accepted = socket->context;
+
+    if (octo_server_admits(machine->process.server, accepted->number,
+                           host_clock(world, machine->id)))
+        return true;
+    host_timer_set(machine->host, world->now + 1);
+    /* After a pause that was ended early, the turn still comes at its planned end. */
+    timer_set(world, &socket->timer, octo_max_u64(world->now + 1, machine->host->paused_until) + 1);
+    return false;
+}
+
 bool crowds_hold_up(struct octo_world *world, struct socket *socket)
 {
     struct crowds *const crowds = server_clients_of(world)->crowds;
 
-    if (crowds == NULL || socket->machine == 0 || socket->handler == NULL)
+    if (socket->machine == 0 || socket->handler == NULL)
         return false;
+    if (crowds == NULL)
+        return server_clients_of(world)->slow_reads != NULL && slow_reads_hold_up(world, socket);
     struct machine *const machine = machine_of(world, socket->machine);
-    const struct connection *const accepted = socket->context;
     const struct redis_connection *const client = socket->other->context;
     const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
 
-    if (!octo_server_admits(machine->process.server, accepted->number,
-                            host_clock(world, machine->id))) {
-        host_timer_set(machine->host, world->now + 1);
-        /* After a pause that was ended early, the turn still comes at its planned end. */
-        timer_set(world, &socket->timer,
-                  octo_max_u64(world->now + 1, machine->host->paused_until) + 1);
+    if (!read_admitted(world, socket))
         return true;
-    }
     if (socket->stream->port != OCTO_PORT_CLIENT || !client->expensive)
         return false;
     host_busy(world, machine->id, election_ns / READS_PER_ELECTION);
@@ -93,4 +102,6 @@ void crowds_turn_begins(struct machine *machine)
 
     if (crowds != NULL)
         crowds->busy_ns[machine->id] = 0;
+    else if (server_clients_of(machine->world)->slow_reads != NULL)
+        slow_reads_turn_begins(machine);
 }

@@ -8,6 +8,7 @@
  *     redis_encoding.c     the bytes of commands
  *     redis_results.c      the results in replies, and those of WATCH
  *     redis_crowd.c        crowds of clients whose bytes are expensive to read
+ *     slow_reads.c         queries, and reads from established clients, that take time
  *     redis_failover.c     a Sentinel's subscriber, and nodes that send their clients away
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
  *     checks/outcomes.c    what the oracles are told
@@ -49,6 +50,9 @@ enum connection_detail {
     CONNECTION_CROWD = 23,      /* and one arrives. */
     CONNECTION_SUBSCRIBER = 24, /* The run has a Sentinel's subscriber. */
     CONNECTION_WATCH_LAST = 25, /* WATCH follows an operation. */
+    CONNECTION_SLOW_READS = 26, /* The run has slow reads, */
+    CONNECTION_SLOW_SPELL = 27, /* and they are slow in this window. */
+    CONNECTION_HALF_SENT = 28,  /* The run has writes that get stuck (host/connection.c). */
 };
 
 /* A kernel knows a request by these. For one that opens a session, `session` is the token. */
@@ -131,7 +135,8 @@ struct server_clients {
     bool flushes;                    /* Clients may send FLUSHDB. */
     struct request_ids *request_ids; /* Each client has one. */
     struct watcher *watcher;
-    struct crowds *crowds; /* This is NULL if the run has none. */
+    struct crowds *crowds;         /* This is NULL if the run has none. */
+    struct slow_reads *slow_reads; /* This is NULL as well if the run has none. */
     struct failover *failover;
     struct redis_connection **current; /* Each group of clients sends on this connection. */
     struct redis_connection *open;     /* This lists all connections, including those that end. */
@@ -308,6 +313,11 @@ struct redis_connection {
     uint32_t watch;
     bool watch_held, watch_failed;
 
+    /* These are iterations of the server's loop, as slow_reads.c counts them, or 0. */
+    bool established;    /* The server has read from the connection. */
+    uint64_t read_in[2]; /* It has last done so in these, of which [0] is the later. */
+    uint64_t refused_from, refused_to; /* It has left its bytes unread in all of these. */
+
     struct expected *first, *last;
     struct octo_buffer input; /* This holds an incomplete reply. */
 };
@@ -387,11 +397,26 @@ void failover_create(struct octo_world *world);
 void redis_turn_begins(struct machine *machine);
 void crowds_turn_begins(struct machine *machine);
 
+/* read_admitted asks the server whether it reads from a socket now. If not, it arranges for a turn
+ * and for another try. */
+bool read_admitted(struct octo_world *world, struct socket *socket);
+
 /* failover_replied sees each reply to a command. failover_explains_close returns true if the server
  * may have sent the connection away. */
 void failover_replied(struct octo_world *world, struct redis_connection *connection,
                       enum octo_fate outcome);
 bool failover_explains_close(const struct octo_world *world,
                              const struct redis_connection *connection);
+
+/* ---- slow_reads.c ---------------------------------------------------------------------------- */
+
+/* slow_reads_create follows crowds_create. The next two are for runs that have slow reads, and the
+ * last two for any. slow_reads_hold_up is like crowds_hold_up. */
+void slow_reads_create(struct octo_world *world);
+bool slow_reads_hold_up(struct octo_world *world, struct socket *socket);
+void slow_reads_turn_begins(struct machine *machine);
+/* slow_reads_queried lets a query take its time. slow_reads_stopwatch returns the sum of those. */
+void slow_reads_queried(struct machine *machine, const struct octo_buffer *result);
+octo_time_ns slow_reads_stopwatch(const struct machine *machine);
 
 #endif

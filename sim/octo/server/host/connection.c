@@ -1,12 +1,17 @@
 /* The connections of a process: what the system does for the effects ADOPT .. CLOSE. */
 #include "sim/faults/exempt.h"
-#include "sim/octo/server/state.h"
+#include "sim/octo/server/clients/state.h"
 
 #include <stdio.h>
 
 #define LOOK_UP_NS      (OCTO_MS / 2)
 #define LOOK_UP_SLOW_NS (2 * OCTO_SECOND)
 #define WRITE_SLOW_NS   (2 * OCTO_MS)
+
+#define HALF_SENT_PPM    200000u /* Writes get stuck in this share of the runs with resets. */
+#define STUCK_SHORT_PPM  1000u   /* This share of the short writes then does, */
+#define STUCK_LONG_PPM   20000u  /* and this share of the others. */
+#define STUCK_LONG_BYTES 256u
 
 static void on_timer(struct octo_world *world, void *context);
 
@@ -41,6 +46,7 @@ static struct connection *connection_open(struct machine *machine, octo_connecti
     octo_assert(number_is_unused);
     connection->number = number;
     connection->owed = false;
+    connection->stuck_until = 0;
     return connection;
 }
 
@@ -122,6 +128,38 @@ static void write_try(struct connection *connection)
     process->writes_end = &connection->next;
 }
 
+bool connections_half_send(struct octo_world *world)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CLIENT_CONNECTION,
+                                 .detail = CONNECTION_HALF_SENT};
+    uint64_t bits;
+
+    return churn_usual(&world->options) && world->swarm.reset_ppm > 0 &&
+           world_chance(world, &key, HALF_SENT_PPM, false, &bits);
+}
+
+/* The system takes the first part of the bytes, which arrives, and no more until the connection is
+ * reset. Both ends are then left with half of a message. Returns false if that does not happen. */
+static bool write_gets_stuck(struct connection *connection)
+{
+    struct octo_world *const world = connection->machine->world;
+    struct socket *const socket = connection->socket;
+    struct octo_key key = socket_key(socket, OCTO_DECIDE_CONNECTION_RESET);
+    const uint32_t ppm = connection->size >= STUCK_LONG_BYTES ? STUCK_LONG_PPM : STUCK_SHORT_PPM;
+    uint64_t bits;
+
+    key.attempt = 1;
+    if (connection->size == 1 || socket->writes == 0 || socket->shut ||
+        socket->stream->path == STREAM_LOCAL || world_faults_off(world) ||
+        !world_chance(world, &key, ppm, false, &bits))
+        return false;
+    connection->size = 1 + (uint32_t)octo_range(octo_mix(bits), connection->size - 1);
+    write_try(connection);
+    const octo_time_ns longest = replicas_of(world)->config.election_timeout_ns / 2;
+    connection->stuck_until = socket_break(world, socket, octo_range(octo_mix(~bits), longest)) + 1;
+    return true;
+}
+
 /* Now and then the system takes only a part of the bytes, or takes them later. It always takes
  * the first write of a connection at once. */
 static void write_begin(struct connection *connection, const struct octo_server_effect *effect)
@@ -138,6 +176,12 @@ static void write_begin(struct connection *connection, const struct octo_server_
     connection->owed = false;
     connection->bytes = effect->write.bytes;
     connection->size = effect->write.size;
+    if (world->now < connection->stuck_until) {
+        timer_set(world, &connection->timer, connection->stuck_until);
+        return;
+    }
+    if (servers_of(world)->half_sent && write_gets_stuck(connection))
+        return;
     key.attempt = 1;
     if (ppm > 0 && connection->socket->writes > 0 && !connection->socket->shut &&
         world_chance(world, &key, ppm, false, &bits)) {

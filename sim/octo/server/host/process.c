@@ -301,12 +301,13 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
-/* A host that was busy applying commands reads all that has arrived before its next turn. */
+/* A host that was busy with commands or clients reads all that has arrived before its next turn. */
 static bool turn_postponed(struct machine *machine)
 {
     const struct octo_world *const world = machine->world;
 
-    if ((replicas_of(world)->apply_ns == 0 && server_clients_of(world)->crowds == NULL) ||
+    if ((replicas_of(world)->apply_ns == 0 && server_clients_of(world)->crowds == NULL &&
+         server_clients_of(world)->slow_reads == NULL) ||
         world->now > machine->host->paused_until)
         return false;
     host_timer_set(machine->host, machine->host->paused_until + 1);
@@ -393,7 +394,13 @@ static void kernel_query(void *context, const struct octo_node *node, const uint
     struct machine *const machine = context;
 
     server_clients_query(machine->world, machine->id, node, command, size, result);
+    slow_reads_queried(machine, result);
     step_leave_if_ended(machine);
+}
+
+static octo_time_ns stopwatch(void *context)
+{
+    return apply_crash_stopwatch(context) + slow_reads_stopwatch(context);
 }
 
 static void attempted(void *context, const struct octo_server_attempt *attempt)
@@ -430,7 +437,7 @@ static struct octo_server *server_create(struct machine *machine)
         .attempted = attempted,
         .kernel_context = machine,
         .kernel_digest = digests_compute,
-        .stopwatch = apply_crash_stopwatch,
+        .stopwatch = stopwatch,
         .stopwatch_context = machine,
     };
 
