@@ -4,8 +4,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/state.h"
 
-#define VALUE_BYTES    160u /* The bytes of the results limit a window of reads, as its count would. \
-                             */
+#define VALUE_BYTES    160u /* Results of this size fill a window of reads. */
 #define KEYS           2u
 #define READ_EIGHTHS   7u  /* This share of the commands are reads, in the runs that have any. */
 #define TRIP_LEAST     10u /* A message takes this many percent of an election timeout, */
