@@ -21,8 +21,10 @@
 #define CLOSE_TURNS 100           /* The loop gets this many milliseconds to close its handles. */
 
 /* Descriptors that are not for clients: the disk's files, other nodes, the loop's own. */
-#define DESCRIPTORS_KEPT  256u
-#define DESCRIPTORS_LEAST 16u
+#define DESCRIPTORS_KEPT   256u
+#define DESCRIPTORS_LEAST  16u
+#define HTTP_CLIENTS_LEAST 32u /* These are among the descriptors that are kept. */
+#define HTTP_CLIENTS_MOST  4096u
 
 /* ---- Effects --------------------------------------------------------------------------------- */
 
@@ -357,10 +359,23 @@ static const char *on_problem(void *context, bool ready)
     return ready ? octo_server_unready(host->server) : octo_server_unhealthy(host->server);
 }
 
+/* The HTTP port may use half of the descriptors that neither the node nor its clients need. */
+static uint32_t http_clients_fit(const struct octo_host *host)
+{
+    const uint64_t needed = DESCRIPTORS_KEPT + (uint64_t)host->options.clients_max;
+    struct rlimit limit = {.rlim_cur = 0};
+
+    (void)getrlimit(RLIMIT_NOFILE, &limit);
+    const uint64_t spare = limit.rlim_cur - octo_min_u64(limit.rlim_cur, needed);
+    return (uint32_t)octo_min_u64(HTTP_CLIENTS_LEAST + spare / 2, HTTP_CLIENTS_MOST);
+}
+
 static bool metrics_open(struct octo_host *host, char *why, size_t why_bytes)
 {
-    const struct octo_metrics_host callbacks = {
-        .context = host, .page = on_page, .problem = on_problem};
+    const struct octo_metrics_host callbacks = {.context = host,
+                                                .connections_max = http_clients_fit(host),
+                                                .page = on_page,
+                                                .problem = on_problem};
 
     if (host->options.metrics_listen == NULL)
         return true;

@@ -4,12 +4,12 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 
-#define CONNECTIONS_MAX 8u
-#define REQUEST_BYTES   8192u
-#define HEAD_BYTES      256u
-#define PATIENCE        (5 * OCTO_SECOND) /* for all of a connection */
-#define PAGE_AGE        OCTO_SECOND       /* until another one is made */
+#define REQUEST_BYTES 8192u
+#define HEAD_BYTES    256u
+#define PATIENCE      (5 * OCTO_SECOND) /* for all of a connection */
+#define PAGE_AGE      OCTO_SECOND       /* until another one is made */
 
 /* One connection: a request, its answer, the end. */
 struct visitor {
@@ -18,10 +18,12 @@ struct visitor {
     octo_time_ns until;
     uv_tcp_t tcp;
     uv_write_t write;
+    uint64_t source; /* This is a hash of the client's host. */
+    bool pending;    /* Bytes are known to wait in the socket. */
     bool answered;
+    uint8_t *answer; /* This is NULL again once it is written. */
     uint32_t size;
-    char request[REQUEST_BYTES];
-    uint8_t *answer;
+    char request[]; /* This has REQUEST_BYTES, which an idle client never touches. */
 };
 
 struct octo_metrics {
@@ -75,6 +77,8 @@ static void on_written(uv_write_t *write, int status)
     struct visitor *visitor = write->data;
     uv_shutdown_t *request = status == 0 ? malloc(sizeof *request) : NULL;
 
+    free(visitor->answer);
+    visitor->answer = NULL;
     if (request != NULL) {
         request->data = visitor;
         if (uv_shutdown(request, (uv_stream_t *)&visitor->tcp, on_shut) == 0)
@@ -170,6 +174,7 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     struct visitor *visitor = stream->data;
 
     (void)buffer;
+    visitor->pending = false;
     if (size < 0) { /* gone, or no end of his request in sight */
         visitor_close(visitor);
         return;
@@ -182,36 +187,80 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         answer(visitor);
 }
 
-/* Who has been there longest makes room: a scraper that dawdles does not keep others out. */
-static void room_make(struct octo_metrics *metrics)
+static uint64_t source_of(const uv_tcp_t *tcp)
 {
-    struct visitor *oldest = metrics->first;
+    struct sockaddr_storage address;
+    char host[INET6_ADDRSTRLEN] = "";
+    int size = sizeof address;
 
-    while (oldest != NULL && oldest->next != NULL)
-        oldest = oldest->next;
-    if (metrics->count == CONNECTIONS_MAX)
-        visitor_close(oldest);
+    if (uv_tcp_getpeername(tcp, (struct sockaddr *)&address, &size) == 0)
+        (void)uv_ip_name((struct sockaddr *)&address, host, sizeof host);
+    return octo_hash(host, strlen(host), 0);
+}
+
+/* The loop accepts a whole backlog before it reads from any of those connections. */
+static bool has_unread_bytes(const struct visitor *visitor)
+{
+    uv_os_fd_t socket;
+    char byte;
+
+    return uv_fileno((const uv_handle_t *)&visitor->tcp, &socket) == 0 &&
+           recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
+/* A connection that has its answer goes first. Then come those from the newcomer's own address, so
+ * that a flood displaces itself. */
+static uint32_t dispensability(const struct visitor *visitor, const struct visitor *newcomer)
+{
+    if (visitor->answered)
+        return visitor->answer == NULL ? 4 : 1;
+    if (visitor->pending)
+        return 0;
+    return visitor->source == newcomer->source ? 3 : 2;
+}
+
+/* Closes the oldest of the most dispensable connections. The list begins with the newcomer. */
+static void one_close(struct octo_metrics *metrics)
+{
+    const struct visitor *const newcomer = metrics->first;
+
+    for (;;) {
+        struct visitor *victim = newcomer->next;
+        for (struct visitor *at = victim; at != NULL; at = at->next) {
+            if (dispensability(at, newcomer) >= dispensability(victim, newcomer))
+                victim = at;
+        }
+        octo_assert(victim != NULL);
+        if (victim->answered || victim->pending || !has_unread_bytes(victim)) {
+            visitor_close(victim);
+            return;
+        }
+        victim->pending = true;
+    }
 }
 
 static void on_connection(uv_stream_t *listener, int status)
 {
     struct octo_metrics *metrics = listener->data;
-    struct visitor *visitor = status == 0 ? calloc(1, sizeof *visitor) : NULL;
+    struct visitor *visitor = status == 0 ? malloc(sizeof *visitor + REQUEST_BYTES) : NULL;
 
     if (visitor == NULL)
         return;
-    room_make(metrics);
-    visitor->metrics = metrics;
-    visitor->until = octo_clock() + PATIENCE;
-    visitor->next = metrics->first;
+    *visitor = (struct visitor){
+        .metrics = metrics, .next = metrics->first, .until = octo_clock() + PATIENCE};
     metrics->first = visitor;
     metrics->count++;
     const int error = uv_tcp_init(listener->loop, &visitor->tcp);
     octo_assert(error == 0);
     visitor->tcp.data = visitor;
     if (uv_accept(listener, (uv_stream_t *)&visitor->tcp) != 0 ||
-        uv_read_start((uv_stream_t *)&visitor->tcp, on_room, on_read) != 0)
+        uv_read_start((uv_stream_t *)&visitor->tcp, on_room, on_read) != 0) {
         visitor_close(visitor);
+        return;
+    }
+    visitor->source = source_of(&visitor->tcp);
+    if (metrics->count > metrics->host.connections_max)
+        one_close(metrics);
 }
 
 /* ---- Life ------------------------------------------------------------------------------------ */

@@ -1,8 +1,8 @@
 /* The HTTP port: /metrics in Prometheus's text format 0.0.4, /health and /ready. Private to shim/.
  *
- * Who asks costs little, however he behaves: a few connections at a time, a short request each, a
- * page that is made once a second at most, and an end after some seconds whether he has read it or
- * not.
+ * A client costs little, however it behaves: its request is short, the page is made at most once a
+ * second, and its connection ends after some seconds. At the limit of connections, one that has its
+ * answer or is idle makes way for a new one.
  */
 #ifndef OCTO_SHIM_HOST_METRICS_HTTP_H
 #define OCTO_SHIM_HOST_METRICS_HTTP_H
@@ -15,6 +15,7 @@
 
 struct octo_metrics_host {
     void *context;
+    uint32_t connections_max; /* This is at least 1. */
     /* Writes the page, at most OCTO_METRICS_PAGE_BYTES. */
     void (*page)(void *context, struct octo_buffer *out);
     /* This returns why the node is not healthy, or not ready, or NULL if it is. */

@@ -3,6 +3,7 @@
 
 usage: test_backup.py octod octoctl octo-wal [unittest arguments]
 """
+import concurrent.futures
 import functools
 import os
 import pathlib
@@ -208,6 +209,27 @@ class Backup(FolderCase):
         again.serve()
         self.assertEqual(again.ask(1, "GET", "a"), b"1")
         self.assertFalse((new / "restoring").exists())
+
+    def test_two_backups_to_one_file(self):
+        cluster = self.cluster(1)
+        cluster.insist(1, "SET", "k", "v")
+        folder = self.home / "backups"
+        folder.mkdir()
+        words = ("backup", cluster.place(1), "-o", folder / "file")
+        cluster.processes[1].pause()  # The command that gets the name waits for the node.
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            runs = concurrent.futures.as_completed([pool.submit(octoctl, *words) for _ in range(2)])
+            refused = next(runs).result()
+            cluster.processes[1].send_signal(signal.SIGCONT)
+            written = next(runs).result()
+        self.assertEqual((refused.returncode, written.returncode), (1, 0), written.stderr)
+        self.assertIn("file: another backup is being written to this file", refused.stderr)
+        self.assertEqual(os.listdir(folder), ["file"])
+        (folder / "file.busy").touch()  # A command that was killed leaves this.
+        cluster.control(*words)
+        self.assertEqual(os.listdir(folder), ["file"])
+        cluster.end(1)
+        self.assertEqual(self.again(cluster, {1: folder / "file"}).insist(1, "GET", "k"), b"v")
 
     def test_without_a_leader(self):
         """Nobody can say what was acknowledged: refused in time, and the old backup stays."""

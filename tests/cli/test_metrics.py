@@ -176,6 +176,35 @@ class Metrics(FolderCase):
     def connect(self):
         return self.enterContext(connect(self.metrics[1]))
 
+    def answer_to(self, probe, request):
+        probe.sendall(request)
+        with probe.makefile("rb") as answer:
+            return answer.readline()
+
+    def test_idle_clients_do_not_displace_a_probe(self):
+        cluster = self.cluster(1, "clients-max: 100\n")
+        cluster.leader()
+        silent, halfway = self.connect(), self.connect()
+        halfway.sendall(b"GET /health HT")
+        for _ in range(200):
+            self.connect()
+        self.assertEqual(self.probe(1, "/health"), (200, "ok\n"))  # The node has accepted them all.
+        self.assertIn(b" 200 ", self.answer_to(silent, b"GET /health HTTP/1.1\r\n\r\n"))
+        self.assertIn(b" 200 ", self.answer_to(halfway, b"TP/1.1\r\n\r\n"))
+
+    def test_a_request_that_has_arrived_is_answered_at_the_limit_of_connections(self):
+        cluster = self.cluster(1)
+        cluster.end(1)
+        cluster.start(1, descriptors=300, flags=["--metrics-listen", str(self.metrics[1])])
+        cluster.wait(lambda: self.probe(1, "/health")[0] == 200, "the HTTP port")
+        cluster.processes[1].pause()  # It then accepts all connections before it reads from any.
+        probe = self.connect()
+        probe.sendall(b"GET /health HTTP/1.1\r\n\r\n")
+        idle = [self.connect() for _ in range(100)]
+        cluster.processes[1].send_signal(signal.SIGCONT)
+        self.assertIn(b" 200 ", self.answer_to(probe, b""))
+        self.assertEqual(idle[0].recv(1), b"")
+
     def test_whoever_asks_harms_nobody(self):
         cluster = self.cluster(1)
         cluster.leader()
