@@ -183,7 +183,8 @@ directory, _DIR_.
 
 *--trust-old*
 	For *can-stop* during an upgrade: count a node whose release cannot tell
-	whether it is ready, provided that it is connected.
+	whether it is ready, provided that it answers. A node that hangs does not
+	count. If the node on _DIR_ is that old itself, this takes about five seconds.
 
 *-h*, *--help*
 	Show the description and flags of a command. *init* and *restore* accept the

@@ -113,6 +113,7 @@ unit_tests = {
   'sum': sim,
   'transfer': [hook, vfs],
   'transport': [hook, server],
+  'transport_duplicates': [hook, server],
   'transport_refusals': [hook, server],
   'view': view,
   'wal': [hook, vfs],

@@ -126,9 +126,8 @@ void admin_can_stop_round(struct octo_server *server, struct admin_connection *c
             *condition = ADMIN_NODE_DOWN;
         else if (*condition == ADMIN_NODE_DOWN)
             *condition = ADMIN_NODE_SILENT;
-        /* A peer that has never sent a message of a later release may ignore the question. */
-        if (poll->rounds == ROUNDS && *condition == ADMIN_NODE_SILENT &&
-            !server_peers_current(server, id))
+        /* Release 0.1.1 ignores the question, but so does a node that hangs. */
+        if (*condition == ADMIN_NODE_SILENT && server_peers_old_alive(server, id, poll->began))
             *condition = ADMIN_NODE_OLD;
         if (poll->rounds < ROUNDS && *condition != ADMIN_NODE_DOWN)
             (void)admin_frame_send(server, id, SERVER_FRAME_COMMAND, connection->token, question,
@@ -177,6 +176,7 @@ bool admin_can_stop_begin(struct octo_server *server, struct admin_connection *c
     connection->token = ++server->admin.last_token;
     connection->poll = (struct admin_poll){.commit = server->kernel.view.commit,
                                            .members_index = members.index,
+                                           .began = server->now,
                                            .trusts_old = trusts_old};
     admin_can_stop_round(server, connection);
     return true;

@@ -52,6 +52,7 @@ struct admin_readiness {
 struct admin_poll {
     octo_index commit;        /* The other nodes must hold this much, */
     octo_index members_index; /* and have these members. */
+    octo_time_ns began;
     uint32_t rounds;
     uint32_t leading; /* These slots have said that they may lead. */
     bool trusts_old;  /* A connected node of an earlier release counts as ready. */

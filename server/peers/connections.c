@@ -167,14 +167,40 @@ void server_peers_resolved(struct octo_server *server, const struct octo_server_
 
 /* ---- The transport's events ------------------------------------------------------------------ */
 
-static void refusal_log(const struct octo_server *server, const struct octo_transport_event *event)
+/* Returns the address of the process from which the node's messages in the event's lane come. */
+static const char *holder_of(const struct octo_server *server,
+                             const struct octo_transport_event *event, char text[OCTO_END_BYTES])
+{
+    uint16_t port;
+    const octo_stream stream = transport_holder(
+        server->peers.endpoint, event->node != 0 ? octo_slot(event->node) : 0, event->lane, &port);
+
+    return stream != OCTO_STREAM_NONE
+               ? server_listening_end(server->peers.connections[stream].remote, port, text)
+               : "";
+}
+
+static void message_take(struct octo_server *server, const struct octo_transport_event *event)
+{
+    const uint32_t slot = octo_slot(event->node);
+    char sender[OCTO_END_BYTES];
+
+    if (server_quic_carries(&server->peers.quic, slot) &&
+        server_quic_bypassed(server, slot, holder_of(server, event, sender)))
+        connection_fail(server, &server->peers.connections[event->stream]);
+    else
+        server_peers_report(server, event);
+}
+
+static void refusal_log(struct octo_server *server, const struct octo_transport_event *event)
 {
     octo_assert(event->stream < server->peers.count);
     const struct peer_connection *connection = &server->peers.connections[event->stream];
     const bool gone = connection->state == PEER_CLOSED && event->node != 0;
+    char serving[OCTO_END_BYTES];
 
-    server_peers_refused(server, event,
-                         gone ? address_of(server, event->node) : connection->remote);
+    server_peers_refused(server, event, gone ? address_of(server, event->node) : connection->remote,
+                         holder_of(server, event, serving));
 }
 
 static void mark_dirty(struct server_peers *peers, struct peer_connection *connection)
@@ -216,8 +242,7 @@ void server_peers_stream_events(struct octo_server *server)
             refusal_log(server, &event);
             break;
         case OCTO_TRANSPORT_MESSAGE:
-            server_quic_bypassed(server, octo_slot(event.node));
-            server_peers_report(server, &event);
+            message_take(server, &event);
             break;
         case OCTO_TRANSPORT_UP:
         case OCTO_TRANSPORT_DOWN:
@@ -389,6 +414,7 @@ static enum octo_err endpoint_create(struct octo_server *server,
     const struct octo_heap *heap = &server->setup.allocator;
     const struct octo_transport *transport = server->setup.transport;
     struct server_peers *peers = &server->peers;
+    struct octo_address own;
 
     octo_assert(peers->block == NULL);
     octo_assert(peers->endpoint == NULL);
@@ -402,6 +428,8 @@ static enum octo_err endpoint_create(struct octo_server *server,
         transport->init(peers->block, peers->block_bytes, config, server->now, &peers->endpoint);
     if (err != OCTO_ERR_OK)
         return err;
+    if (octo_address_listen(server->options.node_listen, &own) == OCTO_ERR_OK)
+        transport_listens_at(peers->endpoint, own.host, own.port);
     peers->count = transport->streams(peers->endpoint);
     peers->connections = octo_allocate(heap, peers->count * sizeof *peers->connections);
     return peers->connections == NULL ? OCTO_ERR_FULL : OCTO_ERR_OK;

@@ -30,6 +30,7 @@ struct server_peers {
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
     octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* The next failure to connect is logged then. */
+    octo_time_ns duplicate_log_at[OCTO_NODES_MAX + 1];
     struct server_quic quic;
 };
 
@@ -56,6 +57,9 @@ void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_
 bool server_peers_up(const struct octo_server *server, octo_node_id node);
 /* server_peers_current returns true if a peer is up and has reported that it knows all frames. */
 bool server_peers_current(const struct octo_server *server, octo_node_id node);
+/* server_peers_old_alive returns true if a peer is of a release that knows none of the frames from
+ * REMOVED on, and has answered after `since`. It asks such a peer for another sign of life. */
+bool server_peers_old_alive(struct octo_server *server, octo_node_id node, octo_time_ns since);
 /* server_peers_counts adds up the counters of both transports, and returns `sum`. There must be an
  * endpoint. */
 const struct octo_transport_counts *server_peers_counts(const struct octo_server *server,
@@ -65,9 +69,18 @@ const struct octo_transport_counts *server_peers_counts(const struct octo_server
 void server_peers_stream_events(struct octo_server *server);
 
 /* These take events of either transport, in which `node` is an ID and not a slot.
- * server_peers_report takes UP, DOWN, MESSAGE and RECEIVING. */
+ * server_peers_report takes UP, DOWN, MESSAGE and RECEIVING. For a refusal, `serving` is the
+ * address from which the node is connected. */
 void server_peers_report(struct octo_server *server, const struct octo_transport_event *event);
-void server_peers_refused(const struct octo_server *server,
-                          const struct octo_transport_event *event, const char *remote);
+void server_peers_refused(struct octo_server *server, const struct octo_transport_event *event,
+                          const char *remote, const char *serving);
+
+/* duplicates.c. These log that a peer, or this process, is refused as a duplicate.
+ * server_listening_end returns the remote end of a connection with another port, unless that is 0.
+ */
+void server_duplicate_of_peer(struct octo_server *server, octo_node_id node, const char *refused,
+                              const char *serving);
+void server_duplicate_of_self(struct octo_server *server, octo_node_id peer, const char *remote);
+const char *server_listening_end(const char *remote, uint16_t port, char text[OCTO_END_BYTES]);
 
 #endif

@@ -1,5 +1,6 @@
 /* Messages to and from peers, over whichever transport carries them. */
 #include "server/process/state.h"
+#include "server/transport/config.h"
 #include "server/transport/transport.h"
 
 #include <stdio.h>
@@ -11,12 +12,22 @@ static bool over_quic(const struct octo_server *server, octo_node_id node)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-void server_peers_refused(const struct octo_server *server,
-                          const struct octo_transport_event *event, const char *remote)
+void server_peers_refused(struct octo_server *server, const struct octo_transport_event *event,
+                          const char *remote, const char *serving)
 {
-    char key[OCTO_KEY_TEXT_BYTES];
+    const uint64_t identity = event->refusal == OCTO_REFUSAL_IDENTITY ? event->detail : 0;
+    char key[OCTO_KEY_TEXT_BYTES], end[OCTO_END_BYTES];
     char detail[OCTO_KEY_TEXT_BYTES + 8] = "";
 
+    if ((identity & TRANSPORT_PEER_IS_DUPLICATE) != 0) {
+        server_duplicate_of_peer(server, event->node,
+                                 server_listening_end(remote, (uint16_t)identity, end), serving);
+        return;
+    }
+    if ((identity & TRANSPORT_SELF_IS_DUPLICATE) != 0) {
+        server_duplicate_of_self(server, event->node, remote);
+        return;
+    }
     if (event->refusal == OCTO_REFUSAL_STRANGER || event->refusal == OCTO_REFUSAL_WRONG_KEY) {
         octo_key_text(OCTO_KEY_PUBLIC, event->key, key);
         (void)snprintf(detail, sizeof detail, " key=%s", key);
@@ -141,6 +152,12 @@ bool server_peers_current(const struct octo_server *server, octo_node_id node)
 {
     return server_peers_up(server, node) &&
            (server->peers.current & octo_members_bit(octo_slot(node))) != 0;
+}
+
+bool server_peers_old_alive(struct octo_server *server, octo_node_id node, octo_time_ns since)
+{
+    return knows(&server->peers, node) &&
+           transport_untagged_probe(server->peers.endpoint, octo_slot(node)) > since;
 }
 
 octo_time_ns server_peers_deadline(const struct octo_server *server)

@@ -105,17 +105,29 @@ static void carrier_change(struct octo_server *server, uint32_t slot, bool up)
     server_peers_stream_events(server);
 }
 
-/* A peer uses TCP only while it has no QUIC connection, for example after a restart with other
- * settings. Messages from before the connection came up may still be in transit for a while. */
-void server_quic_bypassed(struct octo_server *server, uint32_t slot)
+/* A peer uses TCP only while it has no QUIC connection. Messages from before the connection came up
+ * may still be in transit for a while. Later ones from the same address show a restart with other
+ * settings. If they come from elsewhere, the process at the peer's address stays for as long as it
+ * answers. */
+bool server_quic_bypassed(struct octo_server *server, uint32_t slot, const char *sender)
 {
-    const struct server_quic *quic = &server->peers.quic;
+    struct server_quic *quic = &server->peers.quic;
+    struct quic_carrier *carrier = &quic->carriers[slot];
     struct octo_quic_path path;
+    char remote[OCTO_END_BYTES];
 
-    if (server_quic_carries(quic, slot) &&
-        server->setup.quic->path(quic->endpoint, slot, OCTO_LANE_KERNEL, &path) &&
-        server->now - path.since > quic->redial_ns)
+    if (!server_quic_carries(quic, slot) ||
+        !server->setup.quic->path(quic->endpoint, slot, OCTO_LANE_KERNEL, &path) ||
+        server->now - path.since <= quic->redial_ns)
+        return false;
+    if (strcmp(sender, octo_udp_address_text(&carrier->remote, remote)) == 0 || carrier->foreign) {
         server->setup.quic->disconnect(quic->endpoint, server->now, slot);
+        return false;
+    }
+    if (server->now - transport_contest_note(&carrier->contest, server->now, quic->silence_ns) >
+        quic->silence_ns + quic->redial_ns)
+        server_duplicate_of_peer(server, server->peers.ids[slot], sender, remote);
+    return true;
 }
 
 void server_quic_allow(struct octo_server *server, const struct octo_transport_peer *peers,
@@ -139,23 +151,34 @@ void server_quic_allow(struct octo_server *server, const struct octo_transport_p
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
+static void refusal_log(struct octo_server *server, uint32_t slot,
+                        const struct octo_quic_event *event)
+{
+    char remote[OCTO_END_BYTES], serving[OCTO_END_BYTES];
+
+    server_peers_refused(server, &event->transport, octo_udp_address_text(&event->remote, remote),
+                         octo_udp_address_text(&server->peers.quic.carriers[slot].remote, serving));
+}
+
 static void events(struct octo_server *server)
 {
     struct octo_quic_event event;
     struct octo_transport_event *common = &event.transport;
-    char remote[OCTO_END_BYTES];
 
     while (server->setup.quic->next(server->peers.quic.endpoint, server->now, &event)) {
         const uint32_t slot = common->node;
         const bool up = common->kind == OCTO_TRANSPORT_UP;
         octo_assert(slot <= OCTO_NODES_MAX);
+        if (up && common->lane == OCTO_LANE_KERNEL)
+            server->peers.quic.carriers[slot] =
+                (struct quic_carrier){.remote = event.remote, .foreign = common->detail != 0};
         if ((up || common->kind == OCTO_TRANSPORT_DOWN) && common->lane == OCTO_LANE_KERNEL)
             carrier_change(server, slot, up);
         common->node = server->peers.ids[slot];
         if (common->kind == OCTO_TRANSPORT_CONNECT)
             dial_begin(server, slot);
         else if (common->kind == OCTO_TRANSPORT_REFUSED)
-            server_peers_refused(server, common, octo_udp_address_text(&event.remote, remote));
+            refusal_log(server, slot, &event);
         else
             server_peers_report(server, common);
     }
@@ -228,6 +251,7 @@ enum octo_err server_quic_create(struct octo_server *server, struct octo_transpo
     server_random(server, config->random, sizeof config->random);
     const enum octo_err err = server->setup.quic->create(config, server->now, &quic->endpoint);
     quic->redial_ns = config->redial_ns != 0 ? config->redial_ns : TRANSPORT_REDIAL_NS;
+    quic->silence_ns = config->silence_ns != 0 ? config->silence_ns : TRANSPORT_SILENCE_NS;
     server_quic_allow(server, config->peers, config->peer_count);
     return err;
 }

@@ -8,16 +8,22 @@
 #define OCTO_SERVER_PEERS_QUIC_H
 
 #include "server/server.h"
+#include "server/transport/duplicates.h"
 
 /* Sets and arrays are indexed by slot. */
 struct server_quic {
     struct octo_quic_endpoint *endpoint; /* This is NULL if the server uses only TCP. */
-    octo_time_ns redial_ns;
+    octo_time_ns redial_ns, silence_ns;
     uint32_t listed;
     uint32_t carried; /* QUIC carries the messages to these peers. */
     uint32_t waiting; /* QUIC has until tcp_at to reach these, before TCP dials them. */
     octo_time_ns tcp_at[OCTO_NODES_MAX + 1];
     uint32_t dials[OCTO_NODES_MAX + 1]; /* This selects among the addresses of a name. */
+    struct quic_carrier {
+        struct octo_udp_address remote;
+        bool foreign; /* That is not the address at which the peer is dialled. */
+        struct transport_contest contest; /* Messages of the peer arrive over TCP as well. */
+    } carriers[OCTO_NODES_MAX + 1];       /* These are valid for the peers in `carried`. */
 };
 
 /* server_quic_create does nothing unless the options select QUIC. Its errors are those of `create`.
@@ -32,8 +38,10 @@ void server_quic_allow(struct octo_server *server, const struct octo_transport_p
                        uint32_t count);
 /* server_quic_dial gives the endpoint the address of a peer, if one is known. */
 void server_quic_dial(struct octo_server *server, uint32_t slot);
-/* server_quic_bypassed reports that a message from a peer has arrived over TCP. */
-void server_quic_bypassed(struct octo_server *server, uint32_t slot);
+/* server_quic_bypassed reports that a message from a peer has arrived over TCP, from the process at
+ * `sender`. It returns true if that connection has to be closed, and the message dropped. */
+bool server_quic_bypassed(struct octo_server *server, uint32_t slot,
+                          const char *sender) OCTO_MUST_USE;
 
 void server_quic_received(struct octo_server *server, const struct octo_datagram *datagram);
 void server_quic_turn(struct octo_server *server);

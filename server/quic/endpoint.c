@@ -69,8 +69,11 @@ static enum octo_err quic_allow(struct octo_quic_endpoint *endpoint, octo_time_n
         const bool known = (listed >> node & 1) != 0 && node != endpoint->config.node_id;
         if ((closed >> node & 1) != 0)
             quic_disconnect(endpoint, now, node);
-        if (known && !peer->known)
+        if (known && !peer->known) {
             peer->links[QUIC_CONSENSUS].redial_at = now;
+            peer->foreign_at = now + endpoint->config.redial_ns;
+            peer->barred_until = 0;
+        }
         peer->known = known;
     }
     return OCTO_ERR_OK;
@@ -187,6 +190,10 @@ static bool next_of_peer(struct octo_quic_endpoint *endpoint, octo_node_id node,
             return connect;
         }
     }
+    if (event->transport.kind == OCTO_TRANSPORT_UP) {
+        event->remote = peer->links[QUIC_CONSENSUS].up->remote;
+        event->transport.detail = quic_foreign(peer->links[QUIC_CONSENSUS].up);
+    }
     return true;
 }
 
@@ -289,7 +296,7 @@ const struct octo_quic *octo_quic_transport(void)
         .create = quic_create,
         .destroy = quic_destroy,
         .dial = quic_dial,
-        .disconnect = quic_disconnect,
+        .disconnect = quic_dismiss,
         .receive = quic_receive,
         .tick = quic_tick,
         .next = quic_next,

@@ -16,6 +16,7 @@
 
 #include "server/quic/compat.h"
 #include "server/quic/quic.h"
+#include "server/transport/duplicates.h"
 #include "server/transport/noise.h"
 
 /* All IDs of a connection begin with the same random bytes, which route its datagrams. */
@@ -67,6 +68,7 @@ struct quic_connection {
     octo_time_ns since; /* It began at this time, or came up if it is up. */
     octo_time_ns heard; /* The latest new packet arrived at this time. */
     octo_time_ns expiry;
+    struct transport_contest contest;
 
     uint32_t packets;         /* This counts the authentic packets until the connection is up. */
     uint64_t highest, window; /* Bit n is set if the packet `highest - n` has arrived. */
@@ -114,6 +116,10 @@ struct quic_peer {
     uint32_t told, lost;     /* The host believes these lanes to be up, and these have broken. */
     uint32_t readable;       /* These lanes may hold a whole message. */
     struct quic_link links[QUIC_KINDS];
+    /* The node was last dialled at `home`. A connection that comes from elsewhere is *foreign*. */
+    struct octo_udp_address home, barred;
+    octo_time_ns foreign_at;   /* No foreign connection is accepted earlier. */
+    octo_time_ns barred_until; /* Nor is one from `barred`, which is the address of a duplicate. */
     uint8_t *memory; /* This holds the buffers of the lanes, from the first connection on. */
     struct quic_outgoing outgoing[OCTO_LANE_COUNT];
     struct quic_incoming incoming[OCTO_LANE_COUNT];
@@ -188,8 +194,13 @@ void quic_notice(const struct quic_connection *connection, enum octo_refusal ref
 void quic_dial(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node,
                const struct octo_udp_address *address);
 void quic_disconnect(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node);
+/* quic_dismiss is `disconnect`. It also bars the address of a foreign connection. */
+void quic_dismiss(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node);
 void quic_tick(struct octo_quic_endpoint *endpoint, octo_time_ns now);
 octo_time_ns quic_timers(const struct octo_quic_endpoint *endpoint);
+bool quic_foreign(const struct quic_connection *connection);
+/* quic_claim judges an accepted connection that may come from a second process of its node. */
+enum transport_claim quic_claim(const struct quic_connection *connection);
 /* quic_wanted returns false if the peer already has, or is about to have, a better connection. */
 bool quic_wanted(const struct quic_connection *connection);
 /* quic_adopt makes an authenticated connection the peer's. It may end the connection instead, and

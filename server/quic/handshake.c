@@ -9,7 +9,8 @@
  *     12   u32   the receiver's slot
  *     16   u8    the kind of connection in HELLO, and the verdict in WELCOME
  *     17   u8    the sender's tag
- *     18   u8    the sender's lanes, as bits, and a zero byte
+ *     18   u8    the sender's lanes, as bits
+ *     19   u8    in WELCOME, 1 if the receiver is a duplicate of a running node; otherwise 0
  *     20   u32   the size of the largest message that the sender accepts
  */
 #include "server/quic/endpoint.h"
@@ -106,6 +107,7 @@ static bool third(struct quic_connection *connection, const uint8_t hello[HELLO_
     const uint64_t cluster = octo_get_u64(hello);
     const octo_node_id from = octo_get_u32(hello + 8);
     enum verdict verdict = VERDICT_WELCOME;
+    enum transport_claim claim = TRANSPORT_CLAIM_WINS;
     uint8_t welcome[HELLO_BYTES];
 
     connection->node = quic_key_node(connection->endpoint, connection->noise.rs);
@@ -120,11 +122,19 @@ static bool third(struct quic_connection *connection, const uint8_t hello[HELLO_
     } else if (from != connection->node || octo_get_u32(hello + 12) != config->node_id) {
         verdict = VERDICT_IDENTITY;
         quic_notice(connection, OCTO_REFUSAL_IDENTITY, from);
-    } else if (!quic_wanted(connection)) {
+    } else {
+        claim = quic_claim(connection);
+    }
+    if (claim == TRANSPORT_CLAIM_DUPLICATE) {
+        verdict = VERDICT_IDENTITY;
+        quic_notice(connection, OCTO_REFUSAL_IDENTITY, TRANSPORT_PEER_IS_DUPLICATE);
+    } else if (verdict == VERDICT_WELCOME &&
+               (claim == TRANSPORT_CLAIM_WAITS || !quic_wanted(connection))) {
         return fail(connection, OCTO_REFUSAL_NONE, 0);
     }
     hello_take(connection, hello);
     hello_encode(connection, (uint8_t)verdict, welcome);
+    welcome[19] = claim == TRANSPORT_CLAIM_DUPLICATE;
     octo_assert(connection->out_used == NOISE_SECOND_BYTES);
     const bool sealed = welcome_crypt(connection, welcome, connection->out + connection->out_used);
     octo_assert(sealed); /* The key is new. */
@@ -156,7 +166,8 @@ static bool answer(struct quic_connection *connection, const uint8_t *message)
     if (welcome[16] == VERDICT_CLUSTER)
         return fail(connection, OCTO_REFUSAL_CLUSTER, octo_get_u64(welcome));
     if (welcome[16] == VERDICT_IDENTITY)
-        return fail(connection, OCTO_REFUSAL_IDENTITY, octo_get_u32(welcome + 8));
+        return fail(connection, OCTO_REFUSAL_IDENTITY,
+                    welcome[19] == 1 ? TRANSPORT_SELF_IS_DUPLICATE : octo_get_u32(welcome + 8));
     if (welcome[16] != VERDICT_WELCOME)
         return fail(connection, OCTO_REFUSAL_MALFORMED, 0);
     hello_take(connection, welcome);

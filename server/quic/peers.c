@@ -5,10 +5,11 @@
  */
 #include "server/quic/endpoint.h"
 
-#define PAUSE_SHARE   16u /* The first pause after a failure is this part of the longest. */
-#define BULK_PATIENCE 4u  /* A bulk connection may be silent this many times as long. */
-#define PING_SHARE    8u  /* An idle connection sends this many PINGs within its patience. */
-#define SLEEP_SHARE   4u  /* A tick that is late by this part of silence_ns shows a pause. */
+#define PAUSE_SHARE     16u  /* The first pause after a failure is this part of the longest. */
+#define BULK_PATIENCE   4u   /* A bulk connection may be silent this many times as long. */
+#define PING_SHARE      8u   /* An idle connection sends this many PINGs within its patience. */
+#define SLEEP_SHARE     4u   /* A tick that is late by this part of silence_ns shows a pause. */
+#define BARRED_SILENCES 150u /* The address of a duplicate is barred for this many timeouts. */
 
 static struct quic_link *link_of(const struct quic_connection *connection)
 {
@@ -42,6 +43,8 @@ static void link_down(struct quic_connection *connection)
     link->packets_lost += quic_lanes_lost(connection);
     quic_lanes_clear(connection);
     link->up = NULL;
+    if (connection->kind == QUIC_CONSENSUS)
+        quic_peer_of(connection)->foreign_at = endpoint->now + endpoint->config.redial_ns;
     if (endpoint->now - connection->since >= endpoint->config.redial_ns)
         link->pause = 0;
     back_off(endpoint, link);
@@ -92,6 +95,67 @@ void quic_disconnect(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo
         quic_end(link->dialing, OCTO_REFUSAL_NONE, 0);
 }
 
+/* ---- Two processes with one key -------------------------------------------------------------- */
+
+static bool same_address(const struct octo_udp_address *a, const struct octo_udp_address *b)
+{
+    return a->port == b->port && memcmp(a->ip, b->ip, sizeof a->ip) == 0;
+}
+
+bool quic_foreign(const struct quic_connection *connection)
+{
+    return !connection->dialed &&
+           !same_address(&connection->remote, &quic_peer_of(connection)->home);
+}
+
+static void bar(const struct quic_connection *connection)
+{
+    const struct octo_quic_endpoint *endpoint = connection->endpoint;
+    struct quic_peer *peer = quic_peer_of(connection);
+
+    peer->barred = connection->remote;
+    peer->barred_until = endpoint->now + BARRED_SILENCES * endpoint->config.silence_ns;
+}
+
+void quic_dismiss(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node)
+{
+    octo_assert(node <= OCTO_NODES_MAX);
+    const struct quic_connection *up = endpoint->peers[node].links[QUIC_CONSENSUS].up;
+
+    endpoint->now = now;
+    if (up != NULL && quic_foreign(up))
+        bar(up);
+    quic_disconnect(endpoint, now, node);
+}
+
+/* Both nodes send on a connection, so a duplicate that got one would vote and acknowledge in place
+ * of the real node. It therefore stays barred while that restarts. A foreign address is no proof of
+ * a duplicate, because a NAT causes one too, but this node's own dial goes first. */
+enum transport_claim quic_claim(const struct quic_connection *connection)
+{
+    const struct octo_quic_endpoint *endpoint = connection->endpoint;
+    const struct quic_peer *peer = quic_peer_of(connection);
+    struct quic_connection *up = peer->links[QUIC_CONSENSUS].up;
+    const octo_time_ns now = endpoint->now;
+
+    if (up != NULL && same_address(&up->remote, &connection->remote))
+        return TRANSPORT_CLAIM_WINS;
+    if (connection->kind == QUIC_BULK)
+        return TRANSPORT_CLAIM_WAITS;
+    if (!quic_foreign(connection))
+        return TRANSPORT_CLAIM_WINS;
+    const bool barred =
+        now < peer->barred_until && same_address(&connection->remote, &peer->barred);
+    enum transport_claim claim = TRANSPORT_CLAIM_WINS;
+    if (up != NULL)
+        claim = transport_contest_decide(&up->contest, now, up->heard, endpoint->config.silence_ns);
+    else if (peer->home.port != 0 && now < peer->foreign_at)
+        claim = TRANSPORT_CLAIM_WAITS;
+    if (barred || claim == TRANSPORT_CLAIM_DUPLICATE)
+        bar(connection);
+    return barred && claim == TRANSPORT_CLAIM_WINS ? TRANSPORT_CLAIM_WAITS : claim;
+}
+
 /* ---- Beginnings ------------------------------------------------------------------------------ */
 
 static void dial(struct octo_quic_endpoint *endpoint, octo_node_id node, enum quic_kind kind,
@@ -117,6 +181,7 @@ void quic_dial(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_
     if (!endpoint->peers[node].wants_address)
         return;
     endpoint->peers[node].wants_address = false;
+    endpoint->peers[node].home = *address;
     dial(endpoint, node, QUIC_CONSENSUS, address);
 }
 

@@ -77,7 +77,7 @@ struct octo_quic_event {
     /* The kind is CONNECT, UP, DOWN, MESSAGE, REFUSED or RECEIVING, and `stream` is not used. The
      * host answers CONNECT with `dial`. Except for SENDER, REFUSED reports a closed connection. */
     struct octo_transport_event transport;
-    struct octo_udp_address remote; /* This is set for REFUSED. */
+    struct octo_udp_address remote; /* For REFUSED; and UP, whose `detail` is 1 if it is foreign. */
 };
 
 struct octo_quic_endpoint;
@@ -95,7 +95,7 @@ struct octo_quic {
      * nothing unless the endpoint still waits for an address of that node. */
     void (*dial)(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node,
                  const struct octo_udp_address *address);
-    /* disconnect closes the connections to a node. The endpoint then connects to it again. */
+    /* disconnect closes a node's connections, bars them if they are foreign, and dials again. */
     void (*disconnect)(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node);
 
     /* receive processes a datagram of any size and content. It returns true if the host should send

@@ -4,7 +4,8 @@
 
 #include "kernel/kernel.h"
 
-#define TRANSPORT_REDIAL_NS OCTO_SECOND /* This is the default of redial_ns. */
+#define TRANSPORT_REDIAL_NS  OCTO_SECOND       /* This is the default of redial_ns. */
+#define TRANSPORT_SILENCE_NS (4 * OCTO_SECOND) /* This is the default of silence_ns. */
 
 /* transport_config_filled fills in the defaults, and adds the lanes that all nodes have. */
 struct octo_transport_config transport_config_filled(const struct octo_transport_config *config);
@@ -18,5 +19,10 @@ bool transport_peers_ok(const struct octo_transport_config *config);
  */
 void transport_message_admit(octo_node_id self, struct octo_transport_event *event,
                              struct octo_transport_counts *counts);
+
+/* transport_untagged_probe returns when a peer that is too old to have a tag last answered a PING,
+ * and sends it another one. It returns 0 for any other peer, and for one that is not connected in
+ * both directions. The endpoint is one of octo_transport_noise or of its plain variant. */
+octo_time_ns transport_untagged_probe(struct octo_endpoint *endpoint, octo_node_id node);
 
 #endif

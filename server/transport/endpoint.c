@@ -40,7 +40,7 @@ struct octo_transport_config transport_config_filled(const struct octo_transport
         config->queue_bytes != 0 ? config->queue_bytes : (uint32_t)octo_min_u64(queue, UINT32_MAX);
     full.unproven_max = config->unproven_max != 0 ? config->unproven_max : 32;
     full.handshake_ns = config->handshake_ns != 0 ? config->handshake_ns : 5 * OCTO_SECOND;
-    full.silence_ns = config->silence_ns != 0 ? config->silence_ns : 4 * OCTO_SECOND;
+    full.silence_ns = config->silence_ns != 0 ? config->silence_ns : TRANSPORT_SILENCE_NS;
     full.redial_ns = config->redial_ns != 0 ? config->redial_ns : TRANSPORT_REDIAL_NS;
     full.lanes |= LANES_ALWAYS;
     return full;
@@ -220,6 +220,15 @@ static void list_take(struct octo_endpoint *endpoint, octo_time_ns now,
     endpoint->key_count = config->peer_count;
 }
 
+/* The random bytes are a key, so only a hash of them may be sent. */
+static uint32_t incarnation_of(const struct octo_transport_config *config)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+
+    (void)crypto_generichash(hash, sizeof hash, config->random, sizeof config->random, NULL, 0);
+    return 1 + octo_get_u32(hash) % 0xffffffu;
+}
+
 enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t size,
                             const struct octo_transport_config *config, octo_time_ns now,
                             struct octo_endpoint **endpoint)
@@ -245,6 +254,7 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
     memcpy(made->key, key, sizeof key);
     made->cluster_id = full.cluster_id;
     made->tag = full.tag;
+    made->process.incarnation = incarnation_of(&full);
     made->node_id = full.node_id;
     memcpy(made->secret, full.secret, sizeof made->secret);
     memcpy(made->random, full.random, sizeof made->random);
@@ -390,6 +400,20 @@ static bool noise_up(const struct octo_endpoint *endpoint, octo_node_id node, en
     const octo_stream stream = endpoint->peers[node].dialed[lane_kind(lane)];
     octo_assert(stream < endpoint->dialed_count);
     return endpoint->links[stream].state == LINK_UP;
+}
+
+octo_time_ns transport_untagged_probe(struct octo_endpoint *endpoint, octo_node_id node)
+{
+    if (!noise_up(endpoint, node, OCTO_LANE_KERNEL))
+        return 0;
+    const struct peer *const peer = &endpoint->peers[node];
+    const octo_stream accepted = peer->accepted[LINK_MESSAGES];
+    if (accepted == OCTO_STREAM_NONE || endpoint->links[accepted].tag != 0)
+        return 0;
+    struct link *const link = &endpoint->links[peer->dialed[LINK_MESSAGES]];
+    link->ping = true;
+    link_write(endpoint, link);
+    return link->heard;
 }
 
 static enum octo_err noise_send(struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,

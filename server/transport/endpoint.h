@@ -9,13 +9,14 @@
  *
  * Files: endpoint.c (memory, events, the transport's functions), pool.c (who is
  * called when, who is let in, who is closed), handshake.c (who is there),
- * lanes.c (records of the lanes, both ways), noise.c, record.c, queue.c, key.c
- * and key_file.c.
+ * lanes.c (records of the lanes, both ways), duplicates.c (two processes with one key), noise.c,
+ * record.c, queue.c and key.c.
  */
 #ifndef OCTO_SERVER_TRANSPORT_ENDPOINT_H
 #define OCTO_SERVER_TRANSPORT_ENDPOINT_H
 
 #include "server/transport/config.h"
+#include "server/transport/duplicates.h"
 #include "server/transport/noise.h"
 #include "server/transport/queue.h"
 #include "server/transport/record.h"
@@ -48,6 +49,10 @@ enum record_kind {
     128u /* the longest record of a handshake, and whatever comes back on a link \
           */
 
+#define HAND_OUT_BYTES                                                         \
+    232u /* The host may still be writing one such record when the next comes. \
+          */
+
 #define SILENCE_MIN_NS OCTO_MS
 #define SILENCE_SHARE  4u /* a PING every so many parts of the silence that breaks a link */
 #define BULK_PATIENCE  4u /* so many times longer on a bulk link: a PING waits behind more */
@@ -70,6 +75,13 @@ enum link_state {
 #define TELL_WRITE     (1u << 2)
 #define TELL_RECEIVING (1u << 3)
 
+/* This tells the processes of one node apart. Releases up to 0.3.0 send zeros. */
+struct process_name {
+    uint32_t incarnation; /* These 24 bits are drawn at each start, and are not all 0. */
+    uint16_t port;        /* The process listens at this port, */
+    uint8_t host;         /* on the host whose name has this hash. */
+};
+
 struct link {
     enum link_state state;
     enum link_kind kind;
@@ -87,6 +99,8 @@ struct link {
     octo_time_ns ping_at;
     octo_time_ns receiving_at; /* It reports progress then; 0 if no message is incomplete. */
     uint64_t source;
+    struct process_name process; /* This is at the other end. WELCOME has only the incarnation. */
+    struct transport_contest contest;
     uint8_t tag; /* On an accepted link, this is what HELLO said. */
 
     enum octo_refusal refusal;
@@ -98,8 +112,7 @@ struct link {
     uint8_t *out;
     uint32_t out_capacity, out_used, out_sent;
     uint8_t hand_in[HAND_BYTES];
-    uint8_t hand_out[2 * HAND_BYTES]; /* the host may still write one when the
-                                         next comes */
+    uint8_t hand_out[HAND_OUT_BYTES];
 };
 
 /* A message that comes in several records. */
@@ -118,8 +131,10 @@ struct peer {
     octo_time_ns redial_at[LINK_KINDS];
     octo_time_ns pause[LINK_KINDS];         /* until the next attempt after one that fails */
     uint32_t message_bytes_max[LINK_KINDS]; /* what it takes */
-    uint8_t turn;   /* the lane that sent the last record: KERNEL, REQUEST */
-    uint32_t takes; /* of the lanes that not all nodes have, as bits; 0 while it is not connected */
+    uint8_t turn;  /* the lane that sent the last record: KERNEL, REQUEST */
+    uint8_t takes; /* of the lanes that not all nodes have, as bits; 0 while it is not connected */
+    bool takes_newest;  /* Its release lets any new connection replace a node's present one. */
+    uint32_t displaced; /* This incarnation had to give way to the one at the node's address. */
 };
 
 struct octo_endpoint {
@@ -128,6 +143,8 @@ struct octo_endpoint {
     uint64_t cluster_id;
     octo_node_id node_id;
     uint8_t tag;
+    struct process_name process;
+    octo_time_ns yields_until; /* Until then, no peer with `takes_newest` is dialled. */
     uint8_t secret[NOISE_KEY_BYTES];
     uint8_t random[32];
     struct octo_transport_peer keys[OCTO_TRANSPORT_PEERS_MAX];
@@ -212,6 +229,15 @@ void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now
 void handshake_begin(struct octo_endpoint *endpoint, struct link *link);
 void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                       const struct record *record);
+
+/* duplicates.c. duplicates_claim judges an accepted link whose HELLO is valid. duplicates_foreign
+ * returns true if another process than that of the link answers at its node's address.
+ * duplicates_yield follows the news that this process is such a one: for a while, it stays away
+ * from the peers at which it would displace the real node. */
+enum transport_claim duplicates_claim(struct octo_endpoint *endpoint, const struct link *link,
+                                      octo_time_ns now);
+bool duplicates_foreign(const struct octo_endpoint *endpoint, const struct link *link);
+void duplicates_yield(struct octo_endpoint *endpoint, octo_time_ns now);
 
 /* lanes.c. lanes_record: a record of a link that is up; it may complete
  * endpoint->message. lanes_fill makes records of what waits, as many as there

@@ -10,8 +10,8 @@
 
 #define GREETING_BYTES 8u
 #define FIRST_BYTES    (GREETING_BYTES + NOISE_FIRST_BYTES)
-#define HELLO_BYTES    24u /* cluster u64, from u32, to u32, kind u8, tag u8, zero u8 x 6 */
-#define WELCOME_BYTES  24u /* verdict u32, longest message u32, cluster u64, node u32, lanes u32 */
+#define HELLO_BYTES    24u /* cluster u64, from u32, to u32, kind u8, tag u8, process u8 x 6 */
+#define WELCOME_BYTES  24u /* verdict u32, longest message u32, cluster u64, node u32, more u32 */
 #define VERSION        1u
 #define VERSION_AT     7u
 
@@ -23,12 +23,21 @@ _Static_assert(RECORD_HEADER_BYTES + FIRST_BYTES <= HAND_BYTES, "message 1 fits"
 _Static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES <= HAND_BYTES, "message 2 fits");
 _Static_assert(RECORD_HEADER_BYTES + NOISE_THIRD_BYTES + HELLO_BYTES <= HAND_BYTES, "3 fits");
 _Static_assert(RECORD_EXTRA + WELCOME_BYTES <= HAND_BYTES, "WELCOME fits");
+_Static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES + HAND_BYTES <= HAND_OUT_BYTES, "both fit");
 
 /* Verdicts of WELCOME. */
 enum {
     VERDICT_WELCOME = 1,
     VERDICT_CLUSTER = 2,
     VERDICT_IDENTITY = 3,
+};
+
+/* The last field of WELCOME qualifies the verdict IDENTITY. Earlier releases ignore it. */
+enum {
+    RIVAL_NONE = 0,
+    RIVAL_UNTESTED = 1, /* Another process has the connection, and may be dead. */
+    RIVAL_ALIVE = 2,
+    RIVAL_AT_ADDRESS = 3, /* It is alive, and the dialler is not what answers at the address. */
 };
 
 /* An ephemeral key. What it was made from is gone at once, so that who reads
@@ -113,14 +122,15 @@ static octo_node_id key_node(const struct octo_endpoint *endpoint, const uint8_t
 }
 
 /* Tells the other side what this one thinks of it. */
-static bool welcome(struct octo_endpoint *endpoint, struct link *link, uint32_t verdict)
+static bool welcome(struct octo_endpoint *endpoint, struct link *link, uint32_t verdict,
+                    uint32_t more)
 {
     uint8_t *const text = lanes_text(link);
     octo_put_u32(text, verdict);
     octo_put_u32(text + 4, endpoint->message_bytes_max);
     octo_put_u64(text + 8, endpoint->cluster_id);
     octo_put_u32(text + 16, endpoint->node_id);
-    octo_put_u32(text + 20, verdict == VERDICT_WELCOME ? endpoint->lanes & LANES_WANTED : 0);
+    octo_put_u32(text + 20, more);
     const bool sealed = lanes_seal(link, RECORD_WELCOME, WELCOME_BYTES);
     link_write(endpoint, link);
     return sealed;
@@ -128,14 +138,38 @@ static bool welcome(struct octo_endpoint *endpoint, struct link *link, uint32_t 
 
 /* Refused by name: closes once the other side was told. */
 static void part(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
-                 uint32_t verdict, enum octo_refusal refusal, uint64_t detail)
+                 uint32_t verdict, uint32_t rival, enum octo_refusal refusal, uint64_t detail)
 {
     link->refusal = refusal;
     link->detail = detail;
-    if (welcome(endpoint, link, verdict))
+    if (welcome(endpoint, link, verdict, rival))
         link->state = LINK_PARTING;
     else
         link_refuse(endpoint, link, now, refusal, detail);
+}
+
+/* The dialler is the node that it says it is, but another process may be that node too. */
+static void admit(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
+{
+    const uint32_t more = (endpoint->lanes & LANES_WANTED) | endpoint->process.incarnation << 8;
+
+    switch (duplicates_claim(endpoint, link, now)) {
+    case TRANSPORT_CLAIM_WINS:
+        if (welcome(endpoint, link, VERDICT_WELCOME, more))
+            link_up(endpoint, link, now);
+        return;
+    case TRANSPORT_CLAIM_WAITS:
+        if (link->process.incarnation == 0) /* It would log the verdict as a wrong key. */
+            link_refuse(endpoint, link, now, OCTO_REFUSAL_NONE, 0);
+        else
+            part(endpoint, link, now, VERDICT_IDENTITY, RIVAL_UNTESTED, OCTO_REFUSAL_NONE, 0);
+        return;
+    case TRANSPORT_CLAIM_DUPLICATE:
+        part(endpoint, link, now, VERDICT_IDENTITY,
+             duplicates_foreign(endpoint, link) ? RIVAL_AT_ADDRESS : RIVAL_ALIVE,
+             OCTO_REFUSAL_IDENTITY, TRANSPORT_PEER_IS_DUPLICATE | link->process.port);
+        return;
+    }
 }
 
 static void third(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
@@ -162,16 +196,19 @@ static void third(struct octo_endpoint *endpoint, struct link *link, octo_time_n
     }
     link->kind = (enum link_kind)hello[16];
     link->tag = hello[17];
+    link->process = (struct process_name){.port = (uint16_t)(hello[18] | hello[19] << 8),
+                                          .host = hello[20],
+                                          .incarnation = octo_get_u32(hello + 20) >> 8};
     noise_split(&link->handshake, &link->sending, &link->receiving);
 
     const uint64_t cluster = octo_get_u64(hello);
     const octo_node_id from = octo_get_u32(hello + 8), to = octo_get_u32(hello + 12);
     if (cluster != endpoint->cluster_id)
-        part(endpoint, link, now, VERDICT_CLUSTER, OCTO_REFUSAL_CLUSTER, cluster);
+        part(endpoint, link, now, VERDICT_CLUSTER, RIVAL_NONE, OCTO_REFUSAL_CLUSTER, cluster);
     else if (from != node || to != endpoint->node_id)
-        part(endpoint, link, now, VERDICT_IDENTITY, OCTO_REFUSAL_IDENTITY, from);
-    else if (welcome(endpoint, link, VERDICT_WELCOME))
-        link_up(endpoint, link, now);
+        part(endpoint, link, now, VERDICT_IDENTITY, RIVAL_NONE, OCTO_REFUSAL_IDENTITY, from);
+    else
+        admit(endpoint, link, now);
 }
 
 /* ---- Dialed
@@ -197,12 +234,27 @@ static void second(struct octo_endpoint *endpoint, struct link *link, octo_time_
     octo_put_u32(hello + 12, link->node);
     hello[16] = (uint8_t)link->kind;
     hello[17] = endpoint->tag;
+    hello[18] = (uint8_t)endpoint->process.port;
+    hello[19] = (uint8_t)(endpoint->process.port >> 8);
+    octo_put_u32(hello + 20, endpoint->process.host | endpoint->process.incarnation << 8);
     if (!put(endpoint, link, NULL, 0, hello, sizeof hello)) {
         link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
         return;
     }
     noise_split(&link->handshake, &link->sending, &link->receiving);
     link->state = LINK_WELCOME;
+}
+
+static void turned_away(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                        octo_node_id responder, uint32_t rival)
+{
+    if (rival == RIVAL_UNTESTED)
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_NONE, 0);
+    else
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_IDENTITY,
+                    rival == RIVAL_NONE ? responder : TRANSPORT_SELF_IS_DUPLICATE);
+    if (rival == RIVAL_AT_ADDRESS)
+        duplicates_yield(endpoint, now);
 }
 
 static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
@@ -219,6 +271,8 @@ static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_
     switch (known ? octo_get_u32(text) : 0) {
     case VERDICT_WELCOME:
         endpoint->peers[link->node].message_bytes_max[link->kind] = octo_get_u32(text + 4);
+        link->process.incarnation = octo_get_u32(text + 20) >> 8;
+        endpoint->peers[link->node].takes_newest = link->process.incarnation == 0;
         if (link->kind == LINK_MESSAGES)
             pool_takes(endpoint, link->node, now, octo_get_u32(text + 20));
         link_up(endpoint, link, now);
@@ -227,7 +281,7 @@ static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_
         link_refuse(endpoint, link, now, OCTO_REFUSAL_CLUSTER, octo_get_u64(text + 8));
         return;
     case VERDICT_IDENTITY:
-        link_refuse(endpoint, link, now, OCTO_REFUSAL_IDENTITY, octo_get_u32(text + 16));
+        turned_away(endpoint, link, now, octo_get_u32(text + 16), octo_get_u32(text + 20));
         return;
     default:
         link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);

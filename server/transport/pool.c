@@ -55,6 +55,13 @@ static octo_time_ns patience(const struct octo_endpoint *endpoint, const struct 
     return bulk ? endpoint->silence_ns * BULK_PATIENCE : endpoint->silence_ns;
 }
 
+static octo_time_ns redial_at(const struct octo_endpoint *endpoint, const struct link *link)
+{
+    const struct peer *const peer = &endpoint->peers[link->node];
+    return octo_max_u64(peer->redial_at[link->kind],
+                        peer->takes_newest ? endpoint->yields_until : 0);
+}
+
 /* When something has to be done about the link at the latest. */
 static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct link *link)
 {
@@ -62,7 +69,7 @@ static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct 
     case LINK_FREE:
         return link->dialed && endpoint->peers[link->node].known &&
                        (endpoint->standby >> link->node & 1) == 0
-                   ? endpoint->peers[link->node].redial_at[link->kind]
+                   ? redial_at(endpoint, link)
                    : OCTO_NEVER;
     case LINK_UP: {
         const octo_time_ns silent = link->heard + patience(endpoint, link);
@@ -93,6 +100,7 @@ static void link_begin(struct octo_endpoint *endpoint, struct link *link, octo_t
     link->refusal = OCTO_REFUSAL_NONE;
     link->detail = 0;
     link->receiving_at = 0;
+    link->contest = (struct transport_contest){0};
     link->ping = link->pong = link->writing = false;
     pool_due(endpoint, now + endpoint->handshake_ns);
 }
@@ -172,7 +180,7 @@ static void forget_accepted(struct octo_endpoint *endpoint, const struct link *l
 void pool_takes(struct octo_endpoint *endpoint, octo_node_id node, octo_time_ns now, uint32_t lanes)
 {
     struct peer *const peer = &endpoint->peers[node];
-    peer->takes = lanes & endpoint->lanes & LANES_WANTED;
+    peer->takes = (uint8_t)(lanes & endpoint->lanes & LANES_WANTED);
     for (uint32_t kind = LINK_RPC; kind < LINK_KINDS; kind++) {
         if (!lanes_have(peer->takes, (enum link_kind)kind) || peer->redial_at[kind] != OCTO_NEVER)
             continue;
@@ -248,8 +256,7 @@ void link_end(struct octo_endpoint *endpoint, struct link *link, octo_time_ns no
     if (link->state == LINK_FREE || link->state == LINK_OVER)
         return;
     if (link->state == LINK_PARTING) {
-        octo_assert(link->refusal != OCTO_REFUSAL_NONE);
-        endpoint->counts.refusals[link->refusal]++;
+        endpoint->counts.refusals[link->refusal] += link->refusal != OCTO_REFUSAL_NONE;
     } else if (link->dialed && shaking) {
         endpoint->counts.refusals[OCTO_REFUSAL_UNWELCOME]++;
         link->refusal = OCTO_REFUSAL_UNWELCOME;
@@ -341,8 +348,7 @@ void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now
             endpoint->gained[link->kind] |= (uint16_t)(1u << link->node);
         return;
     }
-    /* The node has a new connection: whatever became of the old one, it is of no
-     * use any more. */
+    /* The new connection has won its claim, so the old one is of no use any more. */
     if (peer->accepted[link->kind] != OCTO_STREAM_NONE)
         link_refuse(endpoint, &endpoint->links[peer->accepted[link->kind]], now, OCTO_REFUSAL_NONE,
                     0);

@@ -57,6 +57,7 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAIL_INTRUDER   64u
 #define DETAIL_LOG_ERASED 65u
 #define DETAIL_DIRECTORY  104u /* The next two follow it. */
+#define DETAIL_CLONES     72u /* The next one follows it. */
 #define DETAIL_TCP_ONLY   80u
 #define DETAIL_SMALL_MTU  81u
 #define DETAIL_DIGESTS    112u /* The next two follow it. */
@@ -111,7 +112,8 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
     static const char *const directory[] = {"directory-faults", "later-release", "displaced"};
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};
     static const char *const actions[DETAILS_NAMED] = {
-        NULL, "query", "mistake", "without-faults", "init", "backup", "can-stop", "stays-down"};
+        NULL,     "query",    "mistake",    "without-faults",    "init",
+        "backup", "can-stop", "stays-down", [12] = "trusts-old", "trust-old"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",
                                                       "greeting",
@@ -140,6 +142,8 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
     if (purpose == OCTO_DECIDE_SERVER && detail >= DETAIL_DIRECTORY &&
         detail < DETAIL_DIRECTORY + 3)
         return directory[detail - DETAIL_DIRECTORY];
+    if (purpose == OCTO_DECIDE_SERVER && (detail == DETAIL_CLONES || detail == DETAIL_CLONES + 1))
+        return detail == DETAIL_CLONES ? "clones" : "clone";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_TCP_ONLY)
         return "tcp-only";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SMALL_MTU)

@@ -107,7 +107,8 @@ def accept(peer):
     peer.write(bytes(answer))
     ciphers = state.read_message(peer.read(), payload)
     assert state.rs.data == peer.their_public
-    assert payload == struct.pack("<QIIB7x", CLUSTER, 1, 2, 0), payload
+    assert payload[:-3] == struct.pack("<QIIB4x", CLUSTER, 1, 2, 0), payload
+    assert any(payload[-3:]), "no incarnation"
     return Cipher(ciphers[1]), Cipher(ciphers[0])
 
 
@@ -148,7 +149,8 @@ def test_it_accepts():
     peer = Peer("accept")
     sending, receiving = dial(peer)
     welcome = receiving.open(peer.read())
-    assert welcome == bytes([WELCOME]) + struct.pack("<IIQQ", 1, MESSAGE_MAX, CLUSTER, 1), welcome
+    assert welcome[:-3] == bytes([WELCOME]) + struct.pack("<IIQIx", 1, MESSAGE_MAX, CLUSTER, 1), welcome
+    assert any(welcome[-3:]), "no incarnation"
     long = os.urandom(150000)
     wanted = []
     for message in [b"hello", long]:

@@ -10,6 +10,7 @@ foreach name, args : {
   'cluster-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '20'],
   'cluster-by-name': [files('test_by_name.py'), meson.project_build_root()],
   'cluster-members': [files('test_members.py'), meson.project_build_root()],
+  'cluster-clones': [files('test_clones.py'), meson.project_build_root(), 'Clones'],
   'cluster-ready': [files('test_ready.py'), meson.project_build_root()],
   'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
   'cluster-large-state': [files('test_large_state.py'), meson.project_build_root()],
@@ -22,6 +23,7 @@ test('octod-disk', python, args: [runner, files('test_disk.py'), meson.project_b
   depends: [octod, octoctl, faulty], priority: 1, kwargs: usual)
 foreach name, args : has_quic ? {
   'cluster-quic': [files('test_quic.py'), meson.project_build_root()],
+  'cluster-quic-clones': [files('test_clones.py'), meson.project_build_root(), 'QuicClones'],
   'cluster-quic-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '10', '--transport', 'quic'],
 } : {}
   test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, kwargs: usual)

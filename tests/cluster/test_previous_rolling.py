@@ -12,6 +12,7 @@ import test_members
 from rig import ROOT, Programs, execute
 
 NEW, OLD = Programs.given(), Programs.previous()
+OLD_CAN_TELL = "can-stop" in OLD.octoctl("--help").stdout
 MANUAL = (ROOT / "docs/running.md").read_text()
 SECTION = re.search(r"(?ms)^## Upgrade$.*?^## ", MANUAL)[0]
 UPGRADE, DEFER, UNDEFER, RAISE = re.findall(r"(?ms)^```sh\n(.*?)^```$", SECTION)
@@ -29,13 +30,17 @@ class Rolling(test_members.Members):
     def upgrade(self, defers):
         before, after = UPGRADE.removeprefix("meson install -C build-install\n").split("systemctl restart octod")
         for node in (1, 2, 3):
-            self.assertIn("earlier release", NEW.octoctl("can-stop", self.place(node), "--wait", "1h").stderr)
+            if not OLD_CAN_TELL:
+                self.assertIn("earlier release", NEW.octoctl("can-stop", self.place(node), "--wait", "1h").stderr)
             self.shell(node, DEFER if node == defers else "")
             self.succeeds(node, before + "true")
             self.cluster.restart(node, octod=NEW.path("octod"))
             self.shell(node, after)
             if node == 1:  # The other two are old.
-                self.assertIn("earlier release", NEW.octoctl("can-stop", self.place(1)).stderr)
+                if OLD_CAN_TELL:
+                    self.shell(1, "octoctl can-stop n1 --wait 1m")
+                else:
+                    self.succeeds(1, "octoctl can-stop n1 2>&1 | grep 'earlier release'")
                 self.shell(1, "octoctl can-stop n1 --wait 1m --trust-old")
 
     def roll_back(self):

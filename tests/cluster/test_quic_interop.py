@@ -29,8 +29,15 @@ class QuicInterop(unittest.TestCase):
         cluster.start(1)
         cluster.wait(lambda: "transport" in cluster.status(1), "the port for peers")
         port = cluster.node_ports[2 if mode == "listen" else 1]
-        return execute(self.peer, mode, f"127.0.0.1:{port}", cluster.path / "keys/2", cluster.path / "keys/1.pub",
-                       "4711", "2", "1")
+        runs: list["subprocess.CompletedProcess[str]"] = []
+
+        def accepted() -> bool:
+            """For its first second, a node declines a peer that dials from another address than the listed one."""
+            runs.append(execute(self.peer, mode, f"127.0.0.1:{port}", cluster.path / "keys/2",
+                                cluster.path / "keys/1.pub", "4711", "2", "1"))
+            return mode != "dial" or runs[-1].returncode == 0
+        cluster.wait(accepted, "the peer is accepted")
+        return runs[-1]
 
     def test_both_roles(self) -> None:
         for mode in ("dial", "listen"):

@@ -60,6 +60,17 @@ class Ready(FolderCase):
         self.agrees(3)
         self.assertIn("too few to form a majority", octoctl("can-stop", self.place(1), "--wait", "1h").stderr)
 
+    def test_a_node_that_hangs_is_not_taken_for_an_earlier_release(self):
+        """Node 3 has restarted, so it has sent no message to node 2, which is a follower too."""
+        cluster = self.begin()
+        cluster.restart(3, "--never-leads")
+        cluster.wait(lambda: cluster.status(3)["ready"] and all(node["connected"] for node in cluster.status(2)["nodes"]),
+                     "node 3 is back")
+        cluster.processes[3].pause()
+        done = octoctl("can-stop", self.place(2), "--trust-old")
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertRegex(done.stderr, "node 3 (does not answer|is not connected)")
+
     def remove_spare_of_node_3(self):
         spare = self.place(3) / "snapshot-0000000000"
         spare.unlink(missing_ok=True)

@@ -213,6 +213,53 @@ Test(quic, a_node_that_restarts_is_connected_at_once)
     }
 }
 
+/* Node 3 becomes a second process of node 2, at an address that nobody dials. */
+static void clone_create(void)
+{
+    create(3);
+    for (octo_node_id id = 1; id <= 3; id++)
+        net->nodes[id].config.peer_count = 2;
+    net->nodes[3].config.node_id = 2;
+    memcpy(net->nodes[3].config.secret, net->nodes[2].config.secret, OCTO_TRANSPORT_KEY_BYTES);
+}
+
+Test(quic, a_clone_is_named_and_stays_out_while_its_node_is_down)
+{
+    clone_create();
+    start(CONNECT_NS);
+    net_start(net, 3);
+    net_run(net, 10 * OCTO_SECOND);
+    cr_assert(up(1, 2));
+    cr_assert_eq(net->nodes[1].downs + net->nodes[2].downs, 0);
+    cr_assert_eq(net->nodes[1].refusal.transport.detail, TRANSPORT_PEER_IS_DUPLICATE);
+    cr_assert_eq(net->nodes[1].refusal.remote.port, net_address(3).port);
+    cr_assert_eq(net->nodes[3].refusal.transport.detail, TRANSPORT_SELF_IS_DUPLICATE);
+    net->quic->destroy(net->nodes[2].endpoint);
+    net->nodes[2].endpoint = NULL;
+    net_run(net, 20 * OCTO_SECOND);
+    net_start(net, 2);
+    net_run(net, CONNECT_NS);
+    cr_assert(up(1, 2));
+    net_start(net, 1);
+    net_run(net, 10 * OCTO_SECOND);
+    cr_assert(up(1, 2));
+    cr_assert_eq(net->nodes[3].ups, 0);
+}
+
+Test(quic, a_node_that_dials_from_elsewhere_serves_until_one_answers_at_its_address)
+{
+    clone_create();
+    net_start(net, 1);
+    net_start(net, 3);
+    net_run(net, 3 * OCTO_SECOND);
+    cr_assert(net->quic->up(net->nodes[3].endpoint, 1, OCTO_LANE_KERNEL));
+    net_start(net, 2);
+    net_run(net, 10 * OCTO_SECOND);
+    cr_assert(up(1, 2));
+    cr_assert_eq(net->nodes[2].downs, 0);
+    cr_assert_eq(net->nodes[3].ups, 1);
+}
+
 Test(quic, a_sound_network_counts_every_byte_and_no_drop)
 {
     create(2);

@@ -161,7 +161,7 @@ Test(server, only_a_running_node_forwards_and_only_to_a_current_leader)
     for (size_t i = 0; i < ROWS(rows); i++) {
         struct admin_connection connection = {.line = "transfer 2"};
         server->kernel.halted = rows[i].halted ? OCTO_ERR_IO : OCTO_ERR_OK;
-        server->life.stopping = rows[i].stopping;
+        server->lifecycle.stopping = rows[i].stopping;
         server->peers.current = rows[i].old ? 0 : BIT(1);
         send_result = rows[i].full ? OCTO_ERR_FULL : OCTO_ERR_OK;
         sent = 0;
@@ -277,7 +277,7 @@ Test(server, a_disk_that_hangs_is_logged_once_and_so_is_its_return)
 static void halt(enum octo_err reason)
 {
     server->options.directory = "n3";
-    server->life = (struct server_lifecycle){
+    server->lifecycle = (struct server_lifecycle){
         .started = true, .restart_at = OCTO_NEVER, .restart_pause = server->sizes.restart_pause_ns};
     server->kernel.halted = reason;
     server_lifecycle_turn(server, false);
@@ -286,7 +286,7 @@ static void halt(enum octo_err reason)
 Test(server, a_final_halt_exits_with_the_reason_and_the_remedy)
 {
     halt(OCTO_ERR_VERSION);
-    cr_assert(server->life.exited);
+    cr_assert(server->lifecycle.exited);
     cr_assert_str_eq(text, "n3: the data were written by a newer version of octod. Start that "
                            "version, or a newer one, on this directory.");
 }
@@ -301,7 +301,7 @@ Test(server, a_restart_begins_at_its_deadline_and_logs_why_it_fails)
         for (octo_time_ns now = due - 1; now <= due; now++) {
             server->now = now;
             server_lifecycle_turn(server, false);
-            cr_assert_eq(server->life.opening, now == due);
+            cr_assert_eq(server->lifecycle.opening, now == due);
         }
         server_opened(server, &(struct octo_server_event){
                                   .opened = {.status = OCTO_ERR_IO, .why = "no\ndisk"}});

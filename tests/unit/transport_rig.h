@@ -43,6 +43,7 @@ struct rig {
     struct rig_wire wires[RIG_WIRES];
     uint32_t wires_made;
     bool unreachable[RIG_NODES + 1];
+    bool one_source; /* All connections come from one address, as behind a NAT. */
     rig_meddle *meddle;
     uint64_t chance;
 
@@ -187,7 +188,8 @@ static inline void rig_connect(struct rig *rig, octo_node_id from, octo_stream s
         noise->closed(rig->endpoints[from], rig->now, stream);
         return;
     }
-    const octo_stream accepted = noise->accept(rig->endpoints[to], rig->now, from);
+    const octo_stream accepted =
+        noise->accept(rig->endpoints[to], rig->now, rig->one_source ? 1 : from);
     cr_assert_neq(accepted, OCTO_STREAM_NONE);
     struct rig_wire *const wire = rig_wire_free(rig);
     *wire = (struct rig_wire){.open = true, .ends = {{from, stream}, {to, accepted}}};

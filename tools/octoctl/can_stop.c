@@ -2,12 +2,14 @@
 #include "tools/octoctl/commands.h"
 #include "tools/octod/settings.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <time.h>
 
 #define ANSWER_MS    70000u /* This exceeds the longest election timeout. */
 #define ANSWER_BYTES (64u * 1024u)
 #define PAUSE_NS     (100 * OCTO_MS)
+#define SILENCE_NS   (4500 * OCTO_MS) /* This exceeds the idle timeout between nodes. */
 
 struct can_stop {
     uint64_t wait_ns;
@@ -17,8 +19,8 @@ struct can_stop {
 static const struct command_flag flags[] = {
     {"wait", 0, "TIME", "wait up to this long until the node can be stopped", COMMAND_DURATION,
      COMMAND_INTO(struct can_stop, wait_ns), 0, 86400 * OCTO_SECOND},
-    {"trust-old", 0, "", "count nodes of earlier releases as ready if they are connected",
-     COMMAND_SWITCH, COMMAND_INTO(struct can_stop, trust_old)}};
+    {"trust-old", 0, "", "count nodes of earlier releases as ready if they answer", COMMAND_SWITCH,
+     COMMAND_INTO(struct can_stop, trust_old)}};
 
 struct verdict {
     enum { CAN_STOP = 1, NOT_YET, NEVER } kind;
@@ -101,6 +103,25 @@ static void old_node_judge(const char *directory, struct verdict *verdict)
     json_decref(status);
 }
 
+static void pause_for(uint64_t ns)
+{
+    struct timespec left = {(time_t)(ns / OCTO_SECOND), (long)(ns % OCTO_SECOND)};
+
+    while (nanosleep(&left, &left) != 0 && errno == EINTR)
+        continue;
+}
+
+/* Such a node counts a peer that hangs as connected until the idle timeout. One that is connected
+ * after that time has therefore answered since this command began. */
+static void old_node_watch(const char *directory, struct verdict *verdict)
+{
+    old_node_judge(directory, verdict);
+    if (verdict->kind != CAN_STOP)
+        return;
+    pause_for(SILENCE_NS);
+    old_node_judge(directory, verdict);
+}
+
 static void judge(const char *directory, bool trust_old, struct verdict *verdict)
 {
     json_t *answer = ask(directory, trust_old ? "can-stop trust-old" : "can-stop", verdict);
@@ -108,7 +129,7 @@ static void judge(const char *directory, bool trust_old, struct verdict *verdict
     const bool old = says(answer, "error", "requests are");
 
     if (old && trust_old)
-        old_node_judge(directory, verdict);
+        old_node_watch(directory, verdict);
     else if (old)
         verdict_set(verdict, false, directory,
                     "the node runs an earlier release, which cannot tell; see --trust-old");
@@ -144,7 +165,6 @@ int octoctl_can_stop(int argc, char **argv)
         .flag_count = 2,
         .words_max = 1,
     };
-    const struct timespec pause = {.tv_nsec = (long)PAUSE_NS};
     const char *directory;
     struct command_given given = {.words = &directory};
     struct can_stop options = {.wait_ns = 0};
@@ -156,7 +176,7 @@ int octoctl_can_stop(int argc, char **argv)
     const uint64_t end = now_ns() + options.wait_ns;
     judge(directory, options.trust_old, &verdict);
     while (verdict.kind == NOT_YET && now_ns() < end) {
-        (void)nanosleep(&pause, NULL);
+        pause_for(PAUSE_NS);
         judge(directory, options.trust_old, &verdict);
     }
     if (verdict.kind != CAN_STOP) {

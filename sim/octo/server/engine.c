@@ -84,6 +84,7 @@ static bool engine_create(struct octo_world *world)
     directory_create(world);
     settings_create(world);
     intruder_create(world);
+    clone_create(world);
     return server_clients_create(world) && operator_create(world);
 }
 

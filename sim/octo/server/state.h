@@ -4,7 +4,7 @@
  *     settings.c   what a seed selects: sizes, options, addresses and keys
  *     trace.c      the trace hash and the trace text
  *     host/        what the shim does for a real server: processes, connections, memory
- *     clients/     Redis clients, library calls, overloads and intruders
+ *     clients/     Redis clients, library calls, overloads, intruders and clones
  *     checks/      what a server promises its host, its peers and its clients
  *     operator/    the procedures of the manual
  *     backups/     init, backup, restore and recover
@@ -27,6 +27,8 @@
 #define SERVER_DETAIL_DIRECTORY   104u
 #define SERVER_DETAIL_LATER       105u
 #define SERVER_DETAIL_DISPLACED   106u
+#define SERVER_DETAIL_CLONES      72u
+#define SERVER_DETAIL_CLONE       73u
 #define SERVER_DETAIL_TCP_ONLY    80u
 #define SERVER_DETAIL_SMALL_MTU   81u
 #define SERVER_DETAIL_DATAGRAM    98u /* This is the type of message in the keys of datagrams. */
@@ -192,6 +194,7 @@ struct server_engine {
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
     struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
     struct flow *flows;
+    struct clone *clone; /* This is NULL in a run without clones. */
     bool redis, listens;
     bool directory_faults;   /* The run has the faults of host/directory.h. */
     bool names;              /* The addresses of peers are host names. */
@@ -363,6 +366,9 @@ void monitor_lane(struct machine *machine, const struct octo_server_effect *effe
 bool monitor_connected(const struct machine *from, const struct machine *to);
 
 void intruder_create(struct octo_world *world);
+/* clone_judge_close judges that a server closes a connection for messages without a reason. */
+void clone_create(struct octo_world *world);
+void clone_judge_close(struct machine *machine, const struct socket *socket);
 
 /* ---- digests.c, apply_crash.c ---------------------------------------------------------------- */
 

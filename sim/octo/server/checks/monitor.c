@@ -298,6 +298,10 @@ static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
     } else if (event->refusal != OCTO_REFUSAL_NONE) {
         const struct connection *const connection = connection_of(servers->stepping, event->stream);
         monitor_refused(servers->stepping, event, connection != NULL ? connection->socket : NULL);
+    } else if (event->kind == OCTO_TRANSPORT_CLOSE && event->lane == OCTO_LANE_KERNEL) {
+        const struct connection *const connection = connection_of(servers->stepping, event->stream);
+        if (connection != NULL && connection->socket != NULL)
+            clone_judge_close(servers->stepping, connection->socket);
     }
     return true;
 }

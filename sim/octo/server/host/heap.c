@@ -35,14 +35,19 @@ void heaps_check(const struct octo_world *world)
     freed_judge(heap_store_check(&servers_of(world)->heaps));
 }
 
+/* A process first allocates its struct octo_server. The key names that by a fixed size, so that a
+ * new member of the struct changes no seed and no plan. */
+#define SERVER_KEY_BYTES 163248u
+
 static bool allocation_fails(struct heap *heap, size_t size)
 {
     struct octo_world *const world = heap->host->world;
     const uint32_t ppm = world->swarm.allocation_ppm;
+    const uint64_t named = heap->allocations == 0 ? SERVER_KEY_BYTES : size;
     const struct octo_key key = {.purpose = OCTO_DECIDE_ALLOCATION,
                                  .actor = (uint8_t)heap->host->id,
                                  .incarnation = heap->host->incarnation,
-                                 .identity = {size, heap->allocations++}};
+                                 .identity = {named, heap->allocations++}};
     uint64_t bits;
 
     if (ppm == 0 || heap->reliable || world_faults_off(world)) {

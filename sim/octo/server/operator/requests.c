@@ -87,7 +87,8 @@ static void line_write(struct octo_world *world, const struct command *command, 
 
     if (command->verb != VERB_ADD && command->verb != VERB_MALFORMED) {
         if (command->id == 0)
-            (void)snprintf(line, size, "%s", verbs[command->verb]);
+            (void)snprintf(line, size, "%s%s", verbs[command->verb],
+                           command->trusts_old ? " trust-old" : "");
         else
             (void)snprintf(line, size, "%s %u%s", verbs[command->verb], command->id,
                            command->force ? " force" : "");
@@ -157,7 +158,7 @@ bool request_send(struct octo_world *world, const struct command *command)
     *request = made;
     operator_of(world)->processes[machine].requests = request;
     results_expect(world, request);
-    if (command->verb == VERB_CAN_STOP)
+    if (command->verb == VERB_CAN_STOP && !command->trusts_old)
         can_stop_expect(world, request);
     request->socket =
         cluster_connect(world, OPERATOR_ACTOR, machine, OCTO_PORT_ADMIN, &handler, request);

@@ -14,6 +14,7 @@
  *     stops.c        judges orderly stops
  *     status.c       judges the answers to "status"
  *     readiness.c    judges the claims that a node is ready, or can be stopped
+ *     trust.c        asks `can-stop --trust-old` while a member is silent
  *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
  *
@@ -41,8 +42,10 @@ enum operator_decision {
     DECIDE_FAULTLESS = 3, /* A run without faults has an operator. */
     DECIDE_INIT = 4,   /* A new disk is initialized by the command, and not by its first process. */
     DECIDE_BACKUP = 5, /* A node is backed up before it restarts. */
-    DECIDE_CAREFUL = 6,    /* A rolling restart asks whether each node can be stopped. */
-    DECIDE_STAYS_DOWN = 7, /* A node that has to be replaced is not started again. */
+    DECIDE_CAREFUL = 6,     /* A rolling restart asks whether each node can be stopped. */
+    DECIDE_STAYS_DOWN = 7,  /* A node that has to be replaced is not started again. */
+    DECIDE_TRUSTS = 12,     /* The operator of this run uses `can-stop --trust-old`. */
+    DECIDE_TRUST_ASKS = 13, /* It does so in this election timeout. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -75,10 +78,11 @@ struct command {
     struct newcomer newcomer;
     const char *text; /* This is the line of MALFORMED, in which "@" stands for a public key. */
     bool force;
-    bool forward;  /* A follower has to pass the command on to the leader. */
-    bool of_step;  /* The current step of the procedure waits for the answer. */
-    bool inspects; /* This status is asked of a cluster at rest. */
-    bool unsafe;   /* The resulting voters lack a running majority. */
+    bool trusts_old; /* This CAN_STOP has that option, and goes beside the procedure. */
+    bool forward;    /* A follower has to pass the command on to the leader. */
+    bool of_step;    /* The current step of the procedure waits for the answer. */
+    bool inspects;   /* This status is asked of a cluster at rest. */
+    bool unsafe;     /* The resulting voters lack a running majority. */
     /* If this is not 0, the operator hangs up after so many steps of the machine's kernel. */
     uint32_t patience;
     enum socket_ending ending;
@@ -237,7 +241,7 @@ struct stray {
 
 struct operator_state {
     struct stray stray;
-    struct timer window_timer, work_timer;
+    struct timer window_timer, work_timer, trust_timer;
     struct procedure procedure;
     struct backups *backups; /* This is NULL until the first command of backups.h. */
     struct process_watch processes[OCTO_SIM_NODES_MAX + 1];
@@ -496,6 +500,11 @@ void readiness_judge(struct octo_world *world, octo_node_id machine);
 void can_stop_expect(struct octo_world *world, struct request *request);
 void can_stop_stepped(struct octo_world *world, octo_node_id machine);
 void can_stop_judge(struct octo_world *world, struct request *request);
+
+/* ---- trust.c --------------------------------------------------------------------------------- */
+
+void trust_create(struct octo_world *world);
+void trust_judge(struct octo_world *world, const struct request *request, const char *text);
 
 /* ---- stops.c --------------------------------------------------------------------------------- */
 

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""A second process with the key and the data of node 3 is refused and named, and the real node goes on serving.
+
+usage: test_clones.py BUILD [unittest arguments]
+"""
+import re
+import shutil
+import signal
+import unittest
+
+from rig import FolderCase, Programs, free_ports
+
+PROGRAMS = Programs.given()
+CLONE = 4  # The cluster knows the process and its files under this number.
+
+
+class CloneCase(FolderCase):
+    settings = ""
+
+    def begin(self, programs=PROGRAMS):
+        self.cluster = cluster = self.enterContext(programs.cluster(self.home, 3, self.settings))
+        cluster.start()
+        self.settle()
+        cluster.lead(1)
+        return cluster
+
+    def settle(self):
+        """Waits until the three nodes serve, and use the transport of their settings."""
+        def settled(node):
+            status = self.cluster.status(node)
+            return (self.cluster.ask(node, "SET", "k", node) and all(peer["connected"] for peer in status["nodes"]) and
+                    status["transport"].get("quic_peers", 0) == (2 if "quic" in self.settings else 0))
+        self.cluster.wait(lambda: all(map(settled, (1, 2, 3))), "three nodes that serve")
+
+    def clone_start(self, *flags):
+        cluster = self.cluster
+        self.clone_port, client_port = free_ports(2)
+        cluster.processes[3].pause()
+        shutil.copytree(cluster.place(3), cluster.place(CLONE), ignore=shutil.ignore_patterns("control", "pid"))
+        cluster.processes[3].send_signal(signal.SIGCONT)
+        shutil.copy(cluster.config(3), cluster.config(CLONE))
+        self.settle()
+        self.log_sizes = {node: len(cluster.log(node)) for node in (1, 2, 3)} | {CLONE: 0}
+        cluster.start(CLONE, flags=["--directory", cluster.place(CLONE), "--node-listen", f"127.0.0.1:{self.clone_port}",
+                                    "--client-listen", f"127.0.0.1:{client_port}", *flags])
+
+    def news(self, node):
+        return self.cluster.log(node)[self.log_sizes[node]:]
+
+    def await_log(self, node, pattern):
+        self.cluster.wait(lambda: re.search(pattern, self.news(node)), f"{pattern} in the log of node {node}")
+
+    def await_verdict(self, peer):
+        self.await_log(peer, f"node-duplicate node=3 address=127.0.0.1:{self.clone_port} "
+                             f"serving=127.0.0.1:{self.cluster.node_ports[3]} ")
+
+    def assert_undisturbed(self):
+        for node in (1, 2, 3):
+            self.assertNotIn("node-down", self.news(node))
+        self.assertNotIn("node-duplicate", self.news(3))
+        self.assertEqual(self.cluster.insist(3, "SET", "after", 1), b"OK")
+        self.assertEqual(self.cluster.status(CLONE)["leader"], 0)
+
+
+class Clones(CloneCase):
+    def test_the_real_node_stays_also_when_it_or_a_peer_restarts(self):
+        cluster = self.begin()
+        self.clone_start()
+        self.await_verdict(1)
+        self.await_verdict(2)
+        self.await_log(CLONE, f"node-duplicate node=3 address=127.0.0.1:{self.clone_port} peer=[12] ")
+        self.assert_undisturbed()
+
+        cluster.restart(3)
+        self.settle()
+        self.log_sizes[2] = len(cluster.log(2))
+        cluster.restart(2)
+        self.await_verdict(2)
+        self.settle()
+        self.assertEqual(cluster.status(CLONE)["leader"], 0)
+
+
+class QuicClones(Clones):
+    settings = "transport: quic\n"
+
+    def test_a_clone_that_uses_tcp(self):
+        self.begin()
+        self.clone_start("--transport", "tcp")
+        self.await_verdict(1)
+        self.assert_undisturbed()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
