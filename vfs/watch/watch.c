@@ -5,18 +5,32 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 enum presence { IN_PLACE, ABSENT, REPLACED };
 
-bool posixdisk_inode_of(int descriptor, struct posixdisk_inode *inode)
+/* This asks for no timestamps. Once they have been read, recent versions of Linux update them at
+ * the next write, which makes that write and its sync much slower. Some sandboxes refuse statx. */
+static bool inode_at(int directory, const char *path, int flags, struct posixdisk_inode *inode)
 {
+    struct statx extended;
     struct stat status;
 
-    if (fstat(descriptor, &status) != 0)
+    if (statx(directory, path, flags, STATX_INO, &extended) == 0) {
+        inode->device = makedev(extended.stx_dev_major, extended.stx_dev_minor);
+        inode->number = extended.stx_ino;
+        return true;
+    }
+    if (errno != EPERM || fstatat(directory, path, &status, flags) != 0)
         return false;
     *inode = (struct posixdisk_inode){.device = status.st_dev, .number = status.st_ino};
     return true;
+}
+
+bool posixdisk_inode_of(int descriptor, struct posixdisk_inode *inode)
+{
+    return inode_at(descriptor, "", AT_EMPTY_PATH, inode);
 }
 
 /* An inode's number is not reused while it is open. Other errors, such as that of a failing device
@@ -24,11 +38,11 @@ bool posixdisk_inode_of(int descriptor, struct posixdisk_inode *inode)
 static enum presence presence_of(int directory, const char *path,
                                  const struct posixdisk_inode *inode)
 {
-    struct stat status;
+    struct posixdisk_inode found;
 
-    if (fstatat(directory, path, &status, 0) != 0)
+    if (!inode_at(directory, path, 0, &found))
         return errno == ENOENT || errno == ENOTDIR || errno == ESTALE ? ABSENT : IN_PLACE;
-    return status.st_dev == inode->device && status.st_ino == inode->number ? IN_PLACE : REPLACED;
+    return found.device == inode->device && found.number == inode->number ? IN_PLACE : REPLACED;
 }
 
 bool posixdisk_watch_begin(struct octo_posixdisk *disk, const char *path)
