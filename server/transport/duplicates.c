@@ -1,8 +1,7 @@
 #include "server/transport/endpoint.h"
 
 #define DEAD_SHARE  2u /* A connection that has missed two PINGs gives way. */
-#define ALIVE_SHARE 8u /* The last bytes of a dead process arrive within this part of a timeout. \
-                        */
+#define ALIVE_SHARE 8u /* A dead process's last bytes arrive within this part of a timeout. */
 
 /* ---- Both transports ------------------------------------------------------------------------- */
 

@@ -57,7 +57,7 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAIL_INTRUDER   64u
 #define DETAIL_LOG_ERASED 65u
 #define DETAIL_DIRECTORY  104u /* The next two follow it. */
-#define DETAIL_CLONES     72u /* The next one follows it. */
+#define DETAIL_CLONES     72u  /* The next one follows it. */
 #define DETAIL_TCP_ONLY   80u
 #define DETAIL_SMALL_MTU  81u
 #define DETAIL_DIGESTS    112u /* The next two follow it. */

@@ -41,8 +41,8 @@ class CloneCase(FolderCase):
         shutil.copy(cluster.config(3), cluster.config(CLONE))
         self.settle()
         self.log_sizes = {node: len(cluster.log(node)) for node in (1, 2, 3)} | {CLONE: 0}
-        cluster.start(CLONE, flags=["--directory", cluster.place(CLONE), "--node-listen", f"127.0.0.1:{self.clone_port}",
-                                    "--client-listen", f"127.0.0.1:{client_port}", *flags])
+        cluster.start(CLONE, flags=["--directory", cluster.place(CLONE), "--client-listen", f"127.0.0.1:{client_port}",
+                                    "--node-listen", f"127.0.0.1:{self.clone_port}", *flags])
 
     def news(self, node):
         return self.cluster.log(node)[self.log_sizes[node]:]

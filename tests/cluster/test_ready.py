@@ -64,8 +64,8 @@ class Ready(FolderCase):
         """Node 3 has restarted, so it has sent no message to node 2, which is a follower too."""
         cluster = self.begin()
         cluster.restart(3, "--never-leads")
-        cluster.wait(lambda: cluster.status(3)["ready"] and all(node["connected"] for node in cluster.status(2)["nodes"]),
-                     "node 3 is back")
+        cluster.wait(lambda: cluster.status(3)["ready"], "node 3 is ready")
+        cluster.wait(lambda: all(node["connected"] for node in cluster.status(2)["nodes"]), "node 2 is connected")
         cluster.processes[3].pause()
         done = octoctl("can-stop", self.place(2), "--trust-old")
         self.assertEqual(done.returncode, 1, done.stdout)
