@@ -214,7 +214,7 @@ static uint32_t burst(octo_time_ns stall_ns)
     return world.fates[OCTO_FATE_DONE] - before;
 }
 
-/* The timeouts are the default ones. The second burst finds the sessions open. */
+/* The timeouts are the defaults of the library. The second burst finds the sessions open. */
 Test(admission, an_idle_cluster_serves_a_burst_at_any_distance)
 {
     for (octo_time_ns latency = 10 * OCTO_MS; latency <= 700 * OCTO_MS; latency += 30 * OCTO_MS) {
