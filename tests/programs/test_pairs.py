@@ -11,6 +11,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -66,29 +67,92 @@ class Examples(Pairs):
         self.pairs(EXAMPLES / "octod.yaml")
 
 
-def first_failure(case, scenario):
+def first_failure(case, scenario, signature):
     run = next(run for seed in range(1, 21) if (run := case.run_seed(scenario=scenario, seed=seed))["verdict"] != "ok")
-    case.assertEqual(run["signature"], "linearizable: no order of the operations explains a read")
+    case.assertRegex(run["signature"] or run["why"], f"^({signature})$")
     return run["seed"]
+
+
+def minimized(case, scenario, signature):
+    """Returns the first word of each line of the minimized plan."""
+    plan = case.tool("octo-min", "--scenario", scenario, "--seed", first_failure(case, scenario, signature), "--for", 0,
+                     "-q", status=0).stdout
+    return [line.split()[0] for line in plan.split("\nexpect ")[1].splitlines()[1:] if line.strip() and line[0] != "#"]
 
 
 class Failures(Case):
     def test_a_serializable_read_is_stale(self):
         self.needs("etcd", module="etcd3")
-        first_failure(self, EXAMPLES / "etcd-serializable.yaml")
+        first_failure(self, EXAMPLES / "etcd-serializable.yaml", "linearizable: no order of the operations explains a .*")
 
     def test_sentinel_loses_a_write(self):
         self.needs("redis-server", module="redis")
-        first_failure(self, EXAMPLES / "redis-sentinel.yaml")
+        first_failure(self, EXAMPLES / "redis-sentinel.yaml", "consistency: lost")
+
+    def test_the_example_of_the_readme(self):
+        self.needs("redis-server", module="redis")
+        scenario = EXAMPLES / "redis-everysec.yaml"
+        self.assertIn(scenario.read_text().split("\n", 1)[1], (HERE.parent.parent / "README.md").read_text())
+        self.assertEqual(first_failure(self, scenario, "consistency: lost"), 1)
 
 
 class Minimized(Case):
     def test_one_partition_is_left(self):
         self.needs("redis-server", module="redis")
-        scenario = EXAMPLES / "redis-sentinel.yaml"
-        plan = self.tool("octo-min", "--scenario", scenario, "--seed", first_failure(self, scenario), "--for", 0, "-q",
-                         status=0).stdout
-        self.assertEqual([line.split()[0] for line in plan.split("\nexpect ")[1].splitlines()[1:] if line], ["partition"])
+        lines = minimized(self, EXAMPLES / "redis-sentinel.yaml", "consistency: lost")
+        self.assertEqual([word for word in lines if word != "op"], ["partition"])
+
+    def test_write_skew_needs_at_most_three_transactions(self):
+        self.needs("pg_ctlcluster", module="psycopg2")
+        self.assertIn(minimized(self, EXAMPLES / "postgres-repeatable-read.yaml", "consistency: G2-item"),
+                      (["op"] * 2, ["op"] * 3))
+
+
+class Workloads(Pairs):
+    """Each workload finds the anomaly of one setting, passes another, and has runs that are equal in pairs."""
+
+    def contrast(self, failing, anomalies, control):
+        first_failure(self, EXAMPLES / f"{failing}.yaml", f"consistency: ({anomalies})")
+        self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
+        self.pairs(control)
+
+    def postgres(self, failing, anomalies, weaker):
+        """The control claims a weaker level of isolation."""
+        self.needs("pg_ctlcluster", module="psycopg2")
+        for name in "postgres-setup.sh", "postgres_client.py":
+            shutil.copy(EXAMPLES / name, self.folder)
+        (self.folder / "test.yaml").write_text(
+            re.sub(r"(?m)^  isolation: .*", f"  isolation: {weaker}", (EXAMPLES / f"{failing}.yaml").read_text()))
+        self.contrast(failing, anomalies, "test.yaml")
+
+    def redis(self, failing, anomalies, control):
+        self.needs("redis-server", module="redis")
+        self.contrast(failing, anomalies, EXAMPLES / f"{control}.yaml")
+
+    def test_read_committed(self):
+        self.postgres("postgres-read-committed", "G-single|G-nonadjacent|lost-update|internal|non-repeatable-read", "read-committed")
+
+    def test_repeatable_read(self):
+        self.postgres("postgres-repeatable-read", "G2-item", "snapshot-isolation")
+
+    def test_log(self):
+        self.redis("redis-log-snapshots", "two-values-at-one-offset|lost", "redis-log")
+
+    def test_queue(self):
+        self.redis("redis-queue-retry", "duplicated|lost", "redis-queue")
+
+    def test_lock(self):
+        self.redis("redis-lock", "two-holders", "redis-lock-fencing")
+
+
+class Serializable(Case):
+    def test_postgres_passes_with_kills_and_power_losses(self):
+        self.needs("pg_ctlcluster", module="psycopg2")
+        for first in range(FIRST, LAST + 1, 10):
+            done = self.tool("octo-sim", "--scenario", EXAMPLES / "postgres.yaml", "--json", "--seeds",
+                             f"{first}..{min(first + 9, LAST)}", status=0)
+            for run in map(json.loads, done.stdout.splitlines()[:-1]):
+                self.assertNotIn(0, (run["faults"]["kill"], run["faults"]["power-loss"]), run["seed"])
 
 
 class Power(Pairs):
@@ -98,7 +162,7 @@ class Power(Pairs):
         self.needs(program, module=module)
         run = next(run for seed in range(1, 61)
                    if (run := self.run_seed(scenario=EXAMPLES / f"{failing}.yaml", seed=seed))["verdict"] != "ok")
-        self.assertIn(run["property"], ("always", "crash", "linearizable", "liveness"), run["why"])
+        self.assertIn(run["property"], ("always", "consistency", "crash", "linearizable", "liveness"), run["why"])
         self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
         self.pairs(EXAMPLES / f"{control}.yaml")
 

@@ -360,14 +360,15 @@ def libraft(scope: Scope) -> None:
 
 
 def programs(scope: Scope) -> None:
-    """200 pairs of runs of each example and language, 300 seeds of etcd and octod, a minimized failure, and power losses"""
+    """200 pairs of runs of examples and languages, 300 seeds of etcd and octod, workloads, minimizing, power losses"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
     pairs, last = (3, 5) if scope.quick else (200, 300)
     script = [sys.executable, "tests/run.py", "tests/programs/test_pairs.py", str(RELEASE.folder)]
     scope.report.in_parallel(
         [Check(f"programs: {case}", [*script, f"1..{pairs}", case], show=True)
-         for case in ("Examples", "Stores", "Compiled", "Minimized", "Findings")] +
+         for case in ("Examples", "Stores", "Compiled", "Minimized", "Findings", "Serializable")] +
         [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True),
+         Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True),
          Check("programs: bugs in the shim", [*script[:2], "tests/programs/test_shim_bugs.py", script[-1], "Hunt"],
                show=True)] +
         [Check(f"programs: seeds {pairs + 1}..{last} of etcd and octod",
