@@ -23,7 +23,9 @@ as well.
 the events that caused the violation, in at most 40 lines
 (@manual@/docs/failures.md).
 
-The search has these steps:
+For a generated workload of programs, the search begins with the operations that
+the verdict cites, and also removes parts of transactions
+(@manual@/docs/workloads.md). Otherwise it has these steps:
 
 . If the state machine fails, it sends the commands of the run one after another
   to a single node without faults. If the failure remains, it continues with

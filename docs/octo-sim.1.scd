@@ -20,7 +20,8 @@ octo-sim - simulate a replicated cluster under injected faults, reproducibly fro
 with the built-in key-value state machine; the network, disks, clocks and clients
 are simulated. A program that links the simulator with its own state machine
 accepts the same flags. A scenario with *host: programs* runs unmodified Linux
-programs instead; see @manual@/docs/programs.md.
+programs instead; see @manual@/docs/programs.md. Octo can generate their
+operations; see @manual@/docs/workloads.md.
 
 Every random choice is derived from one number, the _seed_. That includes crashes,
 partitions, message delays, lost or torn sectors and failed fsyncs. Checkers called
@@ -199,7 +200,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	by *--until*, or at the end of the run.
 
 *--history* _FILE_
-	For programs: write the operations that they printed in Jepsen's EDN.
+	For programs: write the history of their operations in Jepsen's EDN.
 
 *--keep* _FOLDER_
 	For programs: save the output and the working directory of each computer in this
@@ -316,7 +317,7 @@ _faults_, _marks_, _excuses_
 	liveness exemptions. If the state machine defines its own coverage probes, they
 	appear in _own_marks_.
 
-_probes_, _idle_clients_, _idle_nodes_, _isolated_nodes_, _missed_faults_
+_probes_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _missed_faults_
 	Only for programs: objects that map each probe to its hits, and the subject of each
 	warning to its runs (@manual@/docs/programs.md).
 

@@ -48,6 +48,7 @@ unit_tests = {
   'server_digests': [hook, server],
   'server_peer_table': [hook, server],
   'server_snapshots': [hook, server],
+  'generated': [history, sim],
   'history': [hook, history],
   'history_ops': [hook, oracle],
   'identity': [hook, vfs],

@@ -12,7 +12,7 @@
 #define PAUSE_NS           (50 * OCTO_MS) /* It doubles with each setback. */
 #define PAUSE_MAX_NS       (2 * OCTO_SECOND)
 #define PAUSE_IMPATIENT_NS (200 * OCTO_MS)
-#define FINAL_PAUSE_MAX_NS (4 * OCTO_SECOND)
+#define FINAL_PAUSE_MAX_NS (8 * OCTO_SECOND)
 #define AFTER_HEALING_NS   (2 * OCTO_SECOND) /* Generated operations go on for this long. */
 #define SHOWN_BYTES        100
 

@@ -89,13 +89,17 @@ void serving_look(struct octo_world *world)
     const bool asks = run->programs->texts[PROGRAMS_READY] != NULL;
     const octo_time_ns lasted = world->now - run->phase_since;
     const octo_time_ns limit = octo_max_u64(START_NS, programs_value(world, PROGRAMS_RECOVERY));
-    char why[OCTO_WHY_BYTES];
+    char why[OCTO_WHY_BYTES], complaint[COMPLAINT_BYTES];
 
     if (lasted >= run->early_ns + limit) {
         (void)snprintf(why, sizeof why, "the cluster does not serve; %s within %" PRIu64 " s",
                        asks ? "the command 'ready' has not passed" : "no operation has succeeded",
                        lasted / (uint64_t)OCTO_SECOND);
-        commands_stalled(world, why);
+        if ((world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0)
+            commands_stalled(world, why);
+        else
+            world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s%s", why,
+                        service_complaint(world, complaint));
     } else if (asks && !linux_runs(run->model, FIRST_CLIENT) && !run->ready &&
                world->now >= run->computers[FIRST_CLIENT].started + READY_PAUSE_NS + lasted / 8) {
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);

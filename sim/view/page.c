@@ -205,6 +205,23 @@ static void verdict_write(struct octo_json *header, const struct view *view)
     octo_json_close(&verdict);
 }
 
+/* The operations that show an anomaly lie in the right half, beside their texts. */
+static void cited_opens_write(struct octo_json *header, const struct story *story)
+{
+    const struct operation_row *const operations = story->view->operations.rows;
+    double from = operations[story->citations[0].operation].asked, to = from;
+
+    for (uint32_t i = 0; i < story->citation_count; i++) {
+        const struct operation_row *const operation = &operations[story->citations[i].operation];
+        from = operation->asked < from ? operation->asked : from;
+        to = operation->asked > to ? operation->asked : to;
+        to = operation->answered > to ? operation->answered : to;
+    }
+    const double span = to - from + 1;
+    octo_json_format(header, "opens", "[%.3f,%.3f]", from > 1.5 * span ? from - 1.5 * span : 0,
+                     to + span / 4);
+}
+
 /* Where the page opens: all of it, or the last second before the verdict. */
 static void opens_write(struct octo_json *header, const struct view *view, bool whole)
 {
@@ -216,12 +233,31 @@ static void opens_write(struct octo_json *header, const struct view *view, bool 
     octo_json_format(header, "opens", "[%.3f,%.3f]", from, to > end ? end : to);
 }
 
+static void citations_write(struct octo_json *object, const struct story *story)
+{
+    struct octo_json list = octo_json_open_list(object, "cited");
+
+    for (uint32_t i = 0; i < story->citation_count; i++) {
+        const struct citation *const citation = &story->citations[i];
+        struct octo_json item = octo_json_open(&list, NULL);
+        octo_json_number(&item, "operation", citation->operation);
+        octo_json_number(&item, "transaction", citation->transaction);
+        octo_json_number(&item, "to", citation->to);
+        octo_json_text(&item, "edge", citation->edge);
+        octo_json_text(&item, "text", citation->text);
+        octo_json_close(&item);
+    }
+    octo_json_close(&list);
+}
+
 static void story_write(struct octo_json *header, const struct story *story)
 {
     struct octo_json object = octo_json_open(header, "story");
 
     octo_json_number(&object, "operation", story->operation);
     octo_json_bool(&object, "incomplete", story->incomplete);
+    if (story->citation_count > 0)
+        citations_write(&object, story);
     struct octo_json list = octo_json_open_list(&object, "events");
     for (uint32_t i = 0; i < story->subject.events.count; i++)
         octo_json_number(&list, NULL, story->subject.events.items[i]);
@@ -254,7 +290,10 @@ static void header_write(FILE *out, const struct view *view, const struct story 
     octo_json_bool(&header, "history", view->is_history);
     if (view->of_programs)
         octo_json_bool(&header, "programs", true);
-    opens_write(&header, view, about->whole);
+    if (story->citation_count > 0 && (!about->whole || story->faults == 0))
+        cited_opens_write(&header, story);
+    else
+        opens_write(&header, view, about->whole);
     vocabulary_write(&header, view);
     struct octo_json arrays = octo_json_open(&header, "arrays");
     for (size_t i = 0; i < COLUMNS; i++) {

@@ -194,6 +194,15 @@ struct sentence {
     char text[SENTENCE_BYTES];
 };
 
+/* An operation that shows an anomaly in the history of programs. */
+#define CITATIONS_MAX 12u
+struct citation {
+    uint32_t operation;
+    uint32_t transaction, to;  /* its number and that of the next one in a cycle, from 1, or 0 */
+    char edge[8];              /* "" outside a cycle */
+    char text[SENTENCE_BYTES]; /* its role, or the reason for the edge */
+};
+
 struct story {
     struct view *view;
     struct subject subject;
@@ -217,6 +226,8 @@ struct story {
     bool incomplete;                /* there were more causes than lines */
     uint32_t faults, untold_faults; /* in a run of programs */
     uint32_t operation;             /* the client operation at fault, or VIEW_NONE */
+    struct citation citations[CITATIONS_MAX];
+    uint32_t citation_count;
 };
 
 /* story_create works out the story of a view that has ended. It has no sentences if the run broke

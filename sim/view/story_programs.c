@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES      (VIEW_STORY_LINES - 2u)
-#define EVENTS_MAX 14u
-#define OUTPUT_MAX 16u /* lines of the program that the verdict cites */
+#define LINES       (VIEW_STORY_LINES - 2u)
+#define EVENTS_MAX  14u
+#define CITED_BYTES 120u /* of an operation that has a role to tell */
+#define OUTPUT_MAX  16u  /* lines of the program that the verdict cites */
 
 struct telling {
     struct story *story;
@@ -24,19 +25,71 @@ static void tell(struct telling *telling, uint32_t line)
     telling->left--;
 }
 
-static void operation_tell(struct telling *telling, const struct parts *parts)
+/* Returns what follows the bar in a line about an operation. */
+static struct text after_bar(struct text detail)
+{
+    const char *const bar = memchr(detail.at, '|', detail.size);
+    const size_t skipped = bar != NULL ? (size_t)(bar - detail.at) + 2 : detail.size;
+
+    return skipped < detail.size ? (struct text){bar + 2, detail.size - skipped}
+                                 : (struct text){"", 0};
+}
+
+/* Returns the value of a field before the bar, such as "node=", or nothing. */
+static struct text field_of(struct text detail, const char *name)
+{
+    const size_t size = strlen(name);
+
+    for (struct text word = text_word(&detail); word.size > 0 && !text_is(word, "|");
+         word = text_word(&detail)) {
+        if (word.size > size && memcmp(word.at, name, size) == 0)
+            return (struct text){word.at + size, word.size - size};
+    }
+    return (struct text){"", 0};
+}
+
+/* Returns false if the line gives its operation no role. */
+static bool citation_read(const struct parts *parts, struct citation *citation)
+{
+    const struct text role = after_bar(parts->detail);
+    const struct text fields = {parts->detail.at, parts->detail.size - role.size};
+    const struct text edge = field_of(fields, "edge=");
+    uint64_t transaction = 0, to = 0;
+
+    (void)text_number(fields, "transaction", &transaction);
+    (void)text_number(fields, "to", &to);
+    *citation = (struct citation){.transaction = (uint32_t)transaction, .to = (uint32_t)to};
+    (void)snprintf(citation->edge, sizeof citation->edge, "%.*s", (int)edge.size, edge.at);
+    story_add(citation->text, "%.*s", (int)role.size, role.at);
+    return role.size > 0;
+}
+
+/* The edges of a cycle get sentences of their own, from the lines that cite them. */
+static void operation_tell(struct telling *telling, const struct parts *parts, uint32_t line)
 {
     struct view *const view = telling->story->view;
     const uint32_t operation = clients_find(view, parts, false);
     const struct attempt_row *const attempts = view->attempts.rows;
+    struct story *const story = telling->story;
+    struct citation citation;
+    const bool has_role = citation_read(parts, &citation);
 
+    if (has_role && (operation == VIEW_NONE || story->citation_count == CITATIONS_MAX))
+        return;
+    citation.operation = operation;
+    if (has_role)
+        story->citations[story->citation_count++] = citation;
+    if (has_role && citation.to != 0)
+        tell(telling, line);
     for (uint32_t i = 0; i < view->attempts.count; i++) {
         if (attempts[i].operation != operation)
             continue;
         tell(telling, attempts[i].line);
-        telling->focus = attempts[i].line;
+        if (!has_role || story->operation == VIEW_NONE || attempts[i].line > telling->focus)
+            telling->focus = attempts[i].line;
+        story->operation = operation;
     }
-    telling->story->operation = operation;
+    story->operation = operation;
 }
 
 /* Returns 0 to 15 for a node, and more for a client. */
@@ -114,29 +167,46 @@ static void faults_count(const struct telling *telling)
     story->incomplete = story->untold_faults > 0;
 }
 
-static void operation_write(struct parts parts, char *text)
+static void operation_write(struct story *story, struct parts parts, char *text)
 {
-    const char *const bar = memchr(parts.detail.at, '|', parts.detail.size);
-    const struct text status = clients_status(parts.detail);
-    const int size = bar != NULL ? (int)(parts.detail.at + parts.detail.size - bar - 1) : 0;
+    const struct text status = clients_status(parts.detail), what = after_bar(parts.detail);
+    const uint32_t operation = clients_find(story->view, &parts, false);
+    const struct text target = field_of(parts.detail, "node=");
+    const struct citation *cited = NULL;
     uint64_t client = 0;
 
+    for (uint32_t i = story->citation_count; i-- > 0;)
+        cited = story->citations[i].operation == operation ? &story->citations[i] : cited;
     (void)text_number(parts.detail, "client", &client);
-    story_add(text, "%c%u %s%.*s", parts.node != 0 ? 'n' : 'c',
+    story_add(text, "%c%u %s", parts.node != 0 ? 'n' : 'c',
               parts.node != 0 ? parts.node : (unsigned)client,
-              parts.what == WHAT_REQUEST  ? "begins:"
-              : text_is(status, "ok")     ? "succeeds:"
-              : text_is(status, "failed") ? "fails:"
-                                          : "learns no outcome:",
-              size, size > 0 ? bar + 1 : "");
+              parts.what == WHAT_REQUEST  ? "begins"
+              : text_is(status, "ok")     ? "succeeds"
+              : text_is(status, "failed") ? "fails"
+                                          : "learns no outcome");
+    if (target.size > 0 && parts.what == WHAT_REQUEST)
+        story_add(text, " on %.*s", (int)target.size, target.at);
+    if (cited != NULL && cited->transaction != 0)
+        story_add(text, " (T%u)", cited->transaction);
+    const bool cut = cited != NULL && what.size > CITED_BYTES;
+    story_add(text, ":%s%.*s%s", what.size > 0 ? " " : "", (int)(cut ? CITED_BYTES : what.size),
+              what.at, cut ? "..." : "");
+    if (cited != NULL && cited->to == 0 && parts.what == WHAT_REPLY)
+        story_add(text, " [%s]", cited->text);
 }
 
 static void sentence_write(struct story *story, uint32_t line, char *text)
 {
     struct parts parts = story_read(story, line);
+    struct citation citation;
 
     if (parts.what == WHAT_REQUEST || parts.what == WHAT_REPLY) {
-        operation_write(parts, text);
+        operation_write(story, parts, text);
+        return;
+    }
+    if (text_is(parts.word, "cites") && citation_read(&parts, &citation)) {
+        story_add(text, "T%u, %s -> T%u: %s", citation.transaction, citation.edge, citation.to,
+                  citation.text);
         return;
     }
     if (story_is_file_outcome(parts)) {
@@ -190,7 +260,7 @@ bool story_of_programs(struct story *story)
         const struct parts parts = story_read(story, line);
         uint64_t client;
         if (text_is(parts.word, "cites") && text_number(parts.detail, "client", &client))
-            operation_tell(&telling, &parts);
+            operation_tell(&telling, &parts, line);
         else if (text_is(parts.word, "cites"))
             cited = author_of(parts);
     }

@@ -18,17 +18,18 @@ function drawOperations(sheet) {
     const to = after(list.from, frame.to);
     pen.text(frame.left + 2, frame.clients + 6, 'clients', colors.soft, 10);
     frame.model.programs.forEach((client, lane) => {
-        const row = lane + (frame.model.clients.accused < 0 ? 0 : 2);
+        const row = lane + frame.model.clients.topRows;
         pen.text(frame.left + 2, frame.clients + 19 + row * OPERATION, clientText(frame.model.run, client), colors.soft, 10);
     });
+    drawCited(sheet);
     if (to - from > frame.right - frame.left) {
         const {accused} = frame.model.clients;
-        drawDensity(sheet, list, frame.clients + 12 + (accused < 0 ? 0 : 2 * OPERATION));
+        drawDensity(sheet, list, frame.clients + 12 + frame.model.clients.topRows * OPERATION);
         drawOperationBars(sheet, accused >= 0 ? [accused] : []);
         return;
     }
     drawWaiting(sheet);
-    drawOperationBars(sheet, [...list.rows.slice(from, to)]);
+    drawOperationBars(sheet, [...list.rows.slice(from, to)].filter((row) => frame.model.clients.citedAt(row) < 0));
 }
 
 /**
@@ -186,7 +187,18 @@ class Clients {
             next.set(operation.client[row], operation.asked[row]);
         }
         /** The operation at fault, or -1. */
-        this.accused = run.header.story.operation === NONE ? -1 : run.header.story.operation;
+        this.accused = run.header.story.operation === NONE || run.header.story.cited ? -1 : run.header.story.operation;
+        this.cited = (run.header.story.cited ?? []).slice(0, CITED_MAX);
+        /** Either of these has so many rows above the others. */
+        this.topRows = this.accused < 0 ? CITED_ROWS * this.cited.length : 2;
+    }
+
+    /**
+     * The number of an operation's citation, or -1.
+     * @param {number} row
+     */
+    citedAt(row) {
+        return this.cited.findIndex(({operation}) => operation === row);
     }
 
     /**

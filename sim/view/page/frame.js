@@ -97,7 +97,7 @@ class Frame {
         this.hasLogs = model.run.tables.log.time.length > 0;
         this.breaks = model.run.header.verdict.line !== NONE;
         this.operationRows = Math.min(model.operationRows,
-            Math.max(OPERATION_ROWS, model.programs.length) + (model.clients.accused < 0 ? 0 : 2));
+            Math.max(OPERATION_ROWS, model.programs.length) + model.clients.topRows);
         // Times lie between left and right, logs behind that. From the top: the axis, notes, clients,
         // lanes, the foot.
         this.left = 30;

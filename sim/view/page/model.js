@@ -186,18 +186,20 @@ class Model {
     }
 
     /**
-     * Operations that overlap stand below each other: which row each has. The accused one has two to itself.
-     * Clients that are programs have a row each.
+     * Operations that overlap stand below each other: which row each has. The accused one has two to itself,
+     * and each cited one three. Clients that are programs have a row each.
      */
     pack() {
         const {asked, client} = this.run.tables.operation;
-        const {accused, ends} = this.clients;
+        const {accused, ends, topRows} = this.clients;
         const places = new Uint8Array(asked.length);
-        const free = accused < 0 ? [] : [Infinity, Infinity];
+        const free = new Array(topRows).fill(Infinity);
         for (let row = 0; row < places.length; row++) {
             if (row === accused)
                 continue;
-            let place = this.run.header.programs ? (accused < 0 ? 0 : 2) + this.programs.indexOf(client[row]) :
+            const cited = this.clients.citedAt(row);
+            let place = cited >= 0 ? CITED_ROWS * cited + 1 :
+                this.run.header.programs ? topRows + this.programs.indexOf(client[row]) :
                 free.findIndex((time) => time < asked[row]);
             if (place < 0)
                 place = free.length < 250 ? free.length : 249;

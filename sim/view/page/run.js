@@ -2,7 +2,15 @@
 // The run: its header, its tables as columns, and the lines of its trace.
 
 /** @typedef {{result: string, property: string, event: number, why: string, line: number, node: number, time: number}} Verdict */
-/** @typedef {{operation: number, incomplete: boolean, events: number[], steps: {line: number, text: string}[]}} Story */
+/** @typedef {{operation: number, transaction: number, to: number, edge: string, text: string}} Citation */
+/**
+ * @typedef {object} Story
+ * @property {number} operation
+ * @property {boolean} incomplete
+ * @property {number[]} events
+ * @property {{line: number, text: string}[]} steps
+ * @property {Citation[]} [cited] the operations that show an anomaly
+ */
 /**
  * @typedef {object} Header
  * @property {string} title

@@ -1,0 +1,183 @@
+/* The operations of generated workloads, and the answers to them. */
+#include "sim/history/read.h"
+#include "sim/decision.h"
+#include "sim/workload/generated/answer.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#define MUTATIONS 3000u /* of each line */
+
+static const struct sample {
+    enum generated_kind kind;
+    const char *op, *request, *answer, *edn;
+} samples[] = {
+    {GENERATED_REGISTER, "read 3", "\"read\",\"value\":null,\"key\":3",
+     "{\"type\":\"ok\",\"value\":-7}", "[3 -7]"},
+    {GENERATED_REGISTER, "write 3 7", "\"write\",\"value\":7,\"key\":3",
+     "\xef\xbb\xbf{\"type\":\"ok\"}", "[3 7]"},
+    {GENERATED_REGISTER, "cas 3 7 8", "\"cas\",\"value\":[7,8],\"key\":3",
+     "{\"error\":\"1 :ok :read \\\"a\\\"\\n\\u00e4\",\"type\":\"fail\"}", "[3 [7 8]]"},
+    {GENERATED_SET, "add 7", "\"add\",\"value\":7",
+     "{\"x\":{\"type\":\"ok\"},\"type\":\"info\",\"error\":[1.5e+3,true]}", "7"},
+    {GENERATED_SET, "read", "\"read\",\"value\":null",
+     " { \"value\" : [ 2 , 1 ] , \"type\" : \"ok\" } ", "[2 1]"},
+    {GENERATED_LIST_APPEND, "txn r 1, append 2 7, r 2",
+     "\"txn\",\"value\":[[\"r\",1,null],[\"append\",2,7],[\"r\",2,null]]",
+     "{\"type\":\"ok\",\"value\":[[\"r\",1,null],[\"append\",2,7],[\"r\",2,[3,7]]]}",
+     "[[:r 1 []] [:append 2 7] [:r 2 [3 7]]]"},
+    {GENERATED_LOG, "send 7", "\"send\",\"value\":7",
+     "{\"type\":\"ok\",\"value\":8999999999999999999}", "8999999999999999999"},
+    {GENERATED_LOG, "poll 0", "\"poll\",\"value\":0", "{\"type\":\"ok\",\"value\":[[0,7],[2,8]]}",
+     "[[0 7] [2 8]]"},
+    {GENERATED_LOG, "poll 2", "\"poll\",\"value\":2", "{\"type\":\"fail\",\"first\":5}",
+     "{:first 5}"},
+    {GENERATED_QUEUE, "dequeue", "\"dequeue\",\"value\":null", "{\"type\":\"ok\",\"value\":null}",
+     "nil"},
+    {GENERATED_LOCK, "acquire", "\"acquire\",\"value\":null", "{\"type\":\"ok\",\"value\":33}",
+     "33"},
+};
+#define SAMPLES (sizeof samples / sizeof samples[0])
+
+static struct generated_op op_of(enum generated_kind kind, const char *text)
+{
+    struct generated_op op;
+
+    if (!generated_op_parse(kind, text, strlen(text), &op))
+        cr_assert_fail("%s", text);
+    op.node = 2;
+    return op;
+}
+
+Test(generated, operations_and_answers_have_their_forms)
+{
+    struct answer answer = {.count = 0};
+    char text[GENERATED_TEXT_BYTES], expected[GENERATED_TEXT_BYTES];
+
+    for (const struct sample *sample = samples; sample < samples + SAMPLES; sample++) {
+        const struct generated_op op = op_of(sample->kind, sample->op);
+        (void)generated_op_text(&op, text);
+        cr_assert_str_eq(text, sample->op);
+        (void)generated_op_json(&op, text);
+        (void)snprintf(expected, sizeof expected, "{\"f\":%s,\"node\":\"n2\"}\n", sample->request);
+        cr_assert_str_eq(text, expected);
+        cr_assert_eq(answer_read(&op, sample->answer, strlen(sample->answer), &answer),
+                     ANSWER_READ);
+        FILE *const out = fmemopen(text, sizeof text, "w");
+        answer_edn(&op, &answer, out);
+        fclose(out);
+        cr_assert_str_eq(text, sample->edn);
+    }
+    answer_free(&answer);
+}
+
+Test(generated, nothing_is_guessed)
+{
+    static const struct {
+        const char *line;
+        enum answer_result result;
+    } lines[] = {
+        {"connected", ANSWER_OTHER_LINE},
+        {"[{\"type\":\"ok\"}]", ANSWER_OTHER_LINE},
+        {"{\"type\":\"OK\",\"value\":[]}", ANSWER_OTHER_LINE},
+        {"{\"log\":{\"type\":\"info\"}}", ANSWER_OTHER_LINE},
+        {"{\"type\":\"ok\",\"value\":[1 2]}", ANSWER_NOT_JSON},
+        {"{\"type\":\"ok\",\"value\":[1,]}", ANSWER_NOT_JSON},
+        {"{\"type\":\"ok\",\"value\":[01]}", ANSWER_NOT_JSON},
+        {"{\"type\":\"ok\",\"value\":[]} done", ANSWER_NOT_JSON},
+        {"{\"type\":\"ok\"}", ANSWER_MALFORMED},
+        {"{\"type\":\"ok\",\"type\":\"fail\"}", ANSWER_MALFORMED},
+        {"{\"type\":\"ok\",\"value\":[\"1\"]}", ANSWER_MALFORMED},
+        {"{\"type\":\"ok\",\"value\":[1e3]}", ANSWER_MALFORMED},
+        {"{\"type\":\"ok\",\"value\":[null]}", ANSWER_MALFORMED},
+        {"{\"type\":\"ok\",\"value\":[9000000000000000000]}", ANSWER_MALFORMED},
+    };
+    const struct generated_op op = op_of(GENERATED_SET, "read");
+    struct answer answer = {.count = 0};
+    static char deep[100000] = "{\"type\":\"ok\",\"value\":";
+
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
+        cr_assert_eq(answer_read(&op, lines[i].line, strlen(lines[i].line), &answer),
+                     lines[i].result, "%s", lines[i].line);
+    memset(deep + strlen(deep), '[', sizeof deep - strlen(deep));
+    cr_assert_eq(answer_read(&op, deep, sizeof deep, &answer), ANSWER_NOT_JSON);
+    answer_free(&answer);
+}
+
+/* The copy has no end mark, so that a sanitizer sees a read past it. */
+static char *mutated(const char *line, uint64_t bits, size_t *size)
+{
+    static const char letters[] = "{}[],:\"\\ -.e0189nul;\t\xc3";
+    char text[256];
+
+    *size = strlen(line);
+    memcpy(text, line, *size);
+    for (uint64_t left = 1 + bits % 3; left > 0 && *size > 0; left--) {
+        bits = octo_mix(bits + OCTO_SPLITMIX_STEP);
+        const size_t at = (bits >> 8) % *size;
+        if (bits % 8 == 0)
+            *size = at;
+        else if (bits % 8 < 3)
+            memmove(text + at, text + at + 1, --*size - at);
+        else if (bits % 8 < 6)
+            memmove(text + at + 1, text + at, (*size)++ - at);
+        if (bits % 8 >= 4)
+            text[at] = letters[(bits >> 32) % sizeof letters];
+    }
+    return memcpy(malloc(*size + (*size == 0)), text, *size);
+}
+
+static bool history_accepts(enum generated_kind kind, const struct generated_op *op,
+                            const struct answer *answer)
+{
+    static const char *const types[] = {"", "ok", "fail", "info"};
+    static const enum history_model models[] = {0,
+                                                HISTORY_MODEL_CAS_REGISTER,
+                                                HISTORY_MODEL_SET,
+                                                HISTORY_MODEL_LIST_APPEND,
+                                                HISTORY_MODEL_LOG,
+                                                HISTORY_MODEL_QUEUE,
+                                                HISTORY_MODEL_LOCK};
+    struct history history = {.count = 0};
+    char *text;
+    size_t size;
+    FILE *const out = open_memstream(&text, &size);
+
+    fprintf(out, "0 :invoke :%s ", generated_function_name(op->function));
+    generated_op_edn(op, out);
+    fprintf(out, "\n0 :%s :%s ", types[answer->type], generated_function_name(op->function));
+    answer_edn(op, answer, out);
+    fprintf(out, " %s\n", answer->error);
+    fclose(out);
+    const bool accepted =
+        history_take(&history, text, size) &&
+        history_parse(&history, &(struct history_options){.format = HISTORY_FORMAT_LOG,
+                                                          .model = models[kind]});
+    history_free(&history);
+    return accepted;
+}
+
+Test(generated, a_mutated_line_is_refused_or_gives_a_readable_history)
+{
+    struct answer answer = {.count = 0};
+    uint32_t answers = 0, ops = 0;
+    char text[GENERATED_TEXT_BYTES];
+
+    for (uint64_t seed = 0; seed < MUTATIONS * SAMPLES; seed++) {
+        const struct sample *const sample = &samples[seed % SAMPLES];
+        struct generated_op op = op_of(sample->kind, sample->op), again;
+        size_t size;
+        char *line = mutated(sample->answer, octo_mix(seed), &size);
+        if (answer_read(&op, line, size, &answer) == ANSWER_READ && ++answers > 0 &&
+            !history_accepts(sample->kind, &op, &answer))
+            cr_assert_fail("seed %llu: %.*s", (unsigned long long)seed, (int)size, line);
+        free(line);
+        line = mutated(sample->op, octo_mix(seed), &size);
+        if (generated_op_parse(sample->kind, line, size, &op) && ++ops > 0 &&
+            !generated_op_parse(sample->kind, text, generated_op_text(&op, text), &again))
+            cr_assert_fail("seed %llu: %.*s", (unsigned long long)seed, (int)size, line);
+        free(line);
+    }
+    cr_assert(answers > 100 && ops > 100);
+    answer_free(&answer);
+}
