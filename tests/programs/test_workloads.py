@@ -7,14 +7,15 @@ import unittest
 from scenario import BUILD, Case
 
 WORKLOADS = ["register", "set", "list-append", "log", "queue", "lock"]
-KILLS = "faults:\n  kill: on\nschedule:\n  down: 200ms\n"
+KILLS = "faults:\n  kill: on\nschedule:\n  down: 100ms\n"
 OK = """echo '{"type":"ok","value":null}'"""
 
 
 class Workloads(Case):
     def served(self, workload, flaws="", nodes=2, **keys):
         shutil.copy(BUILD / "tests/workloads", self.folder)
-        self.scenario(**{"nodes": nodes, "workload": workload, "recovery": "3s", "invoke": "exec $OCTO_FILES/workloads invoke",
+        self.scenario(**{"nodes": nodes, "workload": workload, "time": "400ms", "recovery": "3s",
+                         "invoke": "exec $OCTO_FILES/workloads invoke",
                          "node": f"exec $OCTO_FILES/workloads serve {workload} {flaws}", **keys})
 
     def shell(self, body, workload="register", **keys):
@@ -51,7 +52,7 @@ class Verdicts(Workloads):
                 self.assertNotIn("warning", text)
 
     def test_each_flaw_has_its_name_and_octo_check_agrees(self):
-        restart = "steps:\n  - at 900ms restart n1\n"
+        restart = "steps:\n  - at 390ms restart n1\n"
         for workload, flaws, more, signature in [
                 ("register", "caches", "", "linearizable: no order of the operations explains a read"),
                 ("set", "forgets", restart, "consistency: lost"),
@@ -100,7 +101,7 @@ class Verdicts(Workloads):
         self.assertIn("no index", run["why"])
 
     def test_a_loss_cites_the_acknowledgement_and_the_reads(self):
-        self.served("set", "forgets", more="steps:\n  - at 900ms restart n1\n")
+        self.served("set", "forgets", more="steps:\n  - at 390ms restart n1\n")
         text = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=1).stdout
         self.assertRegex(text, r"(?s)c\d on n\d at [\d.]+ ms: add \d+.*: read -> \[.*: read -> \[")
 
@@ -128,7 +129,7 @@ class Verdicts(Workloads):
 
 class Clients(Workloads):
     def test_operations_have_the_documented_form(self):
-        self.served("register", functions="read, write", invoke="tee -a ops.$OCTO_CLIENT | $OCTO_FILES/workloads invoke", nodes=3)
+        self.served("register", functions="read, write", invoke="tee -a ops.$OCTO_CLIENT | $OCTO_FILES/workloads invoke", nodes=3, time="1s")
         self.output()
         ops = [json.loads(line) for path in (self.folder / "kept/clients").glob("ops.*") for line in path.read_text().splitlines()]
         self.assertEqual({(op["f"], *sorted(op)) for op in ops}, {(f, "f", "key", "node", "value") for f in ("read", "write")})
@@ -196,18 +197,18 @@ class Clients(Workloads):
         self.tool("octo-check", "run.edn", status=0)
 
     def test_availability_is_judged(self):
-        self.served("register", nodes=3, availability="1s", time="3s", timeout="200ms")
+        self.served("register", nodes=3, availability="500ms", time="1s", timeout="200ms")
         self.assertEqual(self.run_seed()["verdict"], "ok")
-        self.served("register", nodes=3, availability="1s", time="6s", timeout="200ms", more="steps:\n  - at 1s stop n1\n")
-        self.assertEqual(self.run_seed()["property"], "availability")
-        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--check-determinism", status=1)
+        self.served("register", nodes=3, availability="500ms", time="3s", timeout="200ms", more="steps:\n  - at 100ms stop n1\n")
+        self.assertEqual(self.run_seed("--record", "run.plan")["property"], "availability")
+        self.tool("octo-sim", "--replay", "run.plan", "--strict", status=1)
 
 
 class Serving(Workloads):
     SLOW = "sleep 5; exec $OCTO_FILES/workloads serve set"
 
     def test_times_count_from_the_first_ok(self):
-        self.served("set", node=self.SLOW, nodes=1, more="steps:\n  - at 300ms pause n1 for 200ms\n")
+        self.served("set", node=self.SLOW, nodes=1, time="1s", more="steps:\n  - at 300ms pause n1 for 200ms\n")
         run, trace = self.trace()
         serves, = self.times(trace, " serves ")
         self.assertEqual(run["verdict"], "ok")
@@ -244,7 +245,7 @@ class Plans(Workloads):
     def test_runs_repeat_and_replay(self):
         for seed, workload in enumerate(WORKLOADS, 1):
             with self.subTest(workload):
-                self.served(workload, mix="swarm", timeout="300ms", recovery="10s", time="600ms", more=KILLS)
+                self.served(workload, mix="swarm", timeout="300ms", recovery="10s", more=KILLS)
                 self.tool("octo-sim", "--scenario", "test.yaml", "--seed", seed, "--check-determinism", status=0)
 
     def test_a_plan_lists_the_operations(self):

@@ -84,6 +84,27 @@ class Page(unittest.TestCase):
         self.assertIn("word: c0 get a -> 3", self.browser.run(shapes.WORDS))
         self.assertEqual(self.browser.run(shapes.OVERLAPS), [])
 
+    def test_a_cycle_is_drawn_with_the_reasons_for_its_edges(self):
+        trace = pathlib.Path(self.folder.name) / "skew.trace"
+        trace.write_text("""\
+       1             0.000 -- -     - programs nodes=2 clients=2 file-system=none
+       1             0.000 n1 F    0 boot     incarnation=1
+       2             0.000 n2 F    0 boot     incarnation=1
+     356        500000.000 -- -     - request  client=2 sequence=5 process=1 node=n1 | txn [[:r 10 nil] [:append 12 326]]
+     356        500000.000 -- -     - request  client=1 sequence=6 process=0 node=n2 | txn [[:append 10 324] [:r 12 nil]]
+     382        505346.435 -- -     -   reply  client=2 sequence=5 ok process=1 node=n1 | txn [[:r 10 []] [:append 12 326]]
+     387        505708.454 -- -     -   reply  client=1 sequence=6 ok process=0 node=n2 | txn [[:append 10 324] [:r 12 []]]
+     433       1300000.000 -- -     - cites    client=2 sequence=5 began-ns=500000000 transaction=1 to=2 edge=rw | T1 read key 10 as [], without the 324 that T2 appended
+     433       1300000.000 -- -     - cites    client=1 sequence=6 began-ns=500000000 transaction=2 to=1 edge=rw | T2 read key 12 as [], without the 326 that T1 appended
+     433       1300000.000 -- -     - verdict  broken consistency event=433: G2-item; each of 2 transactions must precede the next, in a cycle with consecutive anti-dependencies (rw)
+""")
+        self.open(self.make(trace))
+        picture = self.browser.run("page.svg(1200, 540)")
+        for text in ["T1: c2 txn", "T2: c1 txn", "rw → T2: T1 read key 10 as []", "rw → T1: T2 read key 12 as []"]:
+            self.assertIn(text, picture)
+        self.assertEqual(picture.count(">rw<"), 2, "each arrow has its label")
+        self.assertTrue(self.sight()[0] < 500e3 < self.sight()[1] < 1300e3, "it opens at the cycle, not at the verdict")
+
     def test_episodes(self):
         for name in ("figure-8", "election", "log-repair", "split-vote", "read-deposed-leader"):
             with self.subTest(name):

@@ -4,6 +4,7 @@
 
 const CITED_MAX = 8;
 const CITED_ROWS = 3;
+const CITED_LETTERS = 120;
 const CITED_BOW = 28; // pixels, by which the edge that closes a cycle passes the bars
 
 /**
@@ -46,7 +47,7 @@ function drawCited(sheet) {
     const {frame, colors} = sheet;
     const {run, clients} = frame.model;
     const boxes = clients.cited.map((_, at) => citedBox(sheet, at));
-    const letters = Math.floor((frame.right - frame.left - 8) / (10 * LETTER));
+    const letters = Math.min(Math.floor((frame.right - frame.left - 8) / (10 * BOLD * LETTER)), CITED_LETTERS);
     clients.cited.forEach(({operation, transaction, to, edge, text}, at) => {
         const name = transaction > 0 ? `T${transaction}: ` : '';
         drawOperationBar(sheet, operation, false);

@@ -3,6 +3,7 @@
 #include "sim/world/world.h"
 
 #define US            1000ull
+#define GAP_MIN_NS    (5 * OCTO_MS) /* Faster clients would have no time between their bursts. */
 #define BURST_GAP_NS  (500 * US)
 #define HOLD_MAX_NS   (500 * OCTO_MS)
 #define SETTLE_NS     (500 * OCTO_MS)   /* A move starts a process, so a client stays this long. */
@@ -85,7 +86,8 @@ void generator_init(struct generator *generator, struct octo_world *world,
     *generator = (struct generator){.settings = *settings};
     generator->burst = (uint32_t)swarm_between(world, ITEM_BURST, 1, 4);
     generator->period_ns = settings->time_ns * settings->clients * generator->burst / operations;
-    generator->period_ns = octo_min_u64(octo_max_u64(generator->period_ns, OCTO_MS), OCTO_SECOND);
+    generator->period_ns = octo_max_u64(generator->period_ns, generator->burst * GAP_MIN_NS);
+    generator->period_ns = octo_min_u64(generator->period_ns, OCTO_SECOND);
     if (swarm_chance(world, ITEM_TOGETHER, 800000))
         generator->spread_ns = swarm_scaled(world, ITEM_SPREAD, 20 * US, 2 * OCTO_MS);
     generator->write_ppm = (uint32_t)(keyed ? swarm_between(world, ITEM_WRITES, 300000, 700000)
