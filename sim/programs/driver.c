@@ -14,6 +14,7 @@
 #define PAUSE_IMPATIENT_NS (200 * OCTO_MS)
 #define FINAL_PAUSE_MAX_NS (8 * OCTO_SECOND)
 #define AFTER_HEALING_NS   (2 * OCTO_SECOND) /* Generated operations go on for this long. */
+#define RELEASES_MAX       3u /* that fail, before a process with a token is replaced */
 #define SHOWN_BYTES        100
 
 _Static_assert(PROGRAMS_CLIENTS_MAX <= GENERATOR_CLIENTS_MAX, "every client is generated for");
@@ -73,7 +74,7 @@ static octo_node_id final_node(const struct octo_world *world, uint32_t number)
     uint32_t others = 0;
 
     for (uint32_t i = 0; i < run_of(world)->clients; i++)
-        others |= 1u << driver->clients[i].node;
+        others |= (uint32_t)!driver->clients[i].holds << driver->clients[i].node;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct driver_node *const node = &driver->nodes[id];
         if (node->ended || node->busy || (id != own && (others >> id & 1) != 0))
@@ -90,6 +91,17 @@ static bool must_release(const struct octo_world *world, const struct driver_cli
     return client->holds && (client->purpose != PURPOSE_WORK || run_of(world)->phase != PHASE_WORK);
 }
 
+/* A holder whose release fails is asked again while the final reads need the lock. It is not
+ * killed, because that would excuse a second holder. */
+static bool lock_wanted(const struct octo_world *world)
+{
+    bool wanted = false;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        wanted |= !driver_of(world)->nodes[id].ended;
+    return wanted && world->now < final_deadline(world);
+}
+
 static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
 {
     const struct driver *const driver = driver_of(world);
@@ -99,7 +111,7 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
     if (phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL)
         return OCTO_NEVER;
     if (must_release(world, client))
-        return 0;
+        return phase == PHASE_FINAL && client->refusals > 0 && !lock_wanted(world) ? OCTO_NEVER : 0;
     if (phase == PHASE_FINAL) {
         const octo_node_id id = final_node(world, number);
         return id != 0 ? driver->nodes[id].due : OCTO_NEVER;
@@ -136,9 +148,12 @@ bool driver_finished(const struct octo_world *world)
     bool finished = world->now >= generation_end(world);
 
     for (uint32_t i = 0; i < run_of(world)->clients; i++) {
-        finished &= !driver->clients[i].busy;
-        if (final || driver->planned)
+        const struct driver_client *const client = &driver->clients[i];
+        finished &= !client->busy;
+        if (final)
             finished &= client_due(world, i) == OCTO_NEVER;
+        else if (driver->planned && (client->refusals == 0 || client->purpose != PURPOSE_RELEASE))
+            finished &= op_lines_due(&driver->lines, world, i) == OCTO_NEVER;
     }
     return finished;
 }
@@ -190,6 +205,7 @@ static void process_end(struct octo_world *world, uint32_t number)
         operations_holder_ended(world, FIRST_CLIENT + number);
     client->node = 0;
     client->holds = false;
+    client->refusals = 0;
     client->exit[0] = '\0';
 }
 
@@ -340,6 +356,8 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     client->holds = op->function == FUNCTION_ACQUIRE
                         ? ok
                         : op->function == FUNCTION_RELEASE && answer->type == ANSWER_FAIL;
+    client->fenced = op->function == FUNCTION_ACQUIRE ? answer->count > 0 : client->fenced;
+    client->refusals = client->holds && !ok ? client->refusals + 1 : 0;
     client->probed |= ok;
     if (ok)
         client->setbacks = 0;
@@ -419,12 +437,14 @@ void driver_item(struct octo_world *world, uint32_t computer)
     if (phase > PHASE_FINAL || (client->exit[0] == '\0' && client->wake != world->now))
         return;
     client->wake = OCTO_NEVER;
-    if (client->exit[0] != '\0' || client->busy)
+    if (client->exit[0] != '\0' || client->busy) {
         process_lose(world, number);
-    else if (client->holds && phase == PHASE_FINAL && client->purpose == PURPOSE_RELEASE &&
-             world->now >= final_deadline(world))
-        process_end(world, number);
-    else if (client_due(world, number) <= world->now)
-        next_begin(world, number);
+    } else {
+        /* With tokens, nothing depends on when a lock was released. */
+        if (client->fenced && client->refusals >= RELEASES_MAX)
+            process_end(world, number);
+        if (client_due(world, number) <= world->now)
+            next_begin(world, number);
+    }
     driver_wake(world);
 }

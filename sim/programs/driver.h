@@ -18,6 +18,8 @@ struct driver_client {
     octo_node_id node; /* of its process; 0: it has none */
     bool busy;         /* `op` is in flight. */
     bool holds;        /* The process holds the lock. */
+    bool fenced;       /* It has a token for it. */
+    uint32_t refusals; /* Its release has failed so often. */
     bool probed;
     struct generated_op op; /* the latest */
     enum driver_purpose purpose;

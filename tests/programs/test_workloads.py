@@ -196,6 +196,16 @@ class Clients(Workloads):
         self.assertEqual(run["verdict"], "ok", run["why"])
         self.tool("octo-check", "run.edn", status=0)
 
+    def test_a_holder_whose_release_fails_stays_the_holder(self):
+        fail = """echo '{"type":"fail"}'"""
+        for token, expected in ("null", "consistency: two-holders"), ("'$(echo >> tokens; wc -l < tokens)'", "ok"):
+            with self.subTest(expected):
+                self.shell(f"""case $op in *release*) {fail};; *) echo '{{"type":"ok","value":{token}}}';; esac""", "lock",
+                           clients=2 if token == "null" else 1)
+                run = self.run_seed("--record", "run.plan")
+                self.assertEqual(run["signature"] or run["verdict"], expected, run["why"])
+                self.assertEqual(json.loads(self.tool("octo-sim", "--replay", "run.plan", "--json").stdout)["hash"], run["hash"])
+
     def test_availability_is_judged(self):
         self.served("register", nodes=3, availability="500ms", time="1s", timeout="200ms")
         self.assertEqual(self.run_seed()["verdict"], "ok")
