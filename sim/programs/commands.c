@@ -16,21 +16,6 @@
 #define OBSERVED_NS    (2 * OCTO_SECOND) /* Clients go on for this long after the recovery. */
 #define SETUP_NS       (600 * OCTO_SECOND)
 #define RESTART_NS     (500 * OCTO_MS) /* after an exit that is due to a disk error */
-#define HISTORY_NAME   "octo-history.edn"
-
-static void history_offer(struct octo_world *world, uint32_t computer)
-{
-    char *text = NULL;
-    size_t size = 0;
-    FILE *const out = open_memstream(&text, &size);
-
-    if (out != NULL)
-        operations_write(world, out);
-    if (out == NULL || fclose(out) != 0 ||
-        !linux_tmp_add(run_of(world)->model, computer, HISTORY_NAME, text))
-        world->engine->checks->undecided(world, "the host has no memory for the history's file");
-    free(text);
-}
 
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
 {
@@ -51,7 +36,7 @@ void command_start(struct octo_world *world, uint32_t computer, enum programs_te
                               run->programs->texts[command]);
     octo_assert(size >= 0);
     if (has_history)
-        history_offer(world, computer);
+        operations_offer(world, computer);
     (command == PROGRAMS_INVOKE ? linux_start_piped : linux_start)(run->model, computer, text);
     free(text);
 }

@@ -25,6 +25,11 @@ static struct driver *driver_of(const struct octo_world *world)
     return &run_of(world)->driver;
 }
 
+static octo_time_ns after_healing_ns(const struct octo_world *world)
+{
+    return octo_min_u64(AFTER_HEALING_NS, programs_value(world, PROGRAMS_TIME) / 2);
+}
+
 void driver_create(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
@@ -32,7 +37,7 @@ void driver_create(struct octo_world *world)
         .kind = run->programs->workload,
         .functions = run->programs->functions,
         .clients = run->clients,
-        .time_ns = programs_value(world, PROGRAMS_TIME),
+        .time_ns = programs_value(world, PROGRAMS_TIME) + after_healing_ns(world),
         .impatient = programs_value(world, PROGRAMS_AVAILABILITY) != 0};
 
     generator_init(&run->driver.generator, world, &settings);
@@ -54,9 +59,7 @@ void driver_destroy(struct octo_world *world)
 
 static octo_time_ns generation_end(const struct octo_world *world)
 {
-    const octo_time_ns longest = programs_value(world, PROGRAMS_TIME) / 2;
-
-    return world->quiet ? world->quiet_since + octo_min_u64(AFTER_HEALING_NS, longest) : OCTO_NEVER;
+    return world->quiet ? world->quiet_since + after_healing_ns(world) : OCTO_NEVER;
 }
 
 static octo_time_ns final_deadline(const struct octo_world *world)

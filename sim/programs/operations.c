@@ -300,11 +300,25 @@ static void event_write(const struct printed_history *history, size_t index, FIL
     *end = '\n';
 }
 
-void operations_write(struct octo_world *world, FILE *file)
+static void history_edn_write(struct octo_world *world, FILE *file)
 {
     operations_seal(world);
     for (size_t i = 0; i < run_of(world)->history.event_count; i++)
         event_write(&run_of(world)->history, i, file);
+}
+
+void operations_offer(struct octo_world *world, uint32_t computer)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    if (out != NULL)
+        history_edn_write(world, out);
+    if (out == NULL || fclose(out) != 0 ||
+        !linux_tmp_add(run_of(world)->model, computer, HISTORY_NAME, text))
+        world->engine->checks->undecided(world, "the host has no memory for the history's file");
+    free(text);
 }
 
 void operations_end(struct octo_world *world)
@@ -314,7 +328,7 @@ void operations_end(struct octo_world *world)
     FILE *const file = path != NULL ? fopen(path, "we") : NULL;
 
     if (file != NULL)
-        operations_write(world, file);
+        history_edn_write(world, file);
     if (path != NULL && (file == NULL || fclose(file) != 0))
         inspection_fail(path, errno);
     free(history->text);

@@ -234,8 +234,9 @@ uint32_t operations_lane(uint32_t computer);
 /* operations_refuse makes the run undecided, and returns false. */
 __attribute__((format(printf, 2, 3))) bool operations_refuse(struct octo_world *world,
                                                              const char *format, ...);
-/* operations_write writes the history in Jepsen's EDN. */
-void operations_write(struct octo_world *world, FILE *file);
+/* operations_offer puts the history into a computer's /tmp, in Jepsen's EDN. */
+#define HISTORY_NAME "octo-history.edn"
+void operations_offer(struct octo_world *world, uint32_t computer);
 /* operations_end writes the history of programs_inspection, and frees it. */
 void operations_end(struct octo_world *world);
 

@@ -107,6 +107,8 @@ def generic_offences(root):
             if name.startswith(ENGINE_HEADERS) and not name.startswith("oracle/verdict/"):
                 yield f"{where}: depends on {name}: use sim/world/engine.h"
         for number, line in enumerate(path.read_text().splitlines(), 1):
+            if where.parent.name == "generated":  # A transaction appends to a list there, not to a log of Raft.
+                line = re.sub("append", "", line, flags=re.I)
             if word := ENGINE_WORDS.search(line):
                 yield f"{where}:{number}: '{word[0]}' belongs to an engine: use sim/world/engine.h"
 

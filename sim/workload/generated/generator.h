@@ -68,11 +68,11 @@ struct generated_op generator_probe(struct generator *generator, const struct oc
 /* generator_next returns the operation that a client begins now, at or after its `due`. A client
  * that `holds` the lock releases it. */
 struct generated_op generator_next(struct generator *generator, struct octo_world *world,
-                                   uint32_t client, bool holds);
+                                   uint32_t number, bool holds);
 
 /* generator_ended follows each such operation. It sets `due` of the client, and may bring that of
  * others forward. The client's process is `lost` if it has exited or timed out. */
-void generator_ended(struct generator *generator, struct octo_world *world, uint32_t client,
+void generator_ended(struct generator *generator, struct octo_world *world, uint32_t number,
                      const struct generated_op *op, const struct answer *answer, bool lost);
 
 #endif
