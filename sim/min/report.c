@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define NOTE_BYTES 256u
+#define PRINTED_NS 1000u /* Times are printed with this precision. */
 
 /* Returns false if the plan is one of the given run. */
 static bool move_describe(const struct min_search *search, const struct summary *summary,
@@ -32,7 +33,7 @@ static void no_return_write(FILE *out, const struct min_no_return *point)
         return;
     }
     fprintf(out, "  point of no return: %.3f ms", (double)point->at_ns / OCTO_MS);
-    if (point->after_ns != OCTO_NEVER)
+    if (point->after_ns != OCTO_NEVER && point->at_ns - point->after_ns >= PRINTED_NS)
         fprintf(out, " or earlier, but after %.3f ms", (double)point->after_ns / OCTO_MS);
     fputc('\n', out);
 }

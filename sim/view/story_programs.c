@@ -273,7 +273,9 @@ bool story_of_programs(struct story *story)
     if (cited == 0)
         output_tell(&telling, VIEW_NODES + 1, 2);
     for (uint32_t node = 1; node <= nodes; node++)
-        output_tell(&telling, node, cited != 0 ? 2 : telling.left / (nodes - node + 1));
+        output_tell(&telling, node,
+                    cited != 0 || story->citation_count > 0 ? 2
+                                                            : telling.left / (nodes - node + 1));
     for (uint32_t line = 0; line < story->end; line++) {
         if (!telling.told[line])
             continue;
