@@ -25,7 +25,7 @@ struct worker {
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
     enum farm_fate killed_for; /* 0: not by us */
-    struct farm_crash_cause {
+    struct farm_worker_exit {
         enum farm_fate fate;
         int signal;
         uint64_t wall_ns;
@@ -217,7 +217,7 @@ static void died(struct pool *pool, struct worker *worker, int status)
 {
     if (!worker->queue[0].explain) {
         const bool killed = worker->killed_for != 0;
-        worker->death = (struct farm_crash_cause){
+        worker->death = (struct farm_worker_exit){
             .fate = killed ? worker->killed_for : FARM_CRASH,
             .signal = !killed && WIFSIGNALED(status) ? WTERMSIG(status) : 0,
             .wall_ns = sim_clock_ns() - worker->begin_ns};

@@ -240,7 +240,7 @@ static void sanitizer_stops(void *caller)
     dying();
 }
 
-static void on_sanitizer_crash_cause(void)
+static void on_sanitizer_death(void)
 {
     sanitizer_stops(__builtin_return_address(0));
 }
@@ -289,7 +289,7 @@ static void hooks_install(void)
         (void)sigaltstack(&own, NULL);
     (void)atexit(on_program_exit);
     if (sim_crash_cause_sanitized())
-        __sanitizer_set_death_callback(on_sanitizer_crash_cause);
+        __sanitizer_set_death_callback(on_sanitizer_death);
 }
 
 void sim_crash_cause_watch(struct sim_crash_cause *into, sim_crash_cause_report *reporter)

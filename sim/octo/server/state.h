@@ -131,11 +131,11 @@ struct process {
 };
 
 struct apply_crash {
-    struct octo_apply_record record; /* This stands for the file `applying`. */
-    octo_index target;               /* The process dies in the first entry from here on, */
-    uint32_t left;                   /* and so do this many in all. */
-    octo_index dying;                /* It has died in this entry during the present step, */
-    struct octo_apply_record at_crash_cause; /* when the record held this. */
+    struct octo_apply_record record;   /* This stands for the file `applying`. */
+    octo_index target;                 /* The process dies in the first entry from here on, */
+    uint32_t left;                     /* and so do this many in all. */
+    octo_index dying;                  /* It has died in this entry during the present step, */
+    struct octo_apply_record at_death; /* when the record held this. */
 
     /* `times` processes of the node `owner` died in the entry at `index`, if that is not 0. */
     uint64_t owner, times;

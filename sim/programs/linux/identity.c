@@ -172,10 +172,10 @@ int64_t call_prctl(struct thread *thread, const uint64_t *arg)
     case PR_SET_PDEATHSIG:
         if (arg[1] > SIGNALS)
             return -EINVAL;
-        process->parent_crash_cause_signal = (int)arg[1];
+        process->parent_death_signal = (int)arg[1];
         return 0;
     case PR_GET_PDEATHSIG:
-        return guest_write(thread, arg[1], &process->parent_crash_cause_signal, sizeof(int));
+        return guest_write(thread, arg[1], &process->parent_death_signal, sizeof(int));
     case PR_SET_CHILD_SUBREAPER:
         process->reaps_orphans = arg[1] != 0;
         return 0;

@@ -305,7 +305,7 @@ void linux_kill(struct linux_model *model, uint32_t number)
     struct computer *const computer = model->computers[number];
 
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        process->parent_crash_cause_signal = 0;
+        process->parent_death_signal = 0;
         memory_hash_add(process);
     }
     for (struct process *process = computer->processes; process != NULL; process = process->next)

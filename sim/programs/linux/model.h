@@ -116,7 +116,7 @@ struct process {
     struct thread *vfork_parent;
     int id, group, session;
     int status; /* as wait gives it; 0 while a live process has nothing to report */
-    int exit_signal, parent_crash_cause_signal;
+    int exit_signal, parent_death_signal;
     bool first, stopped, reaps_orphans;
     char name[NAME_BYTES];
     struct inode *program, *directory;

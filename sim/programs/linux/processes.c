@@ -293,7 +293,7 @@ static void children_orphan(struct process *process)
     while (heir != NULL && !heir->reaps_orphans)
         heir = heir->parent;
     for (struct process *child = process->computer->processes; child != NULL; child = child->next) {
-        const siginfo_t info = signal_info(child->parent_crash_cause_signal, SI_USER, process->id);
+        const siginfo_t info = signal_info(child->parent_death_signal, SI_USER, process->id);
         if (child->parent != process)
             continue;
         child->parent = heir;

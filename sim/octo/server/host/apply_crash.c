@@ -44,7 +44,7 @@ octo_time_ns apply_crash_stopwatch(void *context)
         if (crash->dying == 0 && effect->trace.words[0] >= crash->target &&
             !world_faults_off(machine->world)) {
             crash->dying = crash->target = effect->trace.words[0];
-            crash->at_crash_cause = crash->record;
+            crash->at_death = crash->record;
         }
         break;
     }
@@ -121,7 +121,7 @@ void apply_crash_stepped(struct machine *machine, const struct octo_node *node,
     }
     crash->times = crash->dying == crash->index ? crash->times + 1 : 1;
     crash->index = crash->dying;
-    crash->record = crash->at_crash_cause;
+    crash->record = crash->at_death;
     crash->dying = 0;
     crash->left--;
     host_crash(world, machine->id, false, OCTO_FAULT_APPLY_CRASH);
