@@ -19,7 +19,7 @@ static const char *const file_texts[] = {[OCTO_FILE_NONE] = "none",
 #undef FILE_TEXT
 };
 
-/* Texts are asked for with numbers from traces and plans, so a number may be anything. */
+/* The numbers come from traces and plans, so they may have any value. */
 static const char *text_of(const char *const *texts, size_t count, uint32_t number)
 {
     return number < count && texts[number] != NULL ? texts[number] : "unknown";

@@ -1,4 +1,4 @@
-/* The POSIX disk's door: the queue of operations, the threads, the completions. */
+/* The POSIX disk's public interface: the queue of operations, the threads and the completions. */
 #include "vfs/posixdisk.h"
 
 #include <errno.h>
@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A log writes two topics at once; a vote, a snapshot and the next segments of both may be under
- * way beside them. Threads that wait cost next to nothing. */
+/* A node writes both log copies at once. A vote, a snapshot and the next segments of both copies
+ * may be in flight at the same time. Idle threads cost almost nothing. */
 #define THREADS_DEFAULT 8u
 #define PENDING_DEFAULT 256u
 
@@ -40,8 +40,8 @@ static struct posixdisk_pending *list_take(struct posixdisk_list *list)
 
 /* ---- The disk's threads ---------------------------------------------------------------------- */
 
-/* The descriptor is readable from when the owner has something to do until `done` is empty. Both
- * calls are made under queue_lock. */
+/* The descriptor becomes readable when the owner has work, and stays so until `done` is empty. Both
+ * functions are called under queue_lock. */
 static void event_raise(struct octo_posixdisk *disk)
 {
     const uint64_t one = 1;
@@ -62,7 +62,7 @@ static void event_clear(struct octo_posixdisk *disk)
     disk->raised = false;
 }
 
-/* Notes that the write submitted last is to the other topic's same place, if it is. */
+/* Pairs this write with the previous one, if that went to the same place in the other log copy. */
 static void other_copy_find(struct octo_posixdisk *disk, struct posixdisk_pending *pending)
 {
     struct posixdisk_pending *last = disk->last;
@@ -74,7 +74,7 @@ static void other_copy_find(struct octo_posixdisk *disk, struct posixdisk_pendin
     disk->last = pending;
 }
 
-/* A batch goes to both topics, and the log waits for both: the owner is woken once. */
+/* A batch goes to both log copies, and the log waits for both, so the owner is woken only once. */
 static void done_add(struct octo_posixdisk *disk, struct posixdisk_pending *pending)
 {
     if (disk->last == pending)
@@ -114,7 +114,7 @@ static void *thread_main(void *context)
 
 static bool threads_start(struct octo_posixdisk *disk, uint32_t count)
 {
-    /* Signals are the owner's business: none is delivered to a thread of the disk. */
+    /* The disk's threads block all signals, which are for the owner to handle. */
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
@@ -200,7 +200,7 @@ void octo_posixdisk_close(struct octo_posixdisk *disk)
         close(disk->event);
     if (disk->directory >= 0)
         close(disk->directory);
-    posixdisk_unlock(disk); /* last: whoever gets it next finds nothing going on */
+    posixdisk_unlock(disk); /* last, so that the next holder finds no activity */
     posixdisk_watch_end(disk);
     pthread_cond_destroy(&disk->submitted);
     pthread_mutex_destroy(&disk->queue_lock);
@@ -241,13 +241,15 @@ enum octo_err octo_posixdisk_submit(struct octo_posixdisk *disk, const struct oc
     }
     pthread_mutex_unlock(&disk->queue_lock);
     if (!over)
-        pthread_cond_signal(&disk->submitted); /* who wakes up finds the lock free */
+        /* after the unlock, so the woken thread does not block */
+        pthread_cond_signal(&disk->submitted);
     if (pending == NULL)
         posixdisk_buffer_give(disk, answer);
     return pending != NULL ? OCTO_ERR_OK : OCTO_ERR_FULL;
 }
 
-/* Takes the next completion, if there is one. *in_flight: how many operations are. */
+/* Takes the next completion, if there is one. *in_flight receives the number of remaining
+ * operations. */
 static bool completion_take(struct octo_posixdisk *disk, struct octo_event *event,
                             uint32_t *in_flight)
 {

@@ -1,17 +1,19 @@
-/* ALLOCATE on a POSIX disk: space that can be written without any change of metadata.
+/* ALLOCATE on a POSIX disk: it provides space that can be written without changing metadata.
  *
- * fallocate reserves space in extents that are marked as unwritten. The first write to one has to
- * clear the mark, and the fdatasync after it waits for the file system's journal. So zeros are
- * really written. Measured on ext4 over a virtual disk, a write and its fdatasync after fallocate
- * alone take 1.5 times (4 KiB) and 1.7 times (64 KiB) as long as after zeros, and 2 times or more
- * with 1 MiB. The zeros cost about 1 ms a MiB, once, off the path of a commit.
+ * fallocate reserves extents that are flagged as unwritten. The first write to one must clear the
+ * flag, and the following fdatasync waits for the file system's journal. We therefore write real
+ * zeros. On ext4 over a virtual disk, a write and its fdatasync after fallocate alone take 1.5
+ * times (4 KiB), 1.7 times (64 KiB) and 2 times or more (1 MiB) as long as after zeros. The zeros
+ * cost about 1 ms per MiB, once, outside the commit path.
  *
- * Only what holds nothing is written: beyond the end, and in holes (lseek says so of unwritten
- * extents too). A file that is used again under a new name costs nothing. A snapshot's space is
- * only reserved: it is written in large pieces, no commit waits for it, and as many zeros as a
- * state may be large would be written after each snapshot. So is a segment's while the log's writes
- * are large: such a load is limited by bandwidth, and zeros would double what it writes.
- */
+ * Zeros go only beyond the end of the file and into holes; lseek also reports unwritten extents as
+ * holes. Reusing a file under a new name therefore costs nothing.
+ *
+ * In two cases the space is only reserved:
+ * - For a snapshot. It is written in large chunks, no commit waits for it, and the zeros would be
+ *   as large as the state each time.
+ * - For a segment, while the log's writes are large. Such a load is limited by bandwidth, and zeros
+ *   would double the bytes written. */
 #include "vfs/posixdisk.h"
 
 #include <errno.h>
@@ -19,16 +21,17 @@
 #include <time.h>
 #include <unistd.h>
 
-/* After each piece of zeros, while commits go on: until the log has grown by this part of it, so
- * that the next segment is there long before the present one is full; at most so many pauses. */
+/* While commits continue, each chunk of zeros is followed by at most PAUSES pauses, until the log
+ * has grown by 1 / LOG_PART of the chunk. The next segment is still ready long before the current
+ * one is full. */
 #define PAUSE_NS 100000
 #define PAUSES   100u
 #define LOG_PART 4u
 
 #define LARGE_WRITE_BYTES (40u << 10)
 
-/* Nobody waits for zeros, and they would take the disk from those who wait for a commit. A log that
- * rests is in nobody's way. */
+/* The zeros are not urgent, and would take disk time from commits. There is no pause while the log
+ * is idle. */
 static void make_way(struct octo_posixdisk *disk, uint64_t before, uint64_t piece)
 {
     const struct timespec pause = {.tv_nsec = PAUSE_NS};
@@ -40,16 +43,16 @@ static void make_way(struct octo_posixdisk *disk, uint64_t before, uint64_t piec
         (void)nanosleep(&pause, NULL);
 }
 
-/* O_DIRECT, whatever the option says: a segment of dirty pages, flushed at once by its sync, is in
- * the way of the log's own syncs. While 64 MiB files were allocated and synced one after another,
- * the commits beside them (4 KiB to two files) took 1.3 ms at their 90th and 12 ms at their 99th
- * percentile, and 5 to 26 ms and 30 ms when the zeros went through the page cache. */
+/* Zeros use O_DIRECT regardless of the option, because flushing a whole segment of dirty pages
+ * delays the log's own syncs. While 64 MiB files were allocated and synced in sequence, concurrent
+ * commits (4 KiB to two files) took 1.3 ms at the 90th and 12 ms at the 99th percentile. With zeros
+ * through the page cache, they took 5 to 26 ms and 30 ms. */
 static int write_zeros(struct octo_posixdisk *disk, struct posixdisk_file *file, uint64_t from,
                        uint64_t to)
 {
     int error = 0;
     while (from < to && error == 0) {
-        /* Up to a multiple of the buffer's size, so that what follows is aligned. */
+        /* Stop at a multiple of the buffer's size, so that later writes are aligned. */
         const uint64_t room = POSIXDISK_ZEROS_BYTES - from % POSIXDISK_ZEROS_BYTES;
         const int direct = posixdisk_file_direct(disk, file);
         const uint64_t before = atomic_load(&disk->log_written);
@@ -61,8 +64,8 @@ static int write_zeros(struct octo_posixdisk *disk, struct posixdisk_file *file,
     return error;
 }
 
-/* The first byte at or after `from` that is data, or that is none; `end` if there is none before. A
- * file system that cannot tell says that all is data. */
+/* Returns the offset of the first data (SEEK_DATA) or hole (SEEK_HOLE) at or after `from`, at most
+ * `end`. If the file system cannot tell, everything counts as data. */
 static uint64_t seek(const struct posixdisk_file *file, uint64_t from, uint64_t end, int whence)
 {
     const off_t found = lseek(file->descriptor, (off_t)from, whence);
@@ -109,14 +112,14 @@ enum octo_err posixdisk_allocate(struct octo_posixdisk *disk, struct posixdisk_f
     } while (error == EINTR);
     const bool unsupported = error == EOPNOTSUPP || error == ENOSYS;
     if (unsupported)
-        error = 0; /* then the zeros alone take the space */
+        error = 0; /* the zeros alone then allocate the space */
     const bool reserved = !unsupported && (op->file.kind == OCTO_FILE_SNAPSHOT ||
                                            atomic_load(&disk->log_write_mean) >= LARGE_WRITE_BYTES);
     if (error == 0 && !reserved)
         error = fill_holes(disk, file, offset, octo_min_u64(end, octo_max_u64(size, offset)));
     if (error == 0 && !reserved)
         error = write_zeros(disk, file, octo_max_u64(size, offset), end);
-    /* What was taken before it failed is given back: a full disk has use for it. */
+    /* Release any space that was allocated before the failure, because a full disk needs it. */
     if (error != 0)
         posixdisk_file_cut(disk, file, size, changes);
     return posixdisk_error(error);

@@ -1,9 +1,9 @@
-/* The bytes of READs and LISTs, kept for the next one.
+/* Reuses the buffers of READs and LISTs.
  *
- * A buffer of a few MiB that comes new from the system costs a page fault for every 4 KiB: reading
- * from the page cache took twice as long with it. Who recovers a log reads its two topics in
- * windows of one size, two at a time, and each window goes to the caller before the next is asked
- * for: two buffers are kept. Only the owner's thread comes here. */
+ * A fresh buffer of a few MiB costs a page fault for every 4 KiB, which doubled the time of reads
+ * from the page cache. Recovery reads both log copies in windows of equal size, two at a time, and
+ * each window goes to the caller before the next is requested. Two buffers are therefore enough.
+ * Only the owner's thread calls these functions. */
 #include "vfs/posixdisk.h"
 
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #define BUFFERS_PASS 1
 #endif
 #ifndef BUFFERS_PASS
-#define BUFFERS_PASS 0 /* 1: none is kept, so that the sanitizer sees who uses one too long */
+#define BUFFERS_PASS 0 /* 1: keep no buffers, so that the sanitizer detects late uses */
 #endif
 
 struct posixdisk_buffer posixdisk_buffer_take(struct octo_posixdisk *disk, uint32_t size)

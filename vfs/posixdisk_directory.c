@@ -1,4 +1,4 @@
-/* The POSIX disk's directory: to open it, to have it alone, and how files are called in it. */
+/* The POSIX disk's directory: opening it, locking it, and naming its files. */
 #include "vfs/posixdisk.h"
 
 #include <errno.h>
@@ -16,8 +16,8 @@
 
 /* ---- Names ----------------------------------------------------------------------------------- */
 
-/* Whether there are many files of the kind, told apart by their numbers. Of the others one with a
- * number is on its way to replacing the one without. */
+/* Returns true if there are many files of this kind, distinguished by their numbers. For the other
+ * kinds, a file with a number is about to replace the one without. */
 static bool is_numbered(uint8_t kind)
 {
     switch ((enum octo_file_kind)kind) {
@@ -47,7 +47,7 @@ void posixdisk_name(struct octo_file file, char name[POSIXDISK_NAME_BYTES])
     octo_assert(length > 0 && length < (int)POSIXDISK_NAME_BYTES);
 }
 
-/* Whatever number is read, the name is the file's only if it would be called like that. */
+/* The name is valid only if formatting the parsed number gives exactly the same name. */
 bool posixdisk_name_parse(const char *name, uint8_t kind, uint32_t *number)
 {
     const char *dash = strrchr(name, '-');
@@ -76,7 +76,7 @@ bool posixdisk_name_parse(const char *name, uint8_t kind, uint32_t *number)
 static const struct {
     uint32_t magic;
     const char *name;
-    const char *advice; /* "": there is nothing to say */
+    const char *advice; /* "" if there is no problem */
 } systems[] = {
     {EXT4, "ext4", ""},
     {XFS, "xfs", ""},
@@ -100,8 +100,8 @@ static const struct {
      "it belongs to a container and goes with it: mount a volume for the node's directory"},
 };
 
-/* Files that are made in the directory are written in place from now on, where the file system has
- * that. Of those that are there already it changes nothing. */
+/* Disables copy-on-write for new files in the directory, if the file system allows that. Existing
+ * files are not affected. */
 static bool write_in_place(int directory)
 {
     int flags = 0;
@@ -113,7 +113,7 @@ static bool write_in_place(int directory)
     return ioctl(directory, FS_IOC_SETFLAGS, &flags) == 0;
 }
 
-/* Whether files that were made before the directory had the attribute are written in place too. */
+/* Returns true if the directory's existing files also have copy-on-write disabled. */
 static bool old_in_place(const struct octo_posixdisk *disk)
 {
     int flags = 0;
@@ -156,7 +156,7 @@ static enum octo_err refuse(const char *path, const char *what, int error, char 
     return error == ENOENT ? OCTO_ERR_NOT_FOUND : OCTO_ERR_IO;
 }
 
-/* The entry of a new directory is durable before anything in it can be. */
+/* A new directory's entry must be durable before any file in it can be. */
 static int sync_parent(const struct octo_posixdisk *disk)
 {
     const int parent = openat(disk->directory, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -179,8 +179,8 @@ static enum octo_err refuse_locked(int lock, const char *path, char *why, size_t
     return OCTO_ERR_LOCKED;
 }
 
-/* The lock is flock's, which ends with the process; what the file says is for people. It stays when
- * the lock is gone: two processes must never lock two files of that name. */
+/* The lock is an flock, so it ends with the process. The PID in the file is only informational. The
+ * file is never removed, because two processes could then lock different files of that name. */
 static enum octo_err lock_take(struct octo_posixdisk *disk, const char *path, char *why,
                                size_t why_bytes)
 {
@@ -198,7 +198,7 @@ static enum octo_err lock_take(struct octo_posixdisk *disk, const char *path, ch
     disk->locked = true;
     char text[32];
     const int length = snprintf(text, sizeof text, "%ld\n", (long)getpid());
-    /* A full disk may refuse it, and a node can live without. */
+    /* A full disk may refuse this write, and the node does not need it. */
     if (ftruncate(disk->lock, 0) == 0 && pwrite(disk->lock, text, (size_t)length, 0) != length)
         errno = 0;
     return OCTO_ERR_OK;
@@ -209,7 +209,7 @@ void posixdisk_unlock(struct octo_posixdisk *disk)
     if (disk->lock < 0)
         return;
     if (disk->locked && ftruncate(disk->lock, 0) != 0)
-        errno = 0; /* an old holder's number does no harm */
+        errno = 0; /* a stale PID does no harm */
     close(disk->lock);
 }
 

@@ -39,7 +39,7 @@ uint64_t posixdisk_write(struct octo_posixdisk *disk, int descriptor, int direct
         if (result > 0) {
             written += (uint64_t)result;
         } else if (result == -EINVAL && is_direct) {
-            atomic_store(&disk->direct_works, false); /* it wants more than our alignment */
+            atomic_store(&disk->direct_works, false); /* the system needs a larger alignment */
             direct = -1;
         } else if (result != -EINTR) {
             *error = result == 0 ? EIO : (int)-result;
@@ -48,14 +48,14 @@ uint64_t posixdisk_write(struct octo_posixdisk *disk, int descriptor, int direct
     return written;
 }
 
-/* NO_SPACE would say that earlier writes are unharmed, which a failed sync cannot. */
+/* A failed sync is always IO, because NO_SPACE would imply that earlier writes are intact. */
 static enum octo_err sync_result(int result)
 {
     return result == 0 ? OCTO_ERR_OK : OCTO_ERR_IO;
 }
 
-/* One fdatasync, never repeated, not even after EINTR: the second answer of a sync that failed is
- * worth nothing (contract K8). */
+/* fdatasync is never retried, not even after EINTR, because a success after a failed sync proves
+ * nothing (K8). */
 static enum octo_err execute_sync(struct octo_posixdisk *disk, struct posixdisk_file *file)
 {
     const uint64_t changes = posixdisk_file_changes(disk, file);
@@ -65,19 +65,20 @@ static enum octo_err execute_sync(struct octo_posixdisk *disk, struct posixdisk_
     return sync_result(result);
 }
 
-/* O_DIRECT is no default, for what was measured on ext4 over a virtual disk, in zeroed space. One
- * file, a write and its fdatasync, took 0.93 (4 KiB), 0.90 (64 KiB) and 0.79 (1 MiB) of the time
- * through the page cache. But two files written, waited for and synced together, as a log does with
- * its topics, took 1.06, 1.02 and 1.00 of it: a write that waits for the device costs a round trip
- * that the page cache saves. (Means of alternating runs; devices differ.) With log_synced, where
- * one thread writes and syncs, there is no such round trip, and it pays: docs/measurements.md. */
+/* O_DIRECT is not the default, because of measurements on ext4 over a virtual disk, in zeroed
+ * space. For one file, a direct write and its fdatasync took 0.93 (4 KiB), 0.90 (64 KiB) and 0.79
+ * (1 MiB) of the time through the page cache. But for two files that were written, awaited and
+ * synced together, like the log copies, the ratios were 1.06, 1.02 and 1.00: a write that waits for
+ * the device costs a round trip that the page cache saves. (These are means of alternating runs,
+ * and devices differ.) With log_synced, one thread both writes and syncs, so there is no such round
+ * trip and O_DIRECT pays off (docs/measurements.md). */
 static int direct_for(struct octo_posixdisk *disk, struct posixdisk_file *file)
 {
     return disk->direct_writes ? posixdisk_file_direct(disk, file) : -1;
 }
 
-/* A write that failed within is a short one, unless space ran out. A short write has no cause, so
- * its caller would have to blame the device. */
+/* A write that fails partway is reported as a short write, unless space ran out. A short write
+ * reports no cause, so its caller would have to blame the device. */
 static enum octo_err write_result(struct posixdisk_pending *pending, int error)
 {
     const enum octo_err err = posixdisk_error(error);
@@ -95,15 +96,15 @@ static enum octo_err execute_write(struct octo_posixdisk *disk, struct posixdisk
 
     pending->length = (uint32_t)posixdisk_write(disk, file->descriptor, direct_for(disk, file),
                                                 op->data, op->length, op->offset, &error);
-    /* The device can begin while the next piece is made. This does not wait, so the sync still
-     * reports every error. */
+    /* The device can start writing while the next chunk is produced. This call does not wait, so
+     * the sync still reports every error. */
     if (op->file.kind == OCTO_FILE_SNAPSHOT)
         (void)sync_file_range(file->descriptor, (off_t)op->offset, pending->length,
                               SYNC_FILE_RANGE_WRITE);
     return write_result(pending, error);
 }
 
-/* The same, and what was written is durable. */
+/* Like execute_write, but it also makes the data durable. */
 static enum octo_err execute_log_write(struct octo_posixdisk *disk, struct posixdisk_file *file,
                                        struct posixdisk_pending *pending)
 {
@@ -126,8 +127,8 @@ static enum octo_err execute_log_write(struct octo_posixdisk *disk, struct posix
     return err;
 }
 
-/* Reads up to the end, the file's or that of the bytes, or to an error; returns how much. What was
- * read before an error is a short read, and no error: the next one begins there, and has it. */
+/* Reads until `length`, the end of the file or an error, and returns the number of bytes. An error
+ * after some bytes gives a short read. The next read starts there, and gets the error. */
 static uint64_t read_all(const struct octo_posixdisk *disk, int descriptor, uint8_t *bytes,
                          uint64_t length, uint64_t offset, int *error)
 {
@@ -150,8 +151,8 @@ static uint64_t read_all(const struct octo_posixdisk *disk, int descriptor, uint
     return done;
 }
 
-/* Past the page cache: with O_DIRECT, in whole blocks around what is wanted. False if the system
- * has no such thing here. */
+/* Bypasses the page cache with O_DIRECT, reading the whole blocks around the range. Returns false
+ * if that is unavailable. */
 static bool read_direct(struct octo_posixdisk *disk, struct posixdisk_file *file,
                         struct posixdisk_pending *pending, int *error)
 {
@@ -169,7 +170,7 @@ static bool read_direct(struct octo_posixdisk *disk, struct posixdisk_file *file
         memcpy(pending->answer.bytes, blocks + before, pending->length);
     }
     free(blocks);
-    return *error != EINVAL; /* it wants more than our alignment */
+    return *error != EINVAL; /* EINVAL: the system needs a larger alignment */
 }
 
 static enum octo_err execute_read(struct octo_posixdisk *disk, struct posixdisk_file *file,
@@ -180,7 +181,7 @@ static enum octo_err execute_read(struct octo_posixdisk *disk, struct posixdisk_
 
     if (op->again && read_direct(disk, file, pending, &error))
         return posixdisk_error(error);
-    if (op->again) { /* the next best: whole pages that are clean leave the cache */
+    if (op->again) { /* fall back to evicting the clean pages */
         const uint64_t from = op->offset - op->offset % OCTO_POSIXDISK_ALIGNMENT;
         const uint64_t end = octo_align_up(op->offset + op->length, OCTO_POSIXDISK_ALIGNMENT);
         (void)posix_fadvise(file->descriptor, (off_t)from, (off_t)(end - from),
@@ -200,7 +201,7 @@ static enum octo_err execute_on_file(struct octo_posixdisk *disk, struct posixdi
         return err;
     bool changed = false;
     if (op->offset > (uint64_t)INT64_MAX - op->length) {
-        err = OCTO_ERR_IO; /* no file reaches there */
+        err = OCTO_ERR_IO; /* beyond the maximum file size */
     } else if (op->kind == OCTO_DISK_READ) {
         err = execute_read(disk, file, pending);
     } else if (posixdisk_log_write(disk, op)) {
@@ -218,14 +219,13 @@ static enum octo_err execute_on_file(struct octo_posixdisk *disk, struct posixdi
         !posixdisk_in_place(disk, file))
         err = OCTO_ERR_IO;
     posixdisk_file_release(disk, file, changed);
-    /* The file is there, whatever the system says about what lies in it. */
+    /* The file exists, even if an operation on its content gives ENOENT. */
     return err == OCTO_ERR_NOT_FOUND ? OCTO_ERR_IO : err;
 }
 
 /* ---- The directory --------------------------------------------------------------------------- */
 
-/* Puts number where it belongs among the `count` rising ones; of more than `room` the lowest stay.
- */
+/* Inserts `number` into `count` ascending numbers, and keeps at most the lowest `room` of them. */
 static uint32_t insert(uint8_t *numbers, uint32_t count, uint32_t room, uint32_t number)
 {
     uint32_t at = count;

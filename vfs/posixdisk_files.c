@@ -1,9 +1,8 @@
-/* The POSIX disk's open files: which name means which, and how long they stay open.
+/* The POSIX disk's open files: their names, and how long they stay open.
  *
- * A file with content that no good sync has covered is never closed: Linux reports a failed
- * write-back to the descriptors that were open when it happened, and one that is opened later may
- * be told that all is well.
- */
+ * A file is never closed while it has content that no successful sync has covered. Linux reports a
+ * failed write-back to the descriptors that were open when it happened, and a sync on a descriptor
+ * that is opened later may succeed. */
 #include "vfs/posixdisk.h"
 
 #include <errno.h>
@@ -21,7 +20,7 @@ static void file_close(struct posixdisk_file *file)
     free(file);
 }
 
-/* The file called name, now the first of the list; NULL if it is not open. */
+/* Returns the open file with this name and moves it to the front of the list, or returns NULL. */
 static struct posixdisk_file *find(struct octo_posixdisk *disk, struct octo_file name)
 {
     for (struct posixdisk_file **at = &disk->files; *at != NULL; at = &(*at)->next) {
@@ -138,7 +137,7 @@ void posixdisk_file_release(struct octo_posixdisk *disk, struct posixdisk_file *
         file_close(file);
 }
 
-/* What another name has taken since is not written to. */
+/* A file that has lost its name is not opened, because the name may now belong to another file. */
 static int writer_open(const struct octo_posixdisk *disk, const struct posixdisk_file *file)
 {
     char text[POSIXDISK_NAME_BYTES];
@@ -193,7 +192,7 @@ void posixdisk_writer_give(struct octo_posixdisk *disk, struct posixdisk_file *f
 bool posixdisk_durable(struct octo_posixdisk *disk, struct octo_file name)
 {
     if (pthread_mutex_trylock(&disk->files_lock) != 0)
-        return false; /* somebody changes the directory */
+        return false; /* another thread may be changing the directory */
     const struct posixdisk_file *file = find(disk, name);
     const bool durable = file != NULL && file->changes == file->synced;
     pthread_mutex_unlock(&disk->files_lock);
@@ -209,7 +208,7 @@ int posixdisk_file_direct(struct octo_posixdisk *disk, struct posixdisk_file *fi
         char text[POSIXDISK_NAME_BYTES];
         posixdisk_name(file->name, text);
         file->direct = open_in(disk, text, O_DIRECT);
-        if (file->direct < 0 && errno == EINVAL) /* not on this file system: nobody asks again */
+        if (file->direct < 0 && errno == EINVAL) /* unsupported here, so do not try again */
             atomic_store(&disk->direct_works, false);
     }
     const int direct = file->direct;
@@ -236,16 +235,16 @@ void posixdisk_file_synced(struct octo_posixdisk *disk, struct posixdisk_file *f
 void posixdisk_file_cut(struct octo_posixdisk *disk, const struct posixdisk_file *file,
                         uint64_t size, uint64_t changes)
 {
-    /* The lock keeps others from beginning, so that no bytes of theirs are cut off. */
+    /* The lock keeps other operations from starting, so that none of their bytes are truncated. */
     pthread_mutex_lock(&disk->files_lock);
     if (file->users != 1 || file->changes != changes ||
         ftruncate(file->descriptor, (off_t)size) != 0)
-        errno = 0; /* then it stays as it is: space that is taken, and zeros in it */
+        errno = 0; /* the file then keeps its allocated space, which holds zeros */
     pthread_mutex_unlock(&disk->files_lock);
 }
 
-/* The name means another file from now on, or none. Returns the file if it is to be closed, which
- * may take long (its space is given back) and waits until the lock is free. */
+/* Detaches the name from its open file. Returns the file if it must be closed. Closing frees its
+ * space and may be slow, so the caller does it after releasing the lock. */
 static struct posixdisk_file *name_lost(struct octo_posixdisk *disk, struct octo_file name)
 {
     struct posixdisk_file *file = find(disk, name);

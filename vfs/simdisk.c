@@ -1,8 +1,8 @@
-/* The simulated disk's door: operations in flight, questions, counters. The model: vfs/simdisk.h.
- */
+/* The simulated disk's public interface: operations in flight, questions and counters.
+ * vfs/simdisk.h describes the model. */
 #include "vfs/simdisk.h"
 
-/* No file reaches further: its last sector's number would end a list. */
+/* The maximum file size. The next sector would have the number that terminates a list. */
 #define OFFSET_MAX ((uint64_t)SIMDISK_SECTOR_NONE * SIMDISK_SLOT_BYTES)
 
 struct octo_simdisk *octo_simdisk_create(struct octo_arena *arena, uint32_t pending_max)
@@ -46,7 +46,7 @@ struct submission {
     struct simdisk_pending *pending;
     uint8_t kind; /* the operation's */
     uint64_t occurrence;
-    octo_time_ns usual_ns; /* its latency, if the host has said that nothing affects it; else 0 */
+    octo_time_ns usual_ns; /* its latency if the host has reported no faults, else 0 */
 };
 
 static inline uint64_t ask(const struct submission *at, enum octo_disk_chance_kind kind)
@@ -61,7 +61,7 @@ void simdisk_fault_occurs(struct octo_simdisk *disk, enum octo_disk_chance_kind 
     disk->stats.faults[kind]++;
 }
 
-/* The counter of a name; a slot for a new page of them is reserved. */
+/* Finds or creates the counter of a name. A slot for a new page must be reserved. */
 __attribute__((noinline)) static struct simdisk_counter *counter_find(struct octo_simdisk *disk,
                                                                       simdisk_name name)
 {
@@ -73,7 +73,7 @@ __attribute__((noinline)) static struct simdisk_counter *counter_find(struct oct
                 return &page->items[i];
         }
     }
-    /* Only the first page has room, if any: full ones are pushed down. */
+    /* Only the first page can have space, because new pages are added at the front. */
     page = NULL;
     if (disk->counters != SIMDISK_SLOT_NONE)
         page = simdisk_slot(&disk->pool, disk->counters);
@@ -128,7 +128,7 @@ static struct simdisk_pending *pending_take(struct octo_simdisk *disk,
     return pending;
 }
 
-/* The operation is over, with or without a completion: what it changed counts as completed. */
+/* Ends an operation, with or without a completion. Its changes count as completed. */
 static inline void pending_end(struct octo_simdisk *disk, uint32_t slot)
 {
     struct simdisk_pending *pending = &disk->pending[slot];
@@ -165,7 +165,7 @@ void simdisk_pending_drop(struct octo_simdisk *disk)
 
 /* ---- Submit ---------------------------------------------------------------------------------- */
 
-/* The error that an operation of this kind may be affected by. */
+/* Returns the error question for this kind of operation. */
 static enum octo_disk_chance_kind chance_of(uint8_t op)
 {
     static const uint8_t errors[SIMDISK_COUNTED] = {
@@ -183,7 +183,7 @@ static enum octo_disk_chance_kind chance_of(uint8_t op)
     return (enum octo_disk_chance_kind)errors[op];
 }
 
-/* The latency of an operation that no fault affects; 0 if the host has to be asked one by one. */
+/* Returns the latency of a fault-free operation, or 0 if the questions must be asked one by one. */
 static octo_time_ns ask_usual(octo_disk_usual *usual, void *context, const struct octo_disk_op *op,
                               uint8_t kind, uint64_t occurrence)
 {
@@ -227,8 +227,9 @@ static bool room_for(struct octo_simdisk *disk, const struct octo_disk_op *op, u
     return true;
 }
 
-/* How many bytes of a write arrive: all; none (1); about half, in whole sectors if there are
- * several (2: and yet an error, 3: reported as a short write). */
+/* Returns how many bytes of a write arrive: all for fault 0, none for fault 1, and otherwise about
+ * half, rounded down to whole sectors if there are several. Fault 2 reports an error, and fault 3 a
+ * short write. */
 static uint32_t write_part(uint32_t length, uint64_t fault)
 {
     if (fault == 0)
@@ -239,7 +240,8 @@ static uint32_t write_part(uint32_t length, uint64_t fault)
     return half < SIMDISK_SLOT_BYTES ? half : half - half % SIMDISK_SLOT_BYTES;
 }
 
-/* Whether the operation fails for want of space; asked only if it needs any. */
+/* Returns true if the operation fails for lack of space. The host is asked only if it needs
+ * space. */
 static inline bool no_space(const struct submission *at)
 {
     struct octo_simdisk *disk = at->disk;
@@ -254,7 +256,7 @@ static inline bool no_space(const struct submission *at)
     return true;
 }
 
-/* A write that nothing else affected may go astray once it is in the page cache. */
+/* A write without other faults may be lost or misdirected after it has reached the page cache. */
 static void write_astray(const struct submission *at)
 {
     struct octo_simdisk *disk = at->disk;
@@ -337,7 +339,8 @@ static void submit_read(const struct submission *at, uint64_t fault)
     pending->shift = (uint32_t)octo_min_u64(ask(at, OCTO_CHANCE_MISDIRECTED_READ), UINT32_MAX);
 }
 
-/* Does what an operation does when it is submitted; what is left for its end is in pending. */
+/* Performs the submission part of an operation, and stores the state for its completion in
+ * `pending`. */
 static void submit_kind(const struct submission *at, uint64_t fault)
 {
     struct octo_simdisk *disk = at->disk;
@@ -416,7 +419,7 @@ static inline octo_time_ns submit(struct octo_simdisk *disk, const struct octo_d
     return octo_max_u64(ask(&at, OCTO_CHANCE_LATENCY), 1);
 }
 
-/* Four operations in five are writes and syncs: submit is compiled for each of them apart. */
+/* Four operations in five are writes and syncs, so `submit` is specialized for each of the two. */
 OCTO_FLAT octo_time_ns octo_simdisk_submit_usual(struct octo_simdisk *disk,
                                                  const struct octo_disk_op *op,
                                                  const struct octo_disk_host *host,
@@ -473,7 +476,7 @@ static void complete_read(struct octo_simdisk *disk, const struct simdisk_pendin
     event->disk.length = (uint32_t)length;
     disk->stats.bytes_read += length;
     const uint32_t got = simdisk_cache_read(disk, pending->file, offset, scratch, (uint32_t)length);
-    memset(scratch + got, 0, length - got); /* read from further on, where the file ends */
+    memset(scratch + got, 0, length - got); /* a misdirected read may pass the end of the file */
     if (astray && !pending->again)
         simdisk_misread_keep(disk, pending->file, pending->offset, length, pending->shift);
     else if (!astray)
@@ -504,14 +507,14 @@ static void complete_list(struct octo_simdisk *disk, const struct simdisk_pendin
     disk->stats.bytes_read += event->disk.length;
 }
 
-/* The size is durable with the allocation: or it is seen, and never durable, unless a later
- * ALLOCATE was added to what this SYNC should have covered. */
+/* A successful sync makes the allocation and its size durable. After a failed one, the size stays
+ * visible but never becomes durable, unless a later ALLOCATE has extended the covered range. */
 static void sync_extent(struct simdisk_file *file, struct simdisk_extent covered, bool failed)
 {
     if (!failed) {
         file->allocated_durable = simdisk_hull(file->allocated_durable, covered);
         file->allocated_done =
-            simdisk_hull(file->allocated_done, covered); /* one may have failed */
+            simdisk_hull(file->allocated_done, covered); /* a failed sync may have withdrawn it */
         file->durable_size = octo_max_u64(file->durable_size, covered.end);
     } else if (file->allocated_done.first == covered.first &&
                file->allocated_done.end == covered.end) {
@@ -581,7 +584,7 @@ void octo_simdisk_complete(struct octo_simdisk *disk, uint32_t slot,
 /* ---- The durable image ------------------------------------------------------------------------
  */
 
-/* Of sectors that lie in one leaf, whose entries stand side by side. */
+/* Handles sectors within one leaf, whose entries are adjacent. */
 static inline void durable_run(const struct octo_simdisk *disk, uint32_t index, uint64_t first,
                                uint32_t count, const uint8_t **bytes)
 {
@@ -640,7 +643,7 @@ uint64_t octo_simdisk_durable_next(const struct octo_simdisk *disk, struct octo_
     while (sector < end) {
         const struct simdisk_sector *found =
             simdisk_tree_find(&disk->pool, &disk->files[index], (uint32_t)sector);
-        if (found == NULL) { /* nor has any other sector of its leaf */
+        if (found == NULL) { /* the whole leaf is missing */
             sector += SIMDISK_LEAF_SECTORS - sector % SIMDISK_LEAF_SECTORS;
             continue;
         }

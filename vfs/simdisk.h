@@ -1,64 +1,74 @@
-/* The simulated disk from the inside. Private to vfs/; the door is vfs/vfs.h.
+/* Internals of the simulated disk. Private to vfs/; the public header is vfs/vfs.h.
  *
- * The model, before the code.
- *
- * A file is a row of 512-byte sectors. A sector has a durable content and a cached one, each in a
- * slot of the pool; a clean sector has one slot for both, slot 0 is a hole (zeros). The first write
- * to a clean sector takes a second slot; a sync that covers it makes that slot the durable one. No
- * byte is copied for either.
+ * Sectors. A file is an array of 512-byte sectors. A sector has durable content and cached content,
+ * each in a slot of the pool. A clean sector uses one slot for both, and slot 0 is a hole (zeros).
+ * The first write to a clean sector takes a second slot, and a sync that covers the write makes
+ * that slot the durable one. Neither step copies any bytes.
  *
  *                  write                      sync succeeds (covered)
  *        CLEAN ------------------> DIRTY ------------------------------> CLEAN, new content
  *   durable == cache         durable != cache --- sync error 1 --------> CLEAN, old content
  *                                  ^  '---------- sync error 2 ----> LOST: readable, never durable
- *                                  '------------- written anew -------'
+ *                                  '------------- rewritten ----------'
  *
- * Covered by a sync: all writes to the sector completed before the sync was submitted. Time is the
- * disk's `stamp`, which each SYNC and DIR_SYNC advances when it is submitted: a write that
- * completes marks its sectors with the present stamp, and a sync covers what carries a smaller one
- * than its own.
+ * Syncs. A sync covers a sector if all writes to it completed before the sync was submitted. The
+ * disk's logical time is `stamp`, which advances whenever a SYNC or DIR_SYNC is submitted. A
+ * completing write gives its sectors the current stamp, and a sync covers the sectors whose stamp
+ * is below its own.
  *
- * Unsynced content may reach the disk at any time, and that is used where a sector would otherwise
- * need a third content for long: content that a sync in flight covers becomes durable when it is
- * written over; content that was complete when a write, still in flight, went over it ("older")
- * becomes durable when a sync is submitted; a sector shared by several writes in flight ("mixed")
- * becomes durable whole at that moment. So what a sync covers is durable when it succeeds, and what
- * it does not cover stays at risk.
+ * Unsynced content may reach a disk at any time. The model uses that freedom so that a sector never
+ * needs a third version for long:
+ * - Content that a sync in flight covers becomes durable when it is overwritten.
+ * - Completed content that a write in flight has overwritten ("older") becomes durable when a sync
+ *   is submitted.
+ * - A sector that several writes in flight share ("mixed") becomes durable as a whole at that time.
  *
- * A lie is kept in a table beside the sectors. `durable` is always the honest content; the lie has
- * a slot of its own with what the disk really holds. A clean sector's cached content is the honest
- * slot while the page cache hides the lie, the lie's slot when it shows. A write that is to go
- * astray makes an entry when it is submitted, and the lie is told when its content becomes durable;
- * content that is thrown away before (written over, reverted, lost) tells none. A power loss takes
- * unsynced content that goes astray from the honest disk too, wherever it lands. Two kindnesses: a
- * write over a part of a sector whose lie shows finds the honest bytes around it, so that the
- * honest content never holds a lie's bytes; a second lie shows at once where the first one did.
+ * Covered content is therefore durable when the sync succeeds, and other content stays at risk.
  *
- * ALLOCATE grows the file when it is submitted. A SYNC carries with it, from its submission on, the
- * hull of the ranges whose ALLOCATE had completed, and its success makes that hull, and a size that
- * reaches its end, durable. A failed one takes back what nothing has been added to since: the size
- * is seen, and never durable, until allocated anew.
+ * Silent corruption. A "lie" is a corrupted sector, and has an entry in a separate table. `durable`
+ * always holds the correct content, and the lie has its own slot with the bytes that are really on
+ * the disk. A clean sector's `cache` is the correct slot while the page cache hides the corruption,
+ * and the lie's slot once it is visible.
  *
- * The directory is a map from names to files, durable and cached, and a list of the unsynced
- * changes between the two, each of which is "this name now means that file" or "this name means
- * nothing". A file has at most one name in either map, and one that had a durable name loses it
- * only by being unlinked or replaced: where an entry arrives without the rename that made way for
- * it, the file in the way takes the name that it is seen under. A file lives while a name, a change
- * or an operation in flight refers to it. A failed DIR_SYNC drops the changes that it covered from
- * the list: they are seen, and never durable; CREATE of a name in that state writes the entry anew.
+ * A lost or misdirected write (`astray`) creates an entry when it is submitted. The corruption
+ * takes effect (`told`) when that content becomes durable. Content that is overwritten, reverted or
+ * lost before then corrupts nothing. A power loss also drops the unsynced content of such a write
+ * from the correct image, wherever it lands. There are two simplifications:
+ * - A partial write to a visibly corrupted sector is merged with the correct bytes, so the correct
+ *   content never contains corrupted ones.
+ * - If a sector's corruption is visible, a second corruption of it is visible at once.
  *
- * Files: simdisk.c (the door), simdisk_pool.c (slots, sector trees), simdisk_cache.c (reads,
- * writes, syncs), simdisk_lies.c (lies, damage), simdisk_misread.c (what a read that went astray
- * left in the page cache), simdisk_directory.c (names), simdisk_crash.c (kill, power loss),
- * simdisk_check.c (the invariants), names.c (texts).
- */
+ * Allocation. ALLOCATE grows the file when it is submitted. A SYNC records, at its submission, the
+ * hull of the ranges whose ALLOCATE has completed. If it succeeds, that hull and a size that
+ * reaches its end become durable. If it fails and nothing has been added since, the hull is
+ * withdrawn: the size stays visible, but is not durable until the range is allocated again.
+ *
+ * Directory. The directory has two maps from names to files, durable and cached, and a list of the
+ * unsynced changes between them. Each change binds a name to a file or to nothing. A file has at
+ * most one name in each map, and loses a durable name only by being unlinked or replaced. If an
+ * entry becomes durable without the rename that freed its name, the displaced file takes its cached
+ * name. A file exists while a name, a change or an operation in flight refers to it. A failed
+ * DIR_SYNC drops the changes that it covered from the list, so they stay visible but never become
+ * durable. A CREATE of such a name writes the entry again.
+ *
+ * Files:
+ * - simdisk.c: the public interface
+ * - simdisk_pool.c: slots and sector trees
+ * - simdisk_cache.c: reads, writes and syncs
+ * - simdisk_lies.c: silent corruption and damage
+ * - simdisk_misread.c: misdirected reads in the page cache
+ * - simdisk_directory.c: file names
+ * - simdisk_crash.c: kill and power loss
+ * - simdisk_check.c: invariants
+ * - names.c: texts */
 #ifndef OCTO_VFS_SIMDISK_H
 #define OCTO_VFS_SIMDISK_H
 
 #include "vfs/vfs.h"
 
-#define SIMDISK_FILES_MAX   256u /* of one disk, unlinked ones still needed included */
-#define SIMDISK_CHANGES_MAX 64u  /* unsynced directory changes; the oldest become durable beyond */
+#define SIMDISK_FILES_MAX   256u /* per disk, including unlinked files in use */
+/* unsynced directory changes; beyond this, the oldest become durable */
+#define SIMDISK_CHANGES_MAX 64u
 #define SIMDISK_FILE_NONE   SIMDISK_FILES_MAX
 #define SIMDISK_SECTOR_NONE UINT32_MAX /* ends a list; no sector has this number */
 #define SIMDISK_SLOT_NONE   0u
@@ -66,7 +76,7 @@
 /* ---- Pool: 512-byte slots -------------------------------------------------------------------- */
 
 #define SIMDISK_SLOT_BYTES  OCTO_SIMDISK_SECTOR_BYTES
-#define SIMDISK_SLOT_UNIT   64u /* a slot's name is its offset in the arena in these units */
+#define SIMDISK_SLOT_UNIT   64u /* a slot's number is its arena offset in these units */
 #define SIMDISK_CHUNK_SLOTS 64u /* slots taken from the arena at a time */
 
 /* Sector contents, sector trees and counters all live in slots of one pool. */
@@ -81,8 +91,8 @@ struct simdisk_pool {
     uint64_t slot_sum;
 };
 
-/* simdisk_pool_reserve makes sure that the next count slots can be taken; false if the arena is
- * full. simdisk_pool_grow is its way to the arena. */
+/* simdisk_pool_reserve ensures that `count` slots can be taken, and returns false if the arena is
+ * full. simdisk_pool_grow is its slow path, which allocates from the arena. */
 bool simdisk_pool_grow(struct simdisk_pool *pool, uint32_t count) OCTO_MUST_USE;
 OCTO_MUST_USE static inline bool simdisk_pool_reserve(struct simdisk_pool *pool, uint32_t count)
 {
@@ -100,8 +110,8 @@ static inline void *simdisk_slot(const struct simdisk_pool *pool, uint32_t slot)
     return pool->base + (size_t)slot * SIMDISK_SLOT_UNIT;
 }
 
-/* Whole slots are copied and cleared in lines of 64 bytes: gcc 12 makes `rep movs` of a memcpy
- * whose size it knows, which costs as much to start as a sector to copy. */
+/* Whole slots are copied and cleared in 64-byte lines. gcc 12 turns a memcpy of known size into
+ * `rep movs`, whose startup costs as much as copying a sector. */
 static inline void simdisk_slot_copy(void *to, const void *from)
 {
 #pragma GCC unroll 8
@@ -116,9 +126,9 @@ static inline void simdisk_slot_clear(void *to)
         memset((uint8_t *)to + at, 0, SIMDISK_SLOT_UNIT);
 }
 
-/* Most of a log with large sectors is padding. A content of only zeros therefore has this bit in
- * its slot's name, and the slot's memory stays untouched and out of the CPU's caches. The slot of a
- * lie never has the bit. */
+/* Most of a log with large sectors is padding. All-zero content therefore has this bit in its slot
+ * number, and the slot's memory stays untouched and out of the CPU's caches. The slot of a lie
+ * never has the bit. */
 #define SIMDISK_SLOT_BLANK (1u << 31)
 
 extern const uint8_t simdisk_zeros[SIMDISK_SLOT_BYTES];
@@ -130,7 +140,8 @@ static inline const uint8_t *simdisk_content(const struct simdisk_pool *pool, ui
                                                                    : simdisk_slot(pool, slot);
 }
 
-/* simdisk_content_edit returns a sector's content for writing. A blank slot changes its name. */
+/* simdisk_content_edit returns a sector's content for writing. It zeroes a blank slot, and clears
+ * the bit in *slot. */
 static inline uint8_t *simdisk_content_edit(const struct simdisk_pool *pool, uint32_t *slot)
 {
     if (*slot >= SIMDISK_SLOT_BLANK) {
@@ -149,13 +160,14 @@ static inline uint8_t *simdisk_content_edit(const struct simdisk_pool *pool, uin
 
 struct simdisk_sector {
     uint32_t durable; /* slot; SIMDISK_SLOT_NONE is a hole */
-    uint32_t cache;   /* slot; equals durable while clean, or the slot of a lie that shows */
-    uint32_t older;   /* slot: complete unsynced content that a write in flight went over, if any */
-    uint32_t next;    /* in the dirty or lost list, by sector number */
+    uint32_t cache;   /* slot; equals durable while clean, or is a visible lie's slot */
+    /* slot of completed, unsynced content that a write in flight overwrote, if any */
+    uint32_t older;
+    uint32_t next; /* in the dirty or lost list, by sector number */
     uint32_t previous;
     uint16_t inflight; /* writes submitted and not completed */
     uint16_t flags;
-    uint64_t stamp; /* of the last completion; counts while dirty and nothing is in flight */
+    uint64_t stamp; /* of the last completion; valid while dirty with no write in flight */
 };
 
 #define SIMDISK_LEAF_SECTORS  16u
@@ -196,24 +208,24 @@ static inline struct simdisk_extent simdisk_hull(struct simdisk_extent a, struct
 }
 
 struct simdisk_file {
-    /* 128 bytes in all: a file is found by a shift, and lies in two cache lines. */
+    /* The struct has 128 bytes, so indexing needs only a shift and it fills two cache lines. */
     alignas(64) uint64_t size; /* bytes, as reads see it */
     uint64_t durable_size; /* bytes; where the highest durable content ends, or the durable hull */
     uint32_t root;         /* slot: a leaf if height is 0, else a page */
     uint32_t height;
-    struct simdisk_sector *leaf; /* the one used last, a shortcut */
+    struct simdisk_sector *leaf; /* cache of the most recently used leaf */
     uint32_t leaf_last;          /* its last sector; 0 if there is none */
     struct simdisk_list dirty;
     struct simdisk_list lost;
     uint64_t sync_stamp; /* of the SYNC submitted last */
     uint32_t syncs;      /* SYNCs in flight */
-    uint32_t overlaid;   /* sectors that have an older content or are mixed */
+    uint32_t overlaid;   /* sectors that have older content or are mixed */
     uint32_t users;      /* operations in flight */
     uint32_t changes;    /* unsynced directory changes that name this file */
-    /* The hull of what was allocated: writes inside it need no space. What lies between two ranges
-     * counts as allocated too, which only means that it is never affected. */
+    /* The hull of the allocated ranges. Writes inside it need no space. A gap between two ranges
+     * also counts as allocated, which only means that writes to it never fail for lack of space. */
     struct simdisk_extent allocated;
-    struct simdisk_extent allocated_done; /* of it, completed: the next SYNC covers it */
+    struct simdisk_extent allocated_done; /* the completed part, which the next SYNC covers */
     struct simdisk_extent allocated_durable;
 };
 
@@ -224,8 +236,9 @@ static inline struct simdisk_sector *simdisk_leaf_sector(const struct simdisk_po
     return &at->sectors[number % SIMDISK_LEAF_SECTORS];
 }
 
-/* simdisk_tree_find returns a sector's entry, NULL if it was never written; simdisk_tree_descend is
- * the same without the shortcuts: for the leaf used last, and for a tree of one page. */
+/* simdisk_tree_find returns a sector's entry, or NULL if it was never written. It has fast paths
+ * for the most recently used leaf and for a tree of one page. simdisk_tree_descend is the slow
+ * path. */
 struct simdisk_sector *simdisk_tree_descend(const struct simdisk_pool *pool,
                                             const struct simdisk_file *file, uint32_t number);
 static inline struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool *pool,
@@ -242,9 +255,9 @@ static inline struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool
     return leaf == SIMDISK_SLOT_NONE ? NULL : simdisk_leaf_sector(pool, leaf, number);
 }
 
-/* simdisk_tree_get makes a sector's entry (zeroed: a clean hole) where there is none;
- * simdisk_tree_slots bounds the slots that takes for `sectors` neighbours. Entries stay where they
- * are. */
+/* simdisk_tree_get returns a sector's entry, and creates it as a clean hole (zeroed) if necessary.
+ * Entries never move. simdisk_tree_slots returns an upper bound on the slots that `sectors`
+ * adjacent entries need. */
 struct simdisk_sector *simdisk_tree_get(struct simdisk_pool *pool, struct simdisk_file *file,
                                         uint32_t number);
 uint32_t simdisk_tree_slots(uint32_t sectors);
@@ -267,19 +280,19 @@ static inline struct octo_file simdisk_file_of(simdisk_name name)
     return (struct octo_file){.kind = (uint8_t)(name >> 32), .number = (uint32_t)name};
 }
 
-/* An unsynced directory change: name now means file, or nothing (SIMDISK_FILE_NONE). */
+/* An unsynced directory change, which binds `name` to `file` or to SIMDISK_FILE_NONE. */
 struct simdisk_change {
     simdisk_name name;
-    uint64_t serial; /* names the change while its operation is in flight */
+    uint64_t serial; /* identifies the change while its operation is in flight */
     uint64_t stamp;  /* of its completion */
     uint32_t file;
     bool inflight;
 };
 
-/* An operation in flight, or a free place for one. */
+/* An operation in flight, or a free entry for one. */
 struct simdisk_pending {
     uint64_t id;
-    uint64_t stamp; /* SYNC and DIR_SYNC: what it covers carries a smaller one */
+    uint64_t stamp; /* SYNC and DIR_SYNC: it covers all smaller stamps */
     struct simdisk_extent
         extent;            /* ALLOCATE: its range; SYNC: the allocated range that it covers */
     uint64_t offset;       /* READ: bytes; LIST: the least number */
@@ -288,21 +301,21 @@ struct simdisk_pending {
     uint32_t length;       /* READ, LIST: bytes asked for; WRITE: bytes to report */
     uint32_t sector_first; /* WRITE: the sectors that it is changing */
     uint32_t sector_count;
-    uint32_t file; /* that it refers to; SIMDISK_FILE_NONE */
+    uint32_t file; /* the file that it uses, or SIMDISK_FILE_NONE */
     uint32_t next_free;
     enum octo_err result;
-    uint32_t shift; /* READ: from so many sectors further on */
+    uint32_t shift; /* READ: misdirected by this many sectors */
     uint8_t kind;   /* enum octo_disk_kind; OCTO_DISK_NONE while free */
     uint8_t list;   /* LIST: the kind of file */
-    uint8_t fault;  /* READ, LIST, SYNC, DIR_SYNC: the answer of chance */
-    bool halved;    /* READ: a short one */
-    bool again;     /* READ: past the page cache */
+    uint8_t fault;  /* READ, LIST, SYNC, DIR_SYNC: answer to the error question */
+    bool halved;    /* READ: short read */
+    bool again;     /* READ: bypasses the page cache */
 };
 
 #define SIMDISK_COUNTED           10u /* kinds of operations, the unused 0 included */
 #define SIMDISK_COUNTERS_PER_PAGE 10u
 
-/* How many operations of each kind every name has seen in this incarnation. */
+/* The number of operations of each kind on one name in this incarnation. */
 struct simdisk_counter {
     simdisk_name name;
     uint32_t counts[SIMDISK_COUNTED]; /* by enum octo_disk_kind */
@@ -320,19 +333,20 @@ _Static_assert(OCTO_DISK_LIST < SIMDISK_COUNTED, "every kind of operation has a 
 #define SIMDISK_LIES_PER_PAGE 25u
 #define SIMDISK_LIE_PAGES     10u
 #define SIMDISK_LIES_MAX      (SIMDISK_LIES_PER_PAGE * SIMDISK_LIE_PAGES)
-#define SIMDISK_NOWHERE       UINT32_MAX /* astray: a lost write */
+#define SIMDISK_NOWHERE       UINT32_MAX /* value of `astray` for a lost write */
 
-/* A sector whose content on the disk is not what the disk was told, or will not be. */
+/* A sector whose content on the disk differs, or will differ, from the data written to it. */
 struct simdisk_lie {
     uint32_t sector;
-    uint32_t slot;   /* while told: what the disk holds; SIMDISK_SLOT_NONE is zeros */
-    uint32_t astray; /* where the dirty content goes when it becomes durable: 0: its own place;
-                        SIMDISK_NOWHERE; else so many sectors further on */
+    uint32_t slot; /* if told: the real content; SIMDISK_SLOT_NONE is zeros */
+    /* Where the dirty content lands when it becomes durable: in its own sector (0),
+     * SIMDISK_NOWHERE, or this many sectors further on. */
+    uint32_t astray;
     uint32_t older_astray; /* likewise for the older content */
     uint16_t file;
-    bool told : 1;       /* the disk holds something else than the durable content, now */
-    bool unreadable : 1; /* while told: it gives nothing at all */
-    bool revealed : 1;   /* while told: see struct octo_simdisk_rot */
+    bool told : 1;       /* the disk now differs from the `durable` content */
+    bool unreadable : 1; /* if told: reads of it fail */
+    bool revealed : 1;   /* if told: see struct octo_simdisk_rot */
 };
 
 struct simdisk_lie_page {
@@ -343,26 +357,26 @@ _Static_assert(sizeof(struct simdisk_lie_page) <= SIMDISK_SLOT_BYTES, "lies fit 
 
 #define SIMDISK_FORMERS_MAX 16u
 
-/* What a sector held durably before the last write that became so: for OCTO_DAMAGE_OLD. */
+/* A sector's durable content before its last durable write, for OCTO_DAMAGE_OLD. */
 struct simdisk_former {
     uint32_t sector;
-    uint32_t slot; /* SIMDISK_SLOT_NONE: an empty place */
+    uint32_t slot; /* SIMDISK_SLOT_NONE: unused entry */
     uint32_t file;
 };
 
 #define SIMDISK_MISREADS_MAX 8u
 
-/* Sectors that the page cache holds with the bytes of others: a read went astray. */
+/* Sectors for which a misdirected read has left other sectors' bytes in the page cache. */
 struct simdisk_misread {
     uint32_t file;
     uint32_t first;
-    uint32_t count; /* 0: a free place */
-    uint32_t shift; /* whose: so many sectors further on */
+    uint32_t count; /* 0: unused entry */
+    uint32_t shift; /* the bytes come from this many sectors further on */
 };
 
 #define SIMDISK_FOUND_PLACES 128u
 
-/* Where what was found last under a name is remembered, if it ever was. */
+/* Returns a name's index in the lookup caches `counted` and `found`. */
 static inline uint32_t simdisk_place_of(simdisk_name name)
 {
     return (uint32_t)(name >> 32 ^ name << 3) % SIMDISK_FOUND_PLACES;
@@ -375,21 +389,21 @@ struct octo_simdisk {
     struct simdisk_pending *pending;
     uint32_t pending_max;
     uint32_t pending_used; /* entries ever in use: the ones beyond are not initialised */
-    uint32_t pending_free; /* first of the free ones below; pending_max if none */
+    uint32_t pending_free; /* first free entry below pending_used, or pending_max */
     uint32_t change_count;
     uint32_t counters;                                     /* slot of the first counter page */
-    struct simdisk_counter *counted[SIMDISK_FOUND_PLACES]; /* found last, by name: a shortcut */
+    struct simdisk_counter *counted[SIMDISK_FOUND_PLACES]; /* lookup cache, by name */
     uint32_t lie_count;
-    uint32_t lie_pages[SIMDISK_LIE_PAGES]; /* slots; as many as hold lie_count lies */
-    uint32_t former_next;                  /* the place in the ring that is used next */
+    uint32_t lie_pages[SIMDISK_LIE_PAGES]; /* slots; just enough for lie_count lies */
+    uint32_t former_next;                  /* next entry to use in the ring */
     struct simdisk_former formers[SIMDISK_FORMERS_MAX];
-    uint32_t misread_next;  /* the place that is used next */
-    uint32_t misread_count; /* places in use */
+    uint32_t misread_next;  /* next entry to use */
+    uint32_t misread_count; /* entries in use */
     struct simdisk_misread misreads[SIMDISK_MISREADS_MAX];
-    uint8_t found[SIMDISK_FOUND_PLACES];           /* files found last, by name: a shortcut */
+    uint8_t found[SIMDISK_FOUND_PLACES];           /* lookup cache of files, by name */
     uint32_t file_high;                            /* files at and beyond this were never used */
-    simdisk_name names[SIMDISK_FILES_MAX];         /* what the cached directory says; 0: no name */
-    simdisk_name durable_names[SIMDISK_FILES_MAX]; /* what a power loss leaves of it */
+    simdisk_name names[SIMDISK_FILES_MAX];         /* the cached directory; 0: no name */
+    simdisk_name durable_names[SIMDISK_FILES_MAX]; /* the directory that survives a power loss */
     struct simdisk_change changes[SIMDISK_CHANGES_MAX]; /* oldest first */
     struct octo_simdisk_stats stats;
     struct simdisk_file files[SIMDISK_FILES_MAX]; /* not initialised from file_high on */
@@ -397,7 +411,7 @@ struct octo_simdisk {
 
 /* simdisk.c */
 
-/* simdisk_ask asks one question of chance. */
+/* simdisk_ask asks the host for one random decision. */
 uint64_t simdisk_ask(const struct octo_disk_host *host, enum octo_disk_chance_kind kind,
                      struct octo_file file, uint8_t op, uint64_t occurrence);
 
@@ -408,7 +422,7 @@ void simdisk_fault_occurs(struct octo_simdisk *disk, enum octo_disk_chance_kind 
  * changes count as completed, syncs as never submitted. */
 void simdisk_pending_drop(struct octo_simdisk *disk);
 
-/* simdisk_counters_restart: the occurrences of a new incarnation start at 0. */
+/* simdisk_counters_restart resets the occurrence counters for a new incarnation. */
 void simdisk_counters_restart(struct octo_simdisk *disk);
 
 /* simdisk_cache.c. `index` is a file of the disk. */
@@ -438,8 +452,8 @@ void simdisk_cache_sync_end(struct octo_simdisk *disk, uint32_t index, uint64_t 
 void simdisk_cache_settle(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                           struct simdisk_sector *sector);
 
-/* simdisk_cache_revert throws the cached content of a dirty or lost sector away: what is on the
- * disk is read again. */
+/* simdisk_cache_revert discards the cached content of a dirty or lost sector, so reads return the
+ * content on the disk again. */
 void simdisk_cache_revert(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                           struct simdisk_sector *sector);
 
@@ -448,14 +462,15 @@ void simdisk_cache_revert(struct octo_simdisk *disk, uint32_t index, uint32_t nu
 bool simdisk_cache_has_space(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
                              uint32_t size);
 
-/* Neighbouring sectors that changed durably, gathered into one report. Zeroed is empty. */
+/* Adjacent sectors whose durable content changed, batched into one report. Zeroed is empty. */
 struct simdisk_report {
     uint32_t first;
     uint32_t count;
 };
 
-/* simdisk_report_add adds a sector, of rising numbers; simdisk_report_flush reports what is left. A
- * file without a durable name is not reported: nobody can see it. */
+/* simdisk_report_add adds a sector; the numbers must ascend. simdisk_report_flush reports the
+ * remaining sectors. A file without a durable name is not reported, because it is not in the
+ * durable image. */
 void simdisk_report_add(struct simdisk_report *report, const struct octo_simdisk *disk,
                         uint32_t index, uint32_t number, const struct octo_disk_host *host);
 void simdisk_report_flush(struct simdisk_report *report, const struct octo_simdisk *disk,
@@ -463,55 +478,58 @@ void simdisk_report_flush(struct simdisk_report *report, const struct octo_simdi
 
 /* simdisk_lies.c */
 
-/* simdisk_lie_at returns the i-th lie, simdisk_lie_find the one of a sector, NULL if it has none.
- * They stay where they are until one is removed. */
+/* simdisk_lie_at returns the i-th lie. simdisk_lie_find returns a sector's lie, or NULL. The
+ * pointers are valid until a lie is removed. */
 struct simdisk_lie *simdisk_lie_at(const struct octo_simdisk *disk, uint32_t i);
 struct simdisk_lie *simdisk_lie_find(const struct octo_simdisk *disk, uint32_t index,
                                      uint32_t number, const struct simdisk_sector *sector);
 
-/* simdisk_lie_room reserves entries for so many more sectors, and `slots` slots besides; false if
- * there is no room. */
+/* simdisk_lie_room reserves entries for `sectors` more sectors, and `slots` further slots. It
+ * returns false if there is no capacity. */
 bool simdisk_lie_room(struct octo_simdisk *disk, uint32_t sectors, uint32_t slots) OCTO_MUST_USE;
 
-/* simdisk_lie_astray: the cached content of these dirty sectors, for which there is room, goes
- * astray when it becomes durable. */
+/* simdisk_lie_astray makes the cached content of these dirty sectors get lost or misdirected when
+ * it becomes durable. The entries must be reserved. */
 void simdisk_lie_astray(struct octo_simdisk *disk, uint32_t index, uint32_t sector_first,
                         uint32_t sector_count, uint32_t astray);
 
-/* simdisk_lie_covered: a write goes over the cached content, which is kept as the older one, or is
- * not. */
+/* simdisk_lie_covered records that a write overwrites the cached content. If `kept` is true, that
+ * content becomes the older one. */
 void simdisk_lie_covered(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                          struct simdisk_sector *sector, bool kept);
 
-/* simdisk_lie_forsaken: the cached content, or only the older one, will not become durable. */
+/* simdisk_lie_forsaken records that the cached content, or only the older one, will not become
+ * durable. */
 void simdisk_lie_forsaken(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                           struct simdisk_sector *sector, bool only_older);
 
-/* simdisk_lie_durable makes content (the cached one, or the older) the sector's durable one, on the
- * disk too unless it goes astray. The sector's former slot is taken care of. */
+/* simdisk_lie_durable makes `content` (the cached or the older slot) the sector's durable content.
+ * It also reaches the disk, unless its write is lost or misdirected. The function disposes of the
+ * previous durable slot. */
 void simdisk_lie_durable(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                          struct simdisk_sector *sector, uint32_t content);
 
-/* simdisk_lie_land: the cached content, which goes astray, arrives where it goes, if anywhere. */
+/* simdisk_lie_land writes misdirected cached content to its wrong destination, if it has one. */
 void simdisk_lie_land(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                       const struct simdisk_sector *sector);
 
-/* simdisk_lie_torn: the first `bytes` of the cached content reach the disk, over a lie. */
+/* simdisk_lie_torn writes the first `bytes` of the cached content over a corrupted sector. */
 void simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                       const struct simdisk_sector *sector, uint32_t bytes);
 
-/* simdisk_lies_show: the page cache is gone. No sector is dirty. */
+/* simdisk_lies_show makes all lies visible after the page cache is lost. No sector may be dirty. */
 void simdisk_lies_show(struct octo_simdisk *disk);
 
 /* simdisk_lies_restart clears `revealed` in every entry, because the process has ended. */
 void simdisk_lies_restart(struct octo_simdisk *disk);
 
-/* simdisk_lies_forget removes a file's lies and former contents; the honest ones are back. */
+/* simdisk_lies_forget removes a file's lies and former contents, and restores the correct
+ * content. */
 void simdisk_lies_forget(struct octo_simdisk *disk, uint32_t index);
 
-/* simdisk_lies_readable: how many of the `length` bytes from offset on can be read, up to the first
- * sector that gives nothing. simdisk_lies_reveal: they are read past the page cache, and so lies
- * show. */
+/* simdisk_lies_readable returns how many bytes of the range precede the first unreadable sector.
+ * simdisk_lies_reveal makes the lies in a range visible, for a read that bypasses the page
+ * cache. */
 uint64_t simdisk_lies_readable(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
                                uint64_t length);
 void simdisk_lies_reveal(struct octo_simdisk *disk, uint32_t index, uint64_t offset,
@@ -519,10 +537,11 @@ void simdisk_lies_reveal(struct octo_simdisk *disk, uint32_t index, uint64_t off
 
 /* simdisk_misread.c */
 
-/* simdisk_misread_keep: the page cache has the bytes of other sectors for these.
- * simdisk_misread_apply puts those into what was read, where nothing was written since.
- * simdisk_misread_drop forgets what touches the bytes; simdisk_misread_forget all of a file, or of
- * every file (SIMDISK_FILE_NONE). */
+/* Misdirected reads:
+ * - simdisk_misread_keep records that the page cache has other sectors' bytes for this range.
+ * - simdisk_misread_apply puts those bytes into a read's result, except in sectors written since.
+ * - simdisk_misread_drop removes the records that overlap a range.
+ * - simdisk_misread_forget removes all records of a file, or of all files (SIMDISK_FILE_NONE). */
 void simdisk_misread_keep(struct octo_simdisk *disk, uint32_t index, uint64_t offset,
                           uint64_t length, uint32_t shift);
 void simdisk_misread_apply(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
@@ -531,21 +550,21 @@ void simdisk_misread_drop(struct octo_simdisk *disk, uint32_t index, uint64_t of
                           uint64_t length);
 void simdisk_misread_forget(struct octo_simdisk *disk, uint32_t index);
 
-/* simdisk_garbage fills a slot with bytes drawn from bits; simdisk_cut zeroes what of a sector's
- * bytes lies at or beyond `end` in the file. */
+/* simdisk_garbage fills a slot with bytes derived from `bits`. simdisk_cut zeroes the part of a
+ * sector that lies at or beyond the file offset `end`. */
 void simdisk_garbage(uint8_t *to, uint64_t bits);
 void simdisk_cut(uint8_t *content, uint32_t number, uint64_t end);
 
 /* simdisk_directory.c */
 
-/* simdisk_find and simdisk_find_durable return the file that a name means, or SIMDISK_FILE_NONE;
- * simdisk_lookup is simdisk_find with a memory. */
+/* simdisk_find and simdisk_find_durable return the file with this name, or SIMDISK_FILE_NONE.
+ * simdisk_lookup is simdisk_find with a cache. */
 uint32_t simdisk_lookup(struct octo_simdisk *disk, simdisk_name name);
 uint32_t simdisk_find(const struct octo_simdisk *disk, simdisk_name name);
 uint32_t simdisk_find_durable(const struct octo_simdisk *disk, simdisk_name name);
 
-/* simdisk_directory_room makes room for one more change and, for a CREATE, one more file; the
- * oldest changes become durable if there is no other way. False if there is none at all. */
+/* simdisk_directory_room makes space for one more change and, for a CREATE, one more file. If
+ * necessary, it makes the oldest changes durable. It returns false if that is not enough. */
 bool simdisk_directory_room(struct octo_simdisk *disk, const struct octo_disk_op *op,
                             const struct octo_disk_host *host) OCTO_MUST_USE;
 
@@ -568,7 +587,7 @@ uint32_t simdisk_directory_numbers(const struct octo_simdisk *disk, const simdis
 void simdisk_directory_apply(struct octo_simdisk *disk, const struct simdisk_change *change,
                              const struct octo_disk_host *host);
 
-/* simdisk_file_release frees a file that nothing refers to any more; others are left alone. */
+/* simdisk_file_release frees a file if nothing refers to it any more. */
 void simdisk_file_release(struct octo_simdisk *disk, uint32_t index);
 
 #endif

@@ -7,7 +7,7 @@
 
 /* ---- Lists of sectors ------------------------------------------------------------------------ */
 
-/* Sorted from the end: appends, the usual case, take one step. */
+/* Searches from the end, so that an append, the usual case, takes one step. */
 static inline void list_insert(struct octo_simdisk *disk, uint32_t index, struct simdisk_list *list,
                                uint32_t number, struct simdisk_sector *sector)
 {
@@ -77,7 +77,7 @@ void simdisk_report_add(struct simdisk_report *report, const struct octo_simdisk
 
 /* ---- A sector's contents --------------------------------------------------------------------- */
 
-/* The durable size follows the highest durable sector, as far as the file is known to reach. */
+/* Extends the durable size to the end of this sector, but not beyond the file's size. */
 static void durable_reaches(struct simdisk_file *file, uint32_t number)
 {
     const uint64_t end = ((uint64_t)number + 1) * SIMDISK_SLOT_BYTES;
@@ -105,7 +105,7 @@ static inline void drop_older(struct octo_simdisk *disk, uint32_t index, uint32_
         overlay_end(disk, index, number, sector);
 }
 
-/* A dirty or lost sector becomes clean; which content it keeps is the caller's business. */
+/* Makes a dirty or lost sector clean. The caller decides which content it keeps. */
 static void sector_clean(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                          struct simdisk_sector *sector)
 {
@@ -144,7 +144,7 @@ __attribute__((target("avx2"))) static inline void slot_copy_avx2(void *to, cons
 }
 #endif
 
-/* simdisk_slot_copy, as wide as the processor goes. */
+/* simdisk_slot_copy, with AVX2 where available. */
 static void slot_write(void *to, const void *from)
 {
 #if defined(__x86_64__)
@@ -158,8 +158,8 @@ static void slot_write(void *to, const void *from)
 
 /* ---- Writes ---------------------------------------------------------------------------------- */
 
-/* A slot for a new cached content, which begins as the present one unless all of it is overwritten.
- */
+/* Returns a slot for new cached content. It starts as a copy of `present`, unless the whole sector
+ * is overwritten. */
 static uint32_t copy_for_write(struct octo_simdisk *disk, uint32_t present, bool whole)
 {
     const uint32_t slot = simdisk_pool_take(&disk->pool);
@@ -168,10 +168,10 @@ static uint32_t copy_for_write(struct octo_simdisk *disk, uint32_t present, bool
     return slot;
 }
 
-/* A write goes over unsynced content that was complete. Content that a sync in flight covers must
- * be durable when that sync succeeds: it becomes so at once. Otherwise it is kept while the new
- * write is in flight, for a sync that may be submitted meanwhile. Returns whether the sector is
- * clean now. */
+/* Handles a write over completed but unsynced content. If a sync in flight covers that content, it
+ * must be durable when the sync succeeds, so it becomes durable now. Otherwise it is kept while the
+ * new write is in flight, for a sync that may be submitted meanwhile. Returns true if the sector is
+ * now clean. */
 __attribute__((noinline)) static bool overlay(struct octo_simdisk *disk, uint32_t index,
                                               uint32_t number, struct simdisk_sector *sector,
                                               bool whole, const struct octo_disk_host *host)
@@ -192,7 +192,7 @@ __attribute__((noinline)) static bool overlay(struct octo_simdisk *disk, uint32_
     return false;
 }
 
-/* Makes the sector's cached content one that may be written to, and the sector dirty. */
+/* Makes the sector dirty, and its cached content writable. */
 static void sector_open(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                         struct simdisk_sector *sector, bool whole,
                         const struct octo_disk_host *host)
@@ -247,7 +247,7 @@ __attribute__((noinline)) void simdisk_cache_write(struct octo_simdisk *disk, ui
         at += piece;
         left -= piece;
     }
-    /* Only now: content that sector_open made durable knew nothing of the new end. */
+    /* The size grows last, because content that sector_open made durable predates the new end. */
     if (size > 0)
         file->size = octo_max_u64(file->size, at);
 }
@@ -274,7 +274,7 @@ bool simdisk_cache_has_space(const struct octo_simdisk *disk, uint32_t index, ui
     const struct simdisk_file *file = &disk->files[index];
     if (size == 0 || (offset >= file->allocated.first && offset + size <= file->allocated.end))
         return true;
-    /* From the end: what an append lacks is there. */
+    /* Search from the end, where an append would lack space. */
     uint64_t number = (offset + size - 1) / SIMDISK_SLOT_BYTES + 1;
     while (number-- > offset / SIMDISK_SLOT_BYTES) {
         const uint64_t start = number * SIMDISK_SLOT_BYTES;
@@ -291,8 +291,8 @@ bool simdisk_cache_has_space(const struct octo_simdisk *disk, uint32_t index, ui
 
 /* ---- Reads ----------------------------------------------------------------------------------- */
 
-/* A log is read long after it was written: its bytes are fetched from memory while the sector
- * before them is copied. */
+/* A log is read long after it was written, so each sector is prefetched while the previous one is
+ * copied. */
 static void slot_fetch(const uint8_t *slot)
 {
     for (size_t at = 0; at < SIMDISK_SLOT_BYTES; at += SIMDISK_SLOT_UNIT)
@@ -312,7 +312,8 @@ static void piece_read(const struct octo_simdisk *disk, const struct simdisk_fil
 
 typedef void sector_copier(void *to, const void *from);
 
-/* Copies whole sectors of one leaf, whose entries stand side by side; NULL: there is no leaf. */
+/* Copies whole sectors of one leaf, whose entries are adjacent. `sector` is NULL if there is no
+ * leaf. */
 static inline void leaf_copy(const struct octo_simdisk *disk, const struct simdisk_sector *sector,
                              uint8_t *to, uint32_t count, sector_copier *copy)
 {
@@ -338,7 +339,7 @@ __attribute__((target("avx2"))) OCTO_FLAT static void leaf_copy_avx2(
 }
 #endif
 
-/* leaf_copy, as wide as the processor goes: every boot reads all of both topics. */
+/* leaf_copy, with AVX2 where available. Every boot reads both log copies in full. */
 static void leaf_read(const struct octo_simdisk *disk, const struct simdisk_sector *sector,
                       uint8_t *to, uint32_t count)
 {
@@ -379,8 +380,8 @@ uint32_t simdisk_cache_read(const struct octo_simdisk *disk, uint32_t index, uin
 
 /* ---- Syncs ----------------------------------------------------------------------------------- */
 
-/* A sync is submitted while a write is in flight over content that was complete before: that
- * content is covered, the write is not. */
+/* Handles a sync that is submitted while a write is in flight over completed content. The sync
+ * covers that content, but not the write. */
 static void settle_older(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                          struct simdisk_sector *sector)
 {

@@ -1,7 +1,7 @@
 /* The invariants of the simulated disk, checked by walking all of it. */
 #include "vfs/simdisk.h"
 
-/* What a walk adds up. */
+/* Totals of a walk. */
 struct tally {
     uint64_t slots; /* with an owner */
     uint64_t slot_sum;
@@ -10,8 +10,8 @@ struct tally {
     uint64_t lies; /* over all files */
 };
 
-/* Each slot ever used must be owned once or free: counted, and summed through a bijection, so that
- * one that is owned twice cannot make up for one that nobody has. */
+/* Each slot ever used must have one owner or be free. Slots are counted and also summed through a
+ * bijection, so that a slot with two owners cannot hide a leaked one. */
 static void tally_slot(struct tally *tally, uint32_t slot)
 {
     octo_assert(slot != SIMDISK_SLOT_NONE);
@@ -24,7 +24,7 @@ static void tally_slot(struct tally *tally, uint32_t slot)
 static void check_flags(const struct simdisk_sector *sector)
 {
     switch (sector->flags & ~SIMDISK_LIE) {
-    case 0: /* the cached content: check_lie, if there is one */
+    case 0: /* check_lie checks the cached content of a lie */
         octo_assert(sector->cache == sector->durable || sector->flags == SIMDISK_LIE);
         octo_assert(sector->older == SIMDISK_SLOT_NONE);
         break;
@@ -48,7 +48,7 @@ static void check_sector(const struct simdisk_file *file, const struct simdisk_s
                          uint64_t number, struct tally *tally)
 {
     check_flags(sector);
-    const bool shows = sector->flags == SIMDISK_LIE; /* or may: then the lie owns the slot */
+    const bool shows = sector->flags == SIMDISK_LIE; /* if the lie is visible, it owns the slot */
     tally->inflight += sector->inflight;
     tally->dirty += (sector->flags & SIMDISK_DIRTY) != 0;
     tally->lost += (sector->flags & SIMDISK_LOST) != 0;
@@ -106,7 +106,7 @@ static uint64_t check_list(const struct octo_simdisk *disk, const struct simdisk
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
-/* The operations and directory changes that refer to a file are those that it counts. */
+/* Checks a file's reference counts against the operations and directory changes. */
 static void check_references(const struct octo_simdisk *disk, uint32_t index, uint64_t inflight)
 {
     uint64_t users = 0;
@@ -174,7 +174,8 @@ static void check_lie(const struct octo_simdisk *disk, const struct simdisk_lie 
     tally_slot(tally, lie->slot);
 }
 
-/* As many lies as sectors with the flag, each found by its sector: none is there twice. */
+/* There are as many lies as flagged sectors, and each is found through its sector, so none is a
+ * duplicate. */
 static void check_lies(const struct octo_simdisk *disk, struct tally *tally)
 {
     octo_assert(disk->lie_count <= SIMDISK_LIES_MAX);

@@ -1,7 +1,9 @@
-/* Kill and power loss: what a crash leaves. */
+/* The effects of a kill and of a power loss. */
 #include "vfs/simdisk.h"
 
-#define TORN_MAX (SIMDISK_SLOT_BYTES / 8) /* the last answer that tears; beyond is garbage */
+#define TORN_MAX                                                                    \
+    (SIMDISK_SLOT_BYTES / 8) /* highest answer that tears; higher ones give garbage \
+                              */
 
 void octo_simdisk_kill(struct octo_simdisk *disk)
 {
@@ -12,7 +14,7 @@ void octo_simdisk_kill(struct octo_simdisk *disk)
 
 /* ---- Directory ------------------------------------------------------------------------------- */
 
-/* How many unsynced changes of the same entry came before: what tells one question from another. */
+/* Counts the earlier unsynced changes of the same entry, which makes each question unique. */
 static uint64_t change_ordinal(const struct octo_simdisk *disk, uint32_t number)
 {
     uint64_t ordinal = 0;
@@ -21,8 +23,8 @@ static uint64_t change_ordinal(const struct octo_simdisk *disk, uint32_t number)
     return ordinal;
 }
 
-/* Any subset of the changes may have reached the disk. A kept one is applied to what the others
- * before it left, so that a name means one file, and a file has one name, whatever the answers. */
+/* Any subset of the changes may have reached the disk. The kept ones are applied in order, so that
+ * a name has one file and a file has one name, whatever the answers. */
 static void resolve_directory(struct octo_simdisk *disk, const struct octo_disk_host *host)
 {
     for (uint32_t i = 0; i < disk->change_count; i++) {
@@ -45,7 +47,7 @@ static void resolve_directory(struct octo_simdisk *disk, const struct octo_disk_
 
 /* ---- Sectors --------------------------------------------------------------------------------- */
 
-/* The tail of the new content, from byte `from` on, is the old one. */
+/* Restores the old content from byte `from` on. */
 static void tear(struct octo_simdisk *disk, const struct simdisk_sector *sector, uint32_t from)
 {
     uint8_t *new = simdisk_slot(&disk->pool, sector->cache);
@@ -53,9 +55,10 @@ static void tear(struct octo_simdisk *disk, const struct simdisk_sector *sector,
            SIMDISK_SLOT_BYTES - from);
 }
 
-/* Asks what became of a dirty sector. Content that went astray arrives elsewhere, or nowhere,
- * whole; here an honest disk has lost it, as it may: to keep it would be to hold against a node
- * what it was never told and can never read. Returns whether the durable content changed. */
+/* Decides the outcome of a dirty sector, and returns true if the durable content changed. Lost or
+ * misdirected content lands elsewhere or nowhere, as a whole. In the correct image it counts as
+ * lost, which a correct disk also allows. Keeping it would hold a node responsible for data that
+ * was never reported durable and that it can never read. */
 static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                            struct simdisk_sector *sector, const struct octo_disk_host *host)
 {
@@ -90,7 +93,7 @@ static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t n
     return true;
 }
 
-/* Asks what became of the size of a file, and returns where its durable content may end. */
+/* Decides the outcome of a file's size, and returns the limit for its durable content. */
 static uint64_t resolve_size(struct octo_simdisk *disk, uint32_t index, bool *grown,
                              const struct octo_disk_host *host)
 {

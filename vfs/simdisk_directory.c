@@ -1,4 +1,4 @@
-/* The directory: which name means which file, in the page cache and durably. */
+/* The directory: the cached and the durable mapping of names to files. */
 #include "vfs/simdisk.h"
 
 static uint32_t find_in(const struct octo_simdisk *disk, const simdisk_name *names,
@@ -30,7 +30,7 @@ uint32_t simdisk_lookup(struct octo_simdisk *disk, simdisk_name name)
 
 uint32_t simdisk_find_durable(const struct octo_simdisk *disk, simdisk_name name)
 {
-    /* What is asked about has mostly been written before, under the same name. */
+    /* The file was usually written under the same name before, so try the cache first. */
     const uint32_t found = disk->found[simdisk_place_of(name)];
     if (disk->durable_names[found] == name)
         return found;
@@ -94,7 +94,7 @@ static void report_whole(simdisk_name name, uint64_t bytes, const struct octo_di
                       octo_align_up(bytes, SIMDISK_SLOT_BYTES));
 }
 
-/* The name means the file durably from now on; returns which one it meant before. */
+/* Binds the name durably to the file, and returns the file that had the name before. */
 static uint32_t durable_name(struct octo_simdisk *disk, simdisk_name name, uint32_t file,
                              const struct octo_disk_host *host)
 {
@@ -124,15 +124,15 @@ void simdisk_directory_apply(struct octo_simdisk *disk, const struct simdisk_cha
     if (holder == change->file)
         return;
     uint32_t moved = durable_name(disk, change->name, change->file, host);
-    /* Whoever is in the way was renamed, or else unlinked or replaced. A rename is atomic: if it
-     * has made way here, its new name has arrived. That ends, for each step gives one more file the
-     * name that it is seen under. */
+    /* The displaced file was renamed, unlinked or replaced. A rename is atomic, so if the old name
+     * is durably gone, the new name is durable. The loop ends because each step gives one more file
+     * its cached name. */
     while (moved != SIMDISK_FILE_NONE && disk->names[moved] != 0)
         moved = durable_name(disk, disk->names[moved], moved, host);
     simdisk_file_release(disk, moved);
 }
 
-/* The list no longer holds a change that meant this file. */
+/* Drops the reference to a file from a change that has left the list. */
 static void change_ended(struct octo_simdisk *disk, uint32_t file)
 {
     if (file == SIMDISK_FILE_NONE)
@@ -142,7 +142,7 @@ static void change_ended(struct octo_simdisk *disk, uint32_t file)
     simdisk_file_release(disk, file);
 }
 
-/* Unsynced changes may reach the disk at any time: that is how a full list makes room. */
+/* Unsynced changes may reach the disk at any time, so a full list makes its oldest one durable. */
 static void settle_oldest(struct octo_simdisk *disk, const struct octo_disk_host *host)
 {
     const struct simdisk_change change = disk->changes[0];
@@ -192,8 +192,8 @@ void simdisk_directory_changed(struct octo_simdisk *disk, uint64_t change)
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-/* Whether name means file durably, or will when the changes in the list are synced. If neither, a
- * DIR_SYNC failed over it. */
+/* Returns true if the entry is durable, or will be once the listed changes are synced. Otherwise a
+ * failed DIR_SYNC has dropped it. */
 static bool entry_is_on_its_way(const struct octo_simdisk *disk, simdisk_name name, uint32_t file)
 {
     for (uint32_t i = 0; i < disk->change_count; i++) {

@@ -1,4 +1,5 @@
-/* Lies: where the disk holds something else than it was told. The model: vfs/simdisk.h. */
+/* Lies: sectors whose content differs from the data written to them. vfs/simdisk.h describes the
+ * model. */
 #include "vfs/simdisk.h"
 
 /* ---- The table ------------------------------------------------------------------------------- */
@@ -32,7 +33,7 @@ bool simdisk_lie_room(struct octo_simdisk *disk, uint32_t sectors, uint32_t slot
     return simdisk_pool_reserve(&disk->pool, slots + sectors / SIMDISK_LIES_PER_PAGE + 1);
 }
 
-/* The entry of a sector, made if it has none; there is room. */
+/* Returns a sector's entry, and creates it if necessary. The capacity must be reserved. */
 static struct simdisk_lie *lie_make(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                                     struct simdisk_sector *sector)
 {
@@ -57,7 +58,7 @@ static void entry_remove(struct octo_simdisk *disk, struct simdisk_lie *lie)
         simdisk_pool_give(&disk->pool, disk->lie_pages[disk->lie_count / SIMDISK_LIES_PER_PAGE]);
 }
 
-/* An entry that says nothing any more goes. */
+/* Removes an entry that no longer records any corruption. */
 static void lie_tidy(struct octo_simdisk *disk, struct simdisk_lie *lie,
                      struct simdisk_sector *sector)
 {
@@ -75,7 +76,8 @@ static bool slots_equal(const struct simdisk_pool *pool, uint32_t a, uint32_t b)
     return memcmp(simdisk_content(pool, a), simdisk_content(pool, b), SIMDISK_SLOT_BYTES) == 0;
 }
 
-/* Whether reads see the lie: the sector is clean, and its cached content is not the honest one. */
+/* Returns true if reads see the lie: the sector is clean, and its cached content is not the correct
+ * one. */
 static bool lie_shows(const struct simdisk_lie *lie, const struct simdisk_sector *sector)
 {
     return lie->told && (sector->flags & ~SIMDISK_LIE) == 0 && sector->cache != sector->durable;
@@ -91,7 +93,8 @@ static void lie_end(struct octo_simdisk *disk, struct simdisk_lie *lie)
     lie->revealed = false;
 }
 
-/* The disk holds what is in slot, and the lie owns it. One that happens to be true is none. */
+/* Makes `slot` the real content on the disk, owned by the lie. If it happens to equal the correct
+ * content, the lie ends. */
 static void lie_tell(struct octo_simdisk *disk, struct simdisk_lie *lie,
                      const struct simdisk_sector *sector, uint32_t slot)
 {
@@ -109,8 +112,8 @@ static void lie_tell(struct octo_simdisk *disk, struct simdisk_lie *lie,
     lie->told = true;
 }
 
-/* What the disk really holds of a sector is now in slot; reads see it if `show`, or if they saw the
- * lie before. There is room. */
+/* Makes `slot` the sector's real content on the disk. Reads see it if `show` is true, or if an
+ * earlier lie was visible. The capacity must be reserved. */
 static void sector_damage(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                           struct simdisk_sector *sector, uint32_t slot, bool show)
 {
@@ -162,7 +165,7 @@ void simdisk_lie_forsaken(struct octo_simdisk *disk, uint32_t index, uint32_t nu
     lie_tidy(disk, lie, sector);
 }
 
-/* The content of a misdirected write lands on a sector that has content of its own, or nowhere. */
+/* A misdirected write lands only on a sector that has durable content, and is otherwise lost. */
 static void land(struct octo_simdisk *disk, uint32_t index, uint32_t number, uint32_t content)
 {
     if (number == SIMDISK_SECTOR_NONE)
@@ -187,7 +190,7 @@ static void former_keep(struct octo_simdisk *disk, uint32_t index, uint32_t numb
     *former = (struct simdisk_former){.sector = number, .slot = slot, .file = index};
 }
 
-/* simdisk_lie_durable, of a sector that is in the table. */
+/* simdisk_lie_durable for a sector that is in the table. */
 __attribute__((noinline)) static void lie_durable(struct octo_simdisk *disk, uint32_t index,
                                                   uint32_t number, struct simdisk_sector *sector,
                                                   uint32_t content)
@@ -243,12 +246,12 @@ void simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number
         return;
     if (lie->slot == SIMDISK_SLOT_NONE) {
         if (!simdisk_pool_reserve(&disk->pool, 1))
-            return; /* then all of the sector arrives, and ends the lie */
+            return; /* the whole sector then arrives, which ends the lie */
         lie->slot = simdisk_pool_take(&disk->pool);
         simdisk_slot_clear(simdisk_slot(&disk->pool, lie->slot));
     }
     memcpy(simdisk_slot(&disk->pool, lie->slot), simdisk_slot(&disk->pool, sector->cache), bytes);
-    lie->astray = SIMDISK_NOWHERE; /* what arrived is in the lie already */
+    lie->astray = SIMDISK_NOWHERE; /* the lie already has the bytes that arrived */
 }
 
 void simdisk_lies_show(struct octo_simdisk *disk)
@@ -328,7 +331,7 @@ void octo_simdisk_heal(struct octo_simdisk *disk)
 
 void simdisk_lies_forget(struct octo_simdisk *disk, uint32_t index)
 {
-    /* From the end: what takes a removed one's place was looked at already. */
+    /* Iterate backwards, so that the entry that replaces a removed one has already been visited. */
     for (uint32_t i = disk->lie_count; i-- > 0;) {
         if (simdisk_lie_at(disk, i)->file == index)
             lie_heal(disk, simdisk_lie_at(disk, i));
@@ -397,7 +400,8 @@ void simdisk_cut(uint8_t *content, uint32_t number, uint64_t end)
     memset(content + kept, 0, SIMDISK_SLOT_BYTES - kept);
 }
 
-/* The slot that held what stood in the sector before; SIMDISK_SLOT_NONE if it is not kept. */
+/* Returns the slot with the sector's previous content, or SIMDISK_SLOT_NONE if that was not
+ * kept. */
 static uint32_t former_slot(const struct octo_simdisk *disk, uint32_t index, uint32_t number)
 {
     for (uint32_t i = 1; i <= SIMDISK_FORMERS_MAX; i++) {
@@ -409,7 +413,7 @@ static uint32_t former_slot(const struct octo_simdisk *disk, uint32_t index, uin
     return SIMDISK_SLOT_NONE;
 }
 
-/* Fills `to` with what damage makes of a sector that holds what is in slot present. */
+/* Fills `to` with a damaged version of the content in the slot `present`. */
 static void damage_make(const struct octo_simdisk *disk, uint32_t index, uint32_t number,
                         uint32_t present, enum octo_disk_damage damage, uint64_t bits, uint8_t *to)
 {

@@ -1,6 +1,5 @@
-/* Reads that went astray: the page cache keeps what they brought, and every later read finds it
- * there, until a read goes past the cache, the sectors are written, or the power fails. A kill
- * changes nothing. */
+/* Misdirected reads. The page cache keeps the wrong bytes, and later reads return them until a read
+ * bypasses the cache, the sectors are written, or the power fails. A kill changes nothing. */
 #include "vfs/simdisk.h"
 
 void simdisk_misread_keep(struct octo_simdisk *disk, uint32_t index, uint64_t offset,
@@ -19,7 +18,7 @@ void simdisk_misread_keep(struct octo_simdisk *disk, uint32_t index, uint64_t of
         .file = index, .first = (uint32_t)first, .count = (uint32_t)(end - first), .shift = shift};
 }
 
-/* The bytes of one sector as they are in the cache, within [offset, offset + length). */
+/* Copies one sector's wrong cached bytes into the result, within [offset, offset + length). */
 static void sector_apply(const struct octo_simdisk *disk, const struct simdisk_misread *misread,
                          uint32_t number, uint64_t offset, uint8_t *bytes, uint64_t length)
 {

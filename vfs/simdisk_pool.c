@@ -10,8 +10,8 @@
 #define POOL_POISONS 1
 #endif
 
-/* A free slot is poisoned but for its link, as kernel/base/memory.c does with what is not handed
- * out. */
+/* A free slot is poisoned except for its link, as kernel/base/memory.c does with unallocated
+ * memory. */
 #define LINK_BYTES 8u
 #if defined(POOL_POISONS)
 #include <sanitizer/asan_interface.h>

@@ -103,7 +103,7 @@ enum octo_disk_chance_kind {
 struct octo_disk_question {
     enum octo_disk_chance_kind kind;
     struct octo_file file;
-    uint8_t op; /* This is an enum octo_disk_kind, or 0 for the CRASH_* questions. */
+    uint8_t op; /* enum octo_disk_kind, or 0 for the CRASH_* questions */
     /* This numbers the operations with the same (file, op) since the node started. For CRASH_SECTOR
      * it is the sector number, and for CRASH_SIZE it is 0. For CRASH_ENTRY it numbers the unsynced
      * changes of the directory entry from 0, oldest first. A rename counts as a change of its
@@ -154,16 +154,16 @@ enum octo_disk_damage {
 
 /* These counters record the injected faults by kind, and the work done. */
 struct octo_simdisk_stats {
-    uint64_t faults[OCTO_CHANCE_COUNT]; /* These count nonzero answers, except for LATENCY. */
+    uint64_t faults[OCTO_CHANCE_COUNT]; /* nonzero answers, except for LATENCY */
     /* These four counters record what power losses did to unsynced sectors. */
     uint64_t sectors_lost, sectors_kept, sectors_torn;
     uint64_t sectors_garbage;
-    uint64_t sizes_wrong;  /* This counts nonzero answers to CRASH_SIZE. */
-    uint64_t entries_lost; /* This counts directory changes that were lost. */
+    uint64_t sizes_wrong;  /* nonzero answers to CRASH_SIZE */
+    uint64_t entries_lost; /* directory changes that were lost */
     /* These count the sectors that were corrupted, and those of them that were rewritten. */
     uint64_t lies_told, lies_ended;
     uint64_t reads, writes, syncs, bytes_written, bytes_read;
-    uint64_t lies_changed; /* This counts corrupted sectors that were corrupted again. */
+    uint64_t lies_changed; /* corrupted sectors that were corrupted again */
 };
 
 /* octo_simdisk_create creates a disk without files. It allocates from `arena`, which must outlive
@@ -310,9 +310,9 @@ struct octo_posixdisk;
 struct octo_posix_calls {
     int64_t (*read_at)(int file, uint8_t *bytes, uint64_t size, uint64_t offset);
     int64_t (*write_at)(int file, const uint8_t *bytes, uint64_t size, uint64_t offset);
-    int (*sync_data)(int file);           /* This stands for fdatasync. */
-    int (*sync_directory)(int directory); /* This stands for fsync. */
-    /* This stands for fallocate, and extends the file. */
+    int (*sync_data)(int file);           /* fdatasync */
+    int (*sync_directory)(int directory); /* fsync */
+    /* fallocate, which extends the file */
     int (*allocate)(int file, uint64_t offset, uint64_t size);
 };
 
@@ -324,9 +324,9 @@ extern const struct octo_posix_calls octo_posix_calls;
 #define OCTO_POSIXDISK_ALIGNMENT 4096u
 
 struct octo_posixdisk_options {
-    bool create;      /* This creates a missing directory. Its parent must exist. */
+    bool create;      /* Create the directory if it is missing. Its parent must exist. */
     bool direct;      /* Aligned WRITEs use O_DIRECT where the system supports it. */
-    uint32_t threads; /* This is the size of the thread pool. 0 selects 8. */
+    uint32_t threads; /* size of the thread pool; 0 selects 8 */
     /* This limits the operations that are submitted and not yet returned. 0 selects 256. */
     uint32_t pending_max;
     /* NULL selects the real system calls. The struct must outlive the disk. */
@@ -355,7 +355,7 @@ enum octo_err octo_posixdisk_open(const char *directory,
  * systems that allow it (btrfs), opening the disk disables copy-on-write for new files in the
  * directory. */
 struct octo_posixdisk_place {
-    const char *system; /* This is a name such as "ext4" or "btrfs", or "unknown". */
+    const char *system; /* a name such as "ext4" or "btrfs", or "unknown" */
     /* This explains which guarantees the file system lacks and what to do about it. It is "" if
      * there is no problem. */
     const char *advice;

@@ -1,5 +1,5 @@
-/* APPEND_REQUEST at the follower: the consistency check and the taking over of entries (section
- * 5.3). Sending it is replicate.c. */
+/* APPEND_REQUEST at the follower: the consistency check, and appending the entries (section 5.3).
+ * replicate.c sends it. */
 #include "kernel/raft/parts.h"
 
 static bool entry_present(const struct octo_raft *raft, const struct octo_entry *entry)
@@ -7,19 +7,19 @@ static bool entry_present(const struct octo_raft *raft, const struct octo_entry 
     const struct octo_log *log = octo_raft_log(raft);
 
     if (entry->index <= log->base.index)
-        return true; /* committed, and in a snapshot: it is the one */
+        return true; /* it is committed and in a snapshot, so it matches */
     return entry->index <= log->last && octo_log_term(log, entry->index) == entry->term;
 }
 
-/* A longer one could not be sent on. */
+/* This node could not replicate a longer entry to others. */
 static bool entry_fits(const struct octo_raft *raft, const struct octo_entry *entry)
 {
     return (entry->size <= raft->config->command_bytes_max || entry->kind == OCTO_ENTRY_LIMITS) &&
            octo_raft_members_fit(raft, entry);
 }
 
-/* Whether the entry would take a slot that is kept for no-ops, which this node needs if it leads
- * next, while giving up what is committed would make other room. */
+/* Returns true if the entry would take a log slot that is reserved for no-ops, although compacting
+ * committed entries would free another. This node needs the reserve if it leads next. */
 static bool entry_encroaches(const struct octo_log *log, const struct octo_entry *entry,
                              octo_index commit)
 {
@@ -27,8 +27,8 @@ static bool entry_encroaches(const struct octo_log *log, const struct octo_entry
            entry->kind != OCTO_ENTRY_NOOP && commit > log->base.index;
 }
 
-/* Appends an entry that is not present, in place of what stands there and after. `commit` is the
- * leader's. */
+/* Appends an entry that the log lacks, replacing any entries at and after its index. `commit` is
+ * the leader's commit index. */
 static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
                                const struct octo_entry *entry, octo_index commit)
 {
@@ -36,7 +36,7 @@ static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
     const octo_index last = log->last;
 
     if (entry->index <= raft->commit)
-        return OCTO_ERR_MALFORMED; /* what is committed never changes: no correct node leads so */
+        return OCTO_ERR_MALFORMED; /* no correct leader replaces a committed entry */
     const enum octo_err err =
         entry_encroaches(log, entry, commit) ? OCTO_ERR_FULL : octo_wal_append(raft->wal, entry);
     raft->crowded = err != OCTO_ERR_OK;
@@ -47,7 +47,8 @@ static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
     if (entry->index <= last) {
         octo_step_probe(step, OCTO_MARK_LOG_TRUNCATED);
         octo_step_trace(step, OCTO_TRACE_TRUNCATE, entry->index, last, octo_raft_term(raft), 0);
-        /* No correct leader replaces what it had us verify; whoever does must not confuse us. */
+        /* No correct leader replaces verified entries, but our state must stay consistent even if
+         * one does. */
         raft->verified = octo_min_u64(raft->verified, entry->index - 1);
         raft->acked = octo_min_u64(raft->acked, entry->index - 1);
         raft->told = octo_min_u64(raft->told, entry->index - 1);
@@ -64,14 +65,14 @@ static void append_trace(const struct octo_raft *raft, struct octo_step *step, o
                         octo_log_sequence(log, log->last));
 }
 
-/* Takes over the entries and returns the last index that is then known to equal the leader's. A
- * message that turns out bad (*err) has effect up to the entry before the bad one; what does not
- * fit will be sent again. */
+/* Appends the entries, and returns the last index that is then known to match the leader's log. If
+ * an entry is invalid (*err), the entries before it still take effect. The leader resends entries
+ * that do not fit. */
 OCTO_FLAT static octo_index entries_take(struct octo_raft *raft, struct octo_step *step,
                                          const struct octo_message *message, enum octo_err *err)
 {
     octo_index index = message->append_request.prev_index;
-    octo_index first = 0; /* appended */
+    octo_index first = 0; /* first appended index */
     uint32_t at = 0;
 
     for (uint32_t i = 0; i < message->append_request.entry_count; i++) {
@@ -82,8 +83,8 @@ OCTO_FLAT static octo_index entries_take(struct octo_raft *raft, struct octo_ste
             break;
         }
         entry.index = index + 1;
-        /* Only a *different* entry in its place truncates: an old message that overlaps must not
-         * remove what came after it (section 5.3, B6). */
+        /* Only a *conflicting* entry truncates the log. An old, overlapping message must not remove
+         * later entries (section 5.3). */
         if (entry_present(raft, &entry)) {
             octo_step_probe(step, OCTO_MARK_APPEND_OVERLAPPED);
         } else {
@@ -107,7 +108,7 @@ static bool prev_matches(const struct octo_raft *raft, const struct octo_append_
     const struct octo_log *log = octo_raft_log(raft);
 
     if (request->prev_index < log->base.index)
-        return true; /* committed: whoever leads has the same */
+        return true; /* it is committed, so every leader has the same entry */
     return request->prev_index <= log->last &&
            octo_log_term(log, request->prev_index) == request->prev_term;
 }
@@ -116,7 +117,7 @@ enum octo_err octo_raft_leader_hear(struct octo_raft *raft, struct octo_step *st
                                     octo_node_id from, uint64_t round)
 {
     if (raft->leader != 0 && raft->leader != from)
-        return OCTO_ERR_MALFORMED; /* a second leader in this term: no correct node is */
+        return OCTO_ERR_MALFORMED; /* a second leader in this term breaks the protocol */
     octo_raft_follow(raft, step, from);
     octo_raft_election_reset(raft, step);
     raft->leader_heard = step->now;
@@ -124,7 +125,7 @@ enum octo_err octo_raft_leader_hear(struct octo_raft *raft, struct octo_step *st
     if (raft->declines_for > 0 && round > raft->round)
         raft->declines_for--;
     raft->round = octo_max_u64(raft->round, round);
-    octo_wal_fetched_drop(raft->wal); /* a leader's word comes first */
+    octo_wal_fetched_drop(raft->wal); /* the leader's entries take precedence */
     return OCTO_ERR_OK;
 }
 
@@ -150,10 +151,11 @@ enum octo_err octo_raft_append_request(struct octo_raft *raft, struct octo_step 
 
     const octo_index index = entries_take(raft, step, message, &err);
     raft->verified = octo_max_u64(raft->verified, index);
-    /* Commit no further than this very message verified (B2, B3), and never back (B4). */
+    /* The commit index never falls, and rises only as far as this message has verified the log. */
     octo_raft_commit_raise(raft, step, octo_min_u64(request->commit, index));
     octo_wal_behind(raft->wal, request->commit > index);
-    /* A heartbeat is answered at once, with what is durable by now (B30); entries when they are. */
+    /* A heartbeat is answered at once, with the current durable index. Entries are acknowledged
+     * once they are durable. */
     if (request->entry_count == 0 || index <= octo_wal_durable(raft->wal))
         raft->ack_due = true;
     return err;

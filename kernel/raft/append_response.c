@@ -1,8 +1,8 @@
-/* APPEND_RESPONSE: the follower's acknowledgement or refusal, and what the leader makes of it. */
+/* APPEND_RESPONSE: the follower's acknowledgement or refusal, and the leader's handling of it. */
 #include "kernel/raft/parts.h"
 
-/* What may be acknowledged: equal to the leader's log, and durable here (K3, B30); or stored, which
- * is told as that. */
+/* A follower acknowledges only entries that match the leader's log and are durable here (K3). It
+ * reports entries that are only stored in a separate field. */
 void octo_raft_append_ack_due(struct octo_raft *raft, struct octo_step *step)
 {
     if (raft->role != OCTO_ROLE_FOLLOWER || raft->leader == 0)
@@ -28,8 +28,9 @@ void octo_raft_append_ack_due(struct octo_raft *raft, struct octo_step *step)
     raft->ack_due = false;
 }
 
-/* A refusal promises nothing and leaves at once. The hint skips whole terms that cannot match
- * (section 5.3, end): no entry above it has a term as low as the leader's at prev_index. */
+/* A refusal promises nothing, so it is sent at once. The hint skips whole terms that cannot match
+ * (end of section 5.3): every entry above it has a higher term than the leader's entry at
+ * prev_index. */
 void octo_raft_append_refuse(struct octo_raft *raft, struct octo_step *step,
                              const struct octo_message *request)
 {
@@ -58,13 +59,13 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
     const struct octo_append_response *response = &message->append_response;
     const octo_index last = octo_raft_log(raft)->last;
 
-    /* An answer to an older term's leader speaks of another log (B14). */
+    /* A response to the leader of an older term refers to another log. */
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
         return OCTO_ERR_OK;
     /* A refusal has the follower's term, so it may answer a request of our earlier leadership. */
     if (response->granted == 0 && response->index > last)
         return OCTO_ERR_OK;
-    /* It answers a message of ours, and our log only grows while we lead. */
+    /* The response refers to a request of ours, and our log only grows while we lead. */
     if (response->index > last || response->hint_index > last ||
         (response->granted != 0 && response->hint_term > last))
         return OCTO_ERR_RANGE;

@@ -1,18 +1,20 @@
-/* CHUNK_REQUEST: a snapshot, sent to a follower that takes its chunks in any order.
+/* CHUNK_REQUEST: sends a snapshot to a follower that accepts chunks in any order.
  *
- * The leader asks first how much of it is there: another leader may have begun. Then the first
- * chunk, which says what the file is; and when that has come, as many as the follower has room for:
+ * The leader first asks how much the follower has, because another leader may have begun the
+ * transfer. It then sends the first chunk, which describes the file. Once that has arrived, it
+ * fills the follower's receive window:
  *
- *     0             offset       again          next            room_end
- *     │ it has all     │ is sent once more │ on the way  │ may be sent │
+ *     0          offset       again       next       room_end
+ *     │ received   │   resent   │ in flight │ may be sent │
  *
- * What lies before bytes that have come, and has not, is lost, or late: it is sent again at once,
- * and after that once a heartbeat round. */
+ * A gap before received bytes means that a chunk is lost or late. It is resent at once, and then
+ * once per heartbeat round. */
 #include "kernel/raft/parts.h"
 
 /* ---- The leader ------------------------------------------------------------------------------ */
 
-/* Sends a chunk; none: a heartbeat, which asks how far the follower is. */
+/* Sends a chunk. If `chunk` is NULL, it sends a heartbeat, which asks for the follower's
+ * progress. */
 static void request_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
                          const struct octo_snapshot_chunk *chunk)
 {
@@ -48,7 +50,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
     peer->sent_at = step->now;
 }
 
-/* Whether the chunk that was read is one that is to be sent now; then it counts as sent. */
+/* Returns true if the chunk that was read is due to be sent, and then records it as sent. */
 static bool chunk_counts(const struct octo_raft *raft, struct octo_peer_snapshot *snapshot,
                          const struct octo_snapshot_chunk *chunk)
 {
@@ -62,7 +64,7 @@ static bool chunk_counts(const struct octo_raft *raft, struct octo_peer_snapshot
     return true;
 }
 
-/* What is to be read next for a peer: at most so many bytes from *offset on; 0: nothing yet. */
+/* Returns the maximum number of bytes to read next for a peer, from *offset on, or 0 to wait. */
 static uint64_t chunk_next(const struct octo_raft *raft, const struct octo_peer_snapshot *snapshot,
                            uint64_t file_bytes, uint64_t *offset)
 {
@@ -74,7 +76,7 @@ static uint64_t chunk_next(const struct octo_raft *raft, const struct octo_peer_
     *offset = snapshot->next;
     if (!snapshot->told || snapshot->next >= end)
         return 0;
-    if (snapshot->next == snapshot->offset) /* nothing else is on its way */
+    if (snapshot->next == snapshot->offset) /* nothing else is in flight */
         return end - snapshot->next;
     const uint64_t whole =
         octo_min_u64(raft->config->snapshot_chunk_bytes, file_bytes - snapshot->next);
@@ -140,8 +142,8 @@ enum octo_err octo_raft_chunk_request(struct octo_raft *raft, struct octo_step *
         raft->snapshot_ack_due = true;
         return OCTO_ERR_OK;
     }
-    /* One that comes where it is expected is acknowledged when it is written; of any other the
-     * leader hears at once. */
+    /* A chunk at the expected offset is acknowledged once it is written. Any other chunk is
+     * reported to the leader at once. */
     const struct octo_snapshot_progress before =
         octo_snapshots_progress(raft->snapshots, step->now, chunk.position.index, chunk.content);
     raft->snapshot_ack_due = raft->snapshot_ack_due || chunk.offset != before.offset;

@@ -1,5 +1,5 @@
-/* CHUNK_RESPONSE: how far a follower is with a snapshot that comes in any order, and what the
- * leader makes of it. */
+/* CHUNK_RESPONSE: a follower's progress with a snapshot whose chunks arrive in any order, and the
+ * leader's handling of it. */
 #include "kernel/raft/parts.h"
 
 /* An installed snapshot is no longer in reception, and is acknowledged only once the log's new base
@@ -22,7 +22,7 @@ static struct octo_snapshot_progress progress_of(const struct octo_raft *raft, o
 void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step)
 {
     const struct octo_snapshot_progress progress = progress_of(raft, step->now);
-    const uint64_t room_end = progress.offset + progress.room; /* rises with what is written */
+    const uint64_t room_end = progress.offset + progress.room; /* rises as chunks are written */
     struct octo_message response = {
         .type = OCTO_MESSAGE_CHUNK_RESPONSE,
         .term = octo_raft_term(raft),
@@ -41,7 +41,8 @@ void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step)
     raft->snapshot_acked = room_end;
 }
 
-/* What has not come, though later bytes have, or an answer that was asked for later. */
+/* Detects lost chunks. A chunk is lost if later bytes have arrived, or if the response to a later
+ * heartbeat round does not cover it. */
 static void losses_look(const struct octo_raft *raft, struct octo_step *step,
                         struct octo_peer_snapshot *snapshot, uint64_t ahead)
 {
@@ -50,7 +51,7 @@ static void losses_look(const struct octo_raft *raft, struct octo_step *step,
     snapshot->again = octo_max_u64(snapshot->again, snapshot->offset);
     if (ahead > snapshot->offset) {
         if (snapshot->offset < snapshot->again_end && snapshot->told_round <= snapshot->again_round)
-            return; /* it is on its way again */
+            return; /* it has already been resent */
         snapshot->again = snapshot->offset;
         snapshot->again_end = ahead;
         snapshot->again_round = raft->round;
@@ -70,7 +71,7 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
         return OCTO_ERR_OK;
     if (response->index > octo_raft_log(raft)->last)
-        return OCTO_ERR_RANGE; /* whoever sent it: what is committed is in our log */
+        return OCTO_ERR_RANGE; /* every leader's snapshot is committed, so our log has it */
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
     struct octo_peer_snapshot *snapshot = &peer->snapshot;
 
@@ -84,7 +85,7 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
     if (snapshot->told &&
         octo_raft_snapshot_overtaken(snapshot, response->round, present ? response->offset : 0))
         return OCTO_ERR_OK;
-    if (here && !present) /* it has a part of another one, and that is to be had here, too */
+    if (here && !present) /* it has part of another snapshot, which this node also has */
         *snapshot = (struct octo_peer_snapshot){.index = response->index};
     const uint64_t offset = here ? response->offset : 0;
     /* The transfer may have begun with snapshot requests. A follower that has got the file by those

@@ -1,17 +1,20 @@
-/* Log time: what a leader stamps entries with, so that every replica reads the same clock.
+/* Log time: the timestamp that a leader gives to entries, so that all replicas see the same clock.
  *
- *     elected ──> a majority has answered a confirm round, and said what its clocks show ──> runs
+ *     elected ──> a majority has answered a confirm round with its wall clocks ──> log time runs
  *
- * Nobody's wall clock is believed alone: log time begins at the later of the last entry's and of
- * the highest time that a majority of clocks has reached, and goes on with the leader's own
- * monotonic clock. Later answers can only move it forward: at once while the lead is young, slowly
- * then, since a clock that was set back, or one that nobody heard, must not end locks early that
- * this leader has given. What a peer's clock shows by now is what it showed when it answered and
- * what has passed since the answer came: less than the truth, never more.
- */
+ * No single wall clock is trusted. Log time starts at the later of the last entry's time and the
+ * highest time that a majority of clocks has reached. It then advances with the leader's monotonic
+ * clock.
+ *
+ * Later responses can only move it forward: at once during the first election timeout, and slowly
+ * afterwards. A clock that was set back, or one that had not been heard, must not expire this
+ * leader's locks early.
+ *
+ * A peer's current time is estimated as its reported time plus the time since the response arrived.
+ * That estimate is never too high. */
 #include "kernel/raft/parts.h"
 
-/* Where log time is behind, it gains one part in so many. Clocks that drift stay within that. */
+/* When log time is behind, it gains one part in CATCH_UP. That is enough for normal clock drift. */
 #define CATCH_UP 1000u
 
 #define DOUBTS_MAX 2u /* On a slow network every answer is late. */
@@ -28,7 +31,7 @@ octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now)
     return octo_min_u64(raft->clock.time + (now - raft->clock.at), OCTO_WIRE_NUMBER_MAX);
 }
 
-/* The highest time that a majority of clocks has reached, as far as this leader knows; 0: none. */
+/* Returns the highest time that a majority of clocks is known to have reached, or 0. */
 static octo_time_ns majority_time(const struct octo_raft *raft, const struct octo_step *step)
 {
     octo_time_ns walls[OCTO_NODES_MAX] = {0};
@@ -71,14 +74,14 @@ void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)
     if (raft->role != OCTO_ROLE_LEADER || raft->confirmed == 0 || step->wall == 0)
         return;
     if (!raft->clock.runs && octo_raft_outdated(raft) != 0)
-        return; /* entries stay without a time until all can read it */
+        return; /* entries get no time until all members can read it */
     const octo_time_ns present =
         raft->clock.runs ? octo_raft_time(raft, step->now) : octo_log_time(log, log->last);
     octo_time_ns time = octo_max_u64(present, majority_time(raft, step));
     if (raft->clock.runs && step->now - raft->clock.since >= raft->config->election_timeout_ns)
         time = octo_min_u64(time, present + (step->now - raft->clock.at) / CATCH_UP);
     if (time == 0)
-        return; /* most hosts have no wall clock: this is not the time to begin with one */
+        return; /* a majority has no wall clock, so log time does not start */
     raft->clock.since = raft->clock.runs ? raft->clock.since : step->now;
     raft->clock.runs = true;
     raft->clock.time = time;

@@ -1,4 +1,4 @@
-/* The commit index: counted by the leader, told to followers, never going back. */
+/* The commit index. The leader computes it and sends it to the followers. It never falls. */
 #include "kernel/raft/parts.h"
 
 void octo_raft_commit_raise(struct octo_raft *raft, struct octo_step *step, octo_index commit)
@@ -16,20 +16,20 @@ void octo_raft_commit_raise(struct octo_raft *raft, struct octo_step *step, octo
     octo_wal_committed(raft->wal, commit);
 }
 
-/* Whether there is one voter alone, in either half of a joint state. */
+/* Returns true if there is only one voter, in either half of a joint configuration. */
 static bool single(const struct octo_members *members)
 {
     return (members->voters & (members->voters - 1)) == 0 ||
            (members->outgoing != 0 && (members->outgoing & (members->outgoing - 1)) == 0);
 }
 
-/* What can be committed: the highest index that a majority has made durable, or that every voter
- * has stored, this node with what its own disk has (B12).
+/* Returns the highest index that a majority has made durable, or that every voter has stored. The
+ * leader counts only the entries on its own disk.
  *
- * What is stored and not marked yet a node may lose without notice, if its disk loses it. As many
- * nodes as that may happen to are fewer than a majority; all others have the entry, and whoever
- * lacks it gets none of their votes. That takes a sync less. A single node has nobody to remember
- * for it. */
+ * A disk fault can silently lose entries that are stored but not yet covered by a commit marker.
+ * Only a minority may suffer that. All other nodes have the entry, and vote for no candidate that
+ * lacks it. The second rule therefore saves a sync. It does not apply to a single voter, because no
+ * other node would have the entry. */
 static octo_index safe_match(const struct octo_raft *raft)
 {
     const uint32_t voting = octo_members_voting(&raft->members);
@@ -55,8 +55,8 @@ void octo_raft_commit_count(struct octo_raft *raft, struct octo_step *step)
 
     if (match <= raft->commit)
         return;
-    /* By counting, only entries of its own term are committed; earlier ones with them (section
-     * 5.4.2, figure 8, B1). */
+    /* A leader commits only entries of its own term by counting replicas. Earlier entries commit
+     * with them (section 5.4.2, figure 8). */
     if (octo_log_term(octo_raft_log(raft), match) != octo_raft_term(raft)) {
         octo_step_probe(step, OCTO_MARK_COMMIT_WAITED_TERM);
         return;

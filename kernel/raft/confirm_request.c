@@ -1,14 +1,14 @@
-/* CONFIRM_REQUEST: does a majority still follow this leader? (thesis 6.4, read index)
+/* CONFIRM_REQUEST: checks that a majority still follows this leader (thesis 6.4, read index).
  *
- *     round n begins ──> every peer, whatever else it is being sent ──> a majority has answered n
- * or a later one: confirmed
+ * The leader sends round n to every peer, whatever its replication mode. The round is confirmed
+ * when a majority has answered it or a later one.
  *
- * Who is answered by a majority in its own term led when the round began: nobody can have been
- * elected in a higher term by then, so all that was committed until then is in its log. One round
- * is under way at a time; what is asked for meanwhile shares the next one. A round that is not
- * answered is followed by another at the heartbeat, with a number of its own, so that no late
- * answer speaks for a question that came after it (E2).
- */
+ * If a majority answers in the leader's term, no leader of a higher term existed when the round
+ * began, so this leader's log holds all entries committed by then.
+ *
+ * One round is in progress at a time, and requests that arrive meanwhile share the next one. An
+ * unanswered round is replaced at the next heartbeat. The new round has its own number, so a late
+ * response never confirms a request that came after it. */
 #include "kernel/raft/parts.h"
 
 uint64_t octo_raft_confirm(struct octo_raft *raft)
@@ -28,7 +28,7 @@ void octo_raft_confirm_reset(struct octo_raft *raft)
     raft->confirm_round = 0;
     raft->confirmed = 0;
     raft->confirm_lost = false;
-    raft->confirm_due = true; /* a new leader asks at once: what it learns of its peers it needs */
+    raft->confirm_due = true; /* a new leader needs its peers' reports at once */
 }
 
 static void round_begin(struct octo_raft *raft, struct octo_step *step)
@@ -42,7 +42,7 @@ static void round_begin(struct octo_raft *raft, struct octo_step *step)
     raft->confirm_lost = false;
     message.confirm_request.round = raft->confirm_round;
     octo_raft_broadcast(raft, step, &message, octo_raft_others(raft));
-    octo_raft_confirm_count(raft, step); /* the only voter has its majority */
+    octo_raft_confirm_count(raft, step); /* a single voter is its own majority */
 }
 
 void octo_raft_confirm_begin(struct octo_raft *raft, struct octo_step *step)
@@ -60,7 +60,7 @@ void octo_raft_confirm_heartbeat(struct octo_raft *raft, const struct octo_step 
 
     raft->confirm_lost =
         under_way && step->now - raft->confirm_at >= raft->config->heartbeat_ns / 2;
-    /* A peer that is back has something to tell. */
+    /* A peer that responds but has not reported in this term needs a confirm round. */
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         struct octo_peer *peer = &raft->peers[i];
         if (!peer->heard || peer->told.formats != 0)
@@ -76,18 +76,18 @@ enum octo_err octo_raft_confirm_request(struct octo_raft *raft, struct octo_step
 {
     const uint64_t round = message->confirm_request.round;
 
-    /* Its sender learns our term and steps down. Were the round named, too, who has been elected
-     * anew meanwhile would take it for one of this term. */
+    /* The sender learns our term and steps down. The response omits the round, because a sender
+     * that has since been re-elected would take it for a round of this term. */
     if (message->term < octo_raft_term(raft)) {
         if (octo_wal_vote_saved(raft->wal))
             octo_raft_confirm_answer(raft, step, message->from, 0);
         return OCTO_ERR_OK;
     }
     if (raft->leader != 0 && raft->leader != message->from)
-        return OCTO_ERR_MALFORMED; /* a second leader in this term: no correct node is */
-    /* What keeps a follower from standing for election, and from helping others to, are heartbeats:
-     * a leader that sends none wants to be replaced. Who asks for votes already goes on with that.
-     */
+        return OCTO_ERR_MALFORMED; /* a second leader in this term breaks the protocol */
+    /* Only heartbeats keep a follower from campaigning or from supporting other candidates: a
+     * leader that sends none wants to be replaced. A pre-candidate therefore continues its
+     * campaign. */
     if (raft->role == OCTO_ROLE_PRE_CANDIDATE) {
         if (octo_wal_vote_saved(raft->wal))
             octo_raft_confirm_answer(raft, step, message->from, round);
@@ -95,6 +95,6 @@ enum octo_err octo_raft_confirm_request(struct octo_raft *raft, struct octo_step
     }
     octo_raft_follow(raft, step, message->from);
     raft->confirm_asked =
-        octo_max_u64(raft->confirm_asked, round); /* answered once this term is saved */
+        octo_max_u64(raft->confirm_asked, round); /* answered once this term is durable */
     return OCTO_ERR_OK;
 }

@@ -1,4 +1,4 @@
-/* CONFIRM_RESPONSE: yes, in this term; and what the leader may want to know of us. */
+/* CONFIRM_RESPONSE: confirms the leader of this term, and reports this node's state to it. */
 #include "kernel/raft/parts.h"
 
 static uint32_t own_formats(const struct octo_config *config)
@@ -59,8 +59,9 @@ void octo_raft_confirm_answer_due(struct octo_raft *raft, struct octo_step *step
     raft->confirm_asked = 0;
 }
 
-/* The first release does not answer, and so cannot be told from a node that is away. It is reckoned
- * with only where it has begun the cluster, and until the log shows that a leader has heard all. */
+/* The first release does not answer confirm requests, so it looks like an unreachable node. We
+ * allow for it only if that release created the cluster, and only until the log shows that a leader
+ * has heard from all members. */
 uint32_t octo_raft_outdated(const struct octo_raft *raft)
 {
     const struct octo_log *log = octo_raft_log(raft);
@@ -113,15 +114,15 @@ enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_ste
     const struct octo_confirm_response *response = &message->confirm_response;
 
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
-        return OCTO_ERR_OK; /* it followed somebody before us */
+        return OCTO_ERR_OK; /* the response is for an earlier leader */
     if (response->round > raft->confirm_round)
-        return OCTO_ERR_RANGE; /* an answer to a question that was not asked */
+        return OCTO_ERR_RANGE; /* this round has not begun */
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     octo_raft_peer_heard(raft, step, message->from);
     raft->in_transit += response->round == 0;
     if (response->round <= peer->told.round)
-        return OCTO_ERR_OK; /* late, delivered twice, or to a question of an older term */
+        return OCTO_ERR_OK; /* late, duplicated, or for a request of an older term */
     peer->told = *response;
     peer->told_at = step->now;
     octo_raft_confirm_count(raft, step);

@@ -1,15 +1,15 @@
-/* Timers, and the way from follower to leader that votes and pre-votes share. */
+/* Timers, and the election steps that votes and pre-votes share. */
 #include "kernel/raft/parts.h"
 
-/* splitmix64 (Steele et al. 2014): one addition and one finalizer a draw. */
+/* splitmix64 (Steele et al. 2014): one addition and one finalizer per number. */
 static uint64_t random_draw(struct octo_raft *raft)
 {
     raft->random += 0x9e3779b97f4a7c15ull;
     return octo_mix(raft->random);
 }
 
-/* A node whose clock runs away stands for election again and again, before anybody can answer, and
- * keeps all others from doing so. After a few times in vain it waits twice as long each time. */
+/* A node with a fast clock campaigns again before any peer can answer, and so keeps all others from
+ * campaigning. After a few failed attempts, it therefore doubles its timeout each time. */
 #define IN_VAIN_USUAL 3u
 #define DOUBLINGS_MAX 6u
 
@@ -59,15 +59,14 @@ static void stand(struct octo_raft *raft, struct octo_step *step)
 
 static void election_timeout(struct octo_raft *raft, struct octo_step *step)
 {
-    /* A candidate whose own vote is not saved yet has asked nobody: a slow disk must not run up
-     * terms. Others campaign meanwhile. */
+    /* A candidate whose own vote is not durable yet has sent no requests. It waits, so that a slow
+     * disk does not inflate the term. Other nodes campaign meanwhile. */
     if (raft->role == OCTO_ROLE_CANDIDATE && raft->requests_unsent) {
         octo_raft_election_reset(raft, step);
         return;
     }
     struct octo_position floor;
-    if (octo_wal_floor(raft->wal,
-                       &floor)) { /* it could not lead: its log is not what it promised */
+    if (octo_wal_floor(raft->wal, &floor)) { /* it cannot lead: it has lost acknowledged entries */
         octo_raft_follow(raft, step, 0);
         octo_raft_election_reset(raft, step);
         octo_raft_fetch_ask(raft, step);
@@ -96,20 +95,21 @@ enum octo_err octo_raft_stand(struct octo_raft *raft, struct octo_step *step)
     octo_assert(raft->role != OCTO_ROLE_LEADER);
     if (!octo_raft_able(raft))
         return OCTO_ERR_CANNOT_LEAD;
-    /* Nor while others elect the next one, which they may do sooner than by a time-out. */
+    /* A recent leader also prevents it while other nodes elect the next one, which they may do
+     * before a timeout has passed. */
     if (raft->leader_heard != 0 &&
         step->now < raft->leader_heard + raft->config->election_timeout_ns)
         return OCTO_ERR_NOT_LEADER;
     if (raft->role == OCTO_ROLE_CANDIDATE)
-        return OCTO_ERR_OK; /* it does */
+        return OCTO_ERR_OK; /* it is already campaigning */
     octo_step_probe(step, OCTO_MARK_CAMPAIGN_ASKED);
     raft->cause = OCTO_CAUSE_ASKED;
     stand(raft, step);
     return OCTO_ERR_OK;
 }
 
-/* A leader that hears no majority may have been replaced without knowing it, and keeps its clients
- * waiting for nothing (thesis 6.2). */
+/* A leader that hears no majority may have been replaced without knowing it. It steps down so that
+ * its clients do not wait in vain (thesis 6.2). */
 static void quorum_timeout(struct octo_raft *raft, struct octo_step *step)
 {
     const uint32_t self = octo_raft_bit(raft->slot);
@@ -156,7 +156,7 @@ void octo_raft_campaign(struct octo_raft *raft, struct octo_step *step)
     octo_raft_vote_set(raft, step, octo_raft_term(raft) + 1, self);
     octo_raft_role_set(raft, step, OCTO_ROLE_CANDIDATE, 0);
     raft->grants = 0;
-    raft->requests_unsent = true; /* until the vote is saved (K3) */
+    raft->requests_unsent = true; /* until the vote is durable (K3) */
     raft->handed = false;
     octo_raft_election_reset(raft, step);
 }
@@ -167,7 +167,7 @@ void octo_raft_requests_send(struct octo_raft *raft, struct octo_step *step,
     const struct octo_log *log = octo_raft_log(raft);
     struct octo_message message = {.type = type, .term = term};
 
-    /* The term of the last entry, not the candidate's (A9). */
+    /* The request carries the term of the last entry, not the candidate's current term. */
     if (type == OCTO_MESSAGE_VOTE_REQUEST) {
         message.vote_request.last_index = log->last;
         message.vote_request.last_term = octo_log_term(log, log->last);
@@ -234,7 +234,7 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     octo_wal_behind(raft->wal, false);
     raft->led = octo_raft_term(raft);
     raft->asked_by = 0;
-    raft->active_before = raft->grants; /* who has voted was heard */
+    raft->active_before = raft->grants; /* a node that voted counts as heard */
     raft->active = 0;
     raft->term_first = log->last + 1;
     raft->pile.held = 0;

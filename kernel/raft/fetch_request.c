@@ -1,6 +1,6 @@
-/* FETCH_REQUEST: a node that lost entries which it had acknowledged asks everyone for them, leader
- * or not (Protocol-Aware Recovery, FAST '18). That a peer does not have them is never evidence: it
- * says nothing then. */
+/* FETCH_REQUEST: a node that has lost acknowledged entries asks all peers for them, not only the
+ * leader (Protocol-Aware Recovery, FAST '18). A peer that lacks them does not respond, because
+ * their absence there proves nothing. */
 #include "kernel/raft/parts.h"
 
 void octo_raft_fetch_ask(struct octo_raft *raft, struct octo_step *step)
@@ -9,7 +9,7 @@ void octo_raft_fetch_ask(struct octo_raft *raft, struct octo_step *step)
     struct octo_message message = {.type = OCTO_MESSAGE_FETCH_REQUEST,
                                    .term = octo_raft_term(raft)};
 
-    octo_wal_fetched_drop(raft->wal); /* from the start: another peer may answer this time */
+    octo_wal_fetched_drop(raft->wal); /* start over: another peer may answer this time */
     message.fetch_request.index = log->last + 1;
     message.fetch_request.chain = octo_log_chain(log, log->last);
     octo_raft_broadcast(raft, step, &message, octo_raft_others(raft));

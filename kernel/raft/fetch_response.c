@@ -1,8 +1,9 @@
-/* FETCH_RESPONSE: lost entries from a peer. They count when all of them are here and their chain is
- * the one that was acknowledged; a leader's word comes before (wal.h, octo_wal_fetched). */
+/* FETCH_RESPONSE: a peer returns lost entries. They take effect once all have arrived and their
+ * chain matches the acknowledged one. A leader's entries take precedence (octo_wal_fetched in
+ * wal.h). */
 #include "kernel/raft/parts.h"
 
-/* Asks the same peer for what follows. */
+/* Asks the same peer for the next entries. */
 static void ask_on(struct octo_raft *raft, struct octo_step *step, octo_node_id peer)
 {
     const struct octo_log *log = octo_raft_log(raft);
@@ -14,7 +15,7 @@ static void ask_on(struct octo_raft *raft, struct octo_step *step, octo_node_id 
     octo_raft_reply(raft, step, &message, peer);
 }
 
-/* The lost entries are back: they are ours again, and are written like any others. */
+/* The lost entries are back in the log, and are written like any others. */
 static void recovered(struct octo_raft *raft, struct octo_step *step, octo_index first)
 {
     const struct octo_log *log = octo_raft_log(raft);
@@ -31,7 +32,8 @@ enum octo_err octo_raft_fetch_response(struct octo_raft *raft, struct octo_step 
     struct octo_position floor;
     uint32_t at = 0;
 
-    /* Only while it lacks them, no leader gives them, and the answer goes on where the log ends. */
+    /* Use the response only if entries are still missing, no leader is there to send them, and it
+     * continues from the end of the log. */
     if (!octo_wal_floor(raft->wal, &floor) || raft->leader != 0 ||
         message->fetch_response.prev_index != log->last ||
         message->fetch_response.prev_term != octo_log_term(log, log->last))

@@ -1,25 +1,28 @@
-/* LEASE_REQUEST and LEASE_RESPONSE: a majority promises to elect nobody else for a while, and the
- * leader answers reads meanwhile without asking it (thesis 6.4.1).
+/* LEASE_REQUEST and LEASE_RESPONSE: a majority promises not to elect another node for a while.
+ * During that time the leader answers reads without a confirm round (thesis 6.4.1).
  *
- *     leader, at its clock's s   ──LEASE_REQUEST──>   follower: no vote for `promise` from now on
- *     reads until s + promise - what clocks may gain  <──LEASE_RESPONSE──
+ *     leader, at its time s            ──LEASE_REQUEST──>   follower: no vote for `promise`
+ *     reads until s + promise - drift  <──LEASE_RESPONSE──
  *
- * The promise runs from the answer, the lease from the question, so only the rates of the two
- * clocks matter. lease_drift_ppm bounds them, and is not believed blindly: each answer shows the
- * follower's clock. What that clock has gained on ours since an older answer, at most, is taken off
- * the lease; if it has gained or lost more than two clocks within the bound can, this follower does
- * not count. Whoever has not answered for the length of a promise does not count yet.
+ * The promise starts at the response and the lease at the request, so only the rates of the two
+ * clocks matter. lease_drift_ppm bounds those rates, and the leader checks that bound, because each
+ * response carries the follower's clock:
  *
- * The promise binds whoever gives it (octo_raft_lease_binds): real vote requests are refused and
- * their term is not taken over; a node that boots does not know what it has promised, and is bound
- * by it all the same. An election that the leader itself has asked for goes ahead: the lease ends
- * before, for this term, since nobody knows when that request arrives.
- */
+ * - The lease is shortened by the most that this clock can have gained on ours since an older
+ *   response.
+ * - A follower does not count if its clock has gained or lost more than the bound allows.
+ * - A follower does not count until its responses span the length of a promise.
+ *
+ * A node that has promised (octo_raft_lease_binds) refuses real vote requests, and does not adopt
+ * their term. A node that boots does not know what it has promised, so it assumes a promise.
+ *
+ * An election for a leadership transfer goes ahead. The leader first ends its lease for the rest of
+ * the term, because TIMEOUT_NOW may arrive at any later time. */
 #include "kernel/raft/parts.h"
 
 #define PPM 1000000u
 
-/* Rates are measured over as many promises, and up to twice as many. */
+/* Clock rates are measured over WINDOW to 2 * WINDOW promise lengths. */
 #define WINDOW 4u
 
 static bool leases(const struct octo_raft *raft)
@@ -27,7 +30,7 @@ static bool leases(const struct octo_raft *raft)
     return raft->config->lease_drift_ppm != 0;
 }
 
-/* What one part in a million of `time` is, so many times: rounded up. */
+/* Returns `ppm` millionths of `time`, rounded up. */
 static octo_time_ns parts(octo_time_ns time, uint64_t ppm)
 {
     return time / PPM * ppm + (time % PPM * ppm + PPM - 1) / PPM;
@@ -80,8 +83,8 @@ void octo_raft_lease_ask(struct octo_raft *raft, struct octo_step *step)
     octo_raft_broadcast(raft, step, &message, octo_raft_others(raft));
 }
 
-/* Whether two clocks within the bound can show so much while ours, which has shown between `least`
- * and `most`, is one of them. */
+/* Returns true if the drift bound allows the peer's clock to advance by `shown` while ours advances
+ * by between `least` and `most`. */
 static bool plausible(const struct octo_raft *raft, octo_time_ns shown, octo_time_ns least,
                       octo_time_ns most)
 {
@@ -91,7 +94,7 @@ static bool plausible(const struct octo_raft *raft, octo_time_ns shown, octo_tim
            least <= shown + parts(least + shown, drift);
 }
 
-/* How long the lease lasts that a promise gives, from the question on; 0: it gives none. */
+/* Returns the length of the lease that a promise gives, counted from the request, or 0. */
 static octo_time_ns worth(const struct octo_raft *raft, octo_time_ns promise, octo_time_ns shown,
                           octo_time_ns least)
 {
@@ -109,9 +112,9 @@ enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step 
     struct octo_lease *lease = &raft->lease;
 
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
-        return OCTO_ERR_OK; /* it promised that to somebody before us */
+        return OCTO_ERR_OK; /* the promise was to an earlier leader */
     if (response->round > lease->round)
-        return OCTO_ERR_RANGE; /* an answer to a question that was not asked */
+        return OCTO_ERR_RANGE; /* this round has not begun */
     struct octo_lease_peer *peer = &lease->peers[octo_slot(message->from) - 1];
     if (response->round + OCTO_LEASE_ROUNDS <= lease->round || response->round <= peer->round)
         return OCTO_ERR_OK; /* too old, or delivered twice */
@@ -146,7 +149,7 @@ enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step 
 enum octo_err octo_raft_lease_request(struct octo_raft *raft, struct octo_step *step,
                                       const struct octo_message *message)
 {
-    /* It is answered by no node that has not to keep what it would promise. */
+    /* A node responds only if it is bound to keep the promise. */
     if (!leases(raft) || message->term < octo_raft_term(raft) || !octo_wal_vote_saved(raft->wal))
         return OCTO_ERR_OK;
     const enum octo_err err = octo_raft_leader_hear(raft, step, message->from, 0);

@@ -39,7 +39,7 @@ void octo_raft_log_end_answer(struct octo_raft *raft, struct octo_step *step,
 {
     const struct octo_log *log = octo_raft_log(raft);
 
-    /* Only an entry of this term is ahead of all that the follower may have found again. */
+    /* Only an entry of this term is ahead of every entry that the follower may have recovered. */
     if (raft->role != OCTO_ROLE_LEADER || log->last < raft->term_first)
         return;
     const struct octo_position end = octo_log_position(log, log->last);
@@ -58,7 +58,7 @@ enum octo_err octo_raft_log_end(struct octo_raft *raft, struct octo_step *step,
 
     if (end->last_term > message->term || end->last_index >= OCTO_FLOOR_UNKNOWN)
         return OCTO_ERR_RANGE;
-    /* An answer to an earlier incarnation may be older than what that one acknowledged. */
+    /* A response to an earlier incarnation may predate that incarnation's acknowledgements. */
     if (!needs_bound(raft) || message->term != octo_raft_term(raft) ||
         message->from != raft->leader || end->number != raft->log_end_number)
         return OCTO_ERR_OK;

@@ -1,10 +1,9 @@
-/* Whose votes count: the members of the newest MEMBERS entry in the log, committed or not (section
- * 6); if there is none above what is applied, those of the state.
+/* Membership. Quorums use the newest MEMBERS entry in the log, committed or not (section 6). If
+ * there is none above the applied index, they use the applied membership.
  *
- * Nothing is remembered of entries that are gone. After every event the log is looked at: where it
- * has grown, the new entries are; where it was truncated or replaced by a snapshot, all that are
- * not applied.
- */
+ * No state is kept for entries that are gone. The log is checked after every event. If it has
+ * grown, the new entries are scanned. If it was truncated or replaced by a snapshot, all unapplied
+ * entries are scanned again. */
 #include "kernel/raft/parts.h"
 
 /* ---- Of the log ------------------------------------------------------------------------------ */
@@ -15,7 +14,7 @@ void octo_raft_members_start(struct octo_raft *raft, const struct octo_members *
     raft->members_seen = (struct octo_position){.index = OCTO_NEVER};
 }
 
-/* Nothing that the one before had, told or promised counts for who is new in a slot. */
+/* A node that takes over a slot inherits no progress, reports or promises from the previous one. */
 static void newcomers_meet(struct octo_raft *raft, struct octo_step *step)
 {
     for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++) {
@@ -31,7 +30,8 @@ static void newcomers_meet(struct octo_raft *raft, struct octo_step *step)
     }
 }
 
-/* A new leader may come to apply members that were neither its state's nor are its log's. */
+/* A new leader may apply a membership that is neither its previously applied one nor the latest in
+ * its log. */
 void octo_raft_members_settle(struct octo_raft *raft, struct octo_step *step,
                               const struct octo_members *members)
 {
@@ -58,14 +58,14 @@ bool octo_raft_members_fit(const struct octo_raft *raft, const struct octo_entry
             members.used >> octo_config_slots(raft->config) <= 1);
 }
 
-/* A node that joins reads in the log of the one that had its slot before: that one's vote is not
- * its own. */
+/* A joining node finds the previous owner of its slot in the log. It must not take that node's vote
+ * for its own. */
 static bool voter(const struct octo_raft *raft, const struct octo_members *members)
 {
     return (octo_members_voting(members) & octo_members_find(members, raft->config->node_id)) != 0;
 }
 
-/* Takes up what the entries after `from` bring, up to `last`. */
+/* Adopts the memberships in the entries after `from`, up to `last`. */
 static void members_take(struct octo_raft *raft, octo_index from, octo_index last)
 {
     const struct octo_log *log = octo_raft_log(raft);
@@ -81,8 +81,8 @@ static void members_take(struct octo_raft *raft, octo_index from, octo_index las
     }
 }
 
-/* A leader goes on under other rules: what has been reached by them counts at once (B27), and who
- * is new has all the time that there is to be heard. */
+/* Adjusts a leader to a new membership. Quorums are recounted at once, and the timers restart so
+ * that new members have a full timeout to respond. */
 static void lead_adjust(struct octo_raft *raft, struct octo_step *step)
 {
     raft->active_before |= raft->active;
@@ -93,7 +93,7 @@ static void lead_adjust(struct octo_raft *raft, struct octo_step *step)
     octo_raft_confirm_count(raft, step);
 }
 
-/* The log has changed: it has `grown`, or what was seen of it is not there any more. */
+/* Handles a change of the log: it has either `grown`, or lost entries that were already scanned. */
 __attribute__((noinline)) static void members_follow(struct octo_raft *raft, struct octo_step *step,
                                                      bool grown)
 {
@@ -171,8 +171,8 @@ bool octo_raft_must_lead(const struct octo_raft *raft)
            octo_members_majority(&raft->members, octo_raft_bit(raft->slot));
 }
 
-/* Whom the newest entry removes may be the only one to have it: nobody with a shorter log gets its
- * vote, so it has to stand itself as long as it does not know that the entry is committed (thesis
+/* A node that the newest entry removes may be the only one that has this entry, and it votes for no
+ * shorter log. It must therefore campaign itself until it knows that the entry is committed (thesis
  * 4.2.2). */
 bool octo_raft_votes(const struct octo_raft *raft)
 {
@@ -198,7 +198,8 @@ static bool shut_out(const struct octo_raft *raft, octo_node_id id)
            octo_raft_noops_piled(raft);
 }
 
-/* All else is taken from anybody: a node that is behind does not know who leads by now. */
+/* All other messages are accepted from any node, because a lagging node may not know the current
+ * leader as a member. */
 bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message *message)
 {
     const uint32_t type = 1u << message->type;

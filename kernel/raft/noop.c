@@ -19,8 +19,8 @@
  */
 #include "kernel/raft/parts.h"
 
-/* So many no-ops in a row are a pile. Ordinary elections leave far fewer, and the number does not
- * depend on the size of a log unless that reserves fewer slots. */
+/* This many consecutive no-ops are a pile. Ordinary elections leave far fewer. The number does not
+ * depend on the size of the log, unless the log reserves fewer slots. */
 #define PILE_ENTRIES 16u
 
 bool octo_raft_noop_append(struct octo_raft *raft, struct octo_step *step)

@@ -1,7 +1,6 @@
-/* PRE_VOTE_REQUEST and PRE_VOTE_RESPONSE: would you vote for me? (thesis 9.6)
+/* PRE_VOTE_REQUEST and PRE_VOTE_RESPONSE: a node asks whether it would get votes (thesis 9.6).
  *
- * A question changes nothing at either end but the asker's role: no term and no vote.
- */
+ * A request changes only its sender's role. It changes no term and no vote on either node. */
 #include "kernel/raft/parts.h"
 
 void octo_raft_pre_campaign(struct octo_raft *raft, struct octo_step *step)
@@ -19,12 +18,11 @@ void octo_raft_pre_campaign(struct octo_raft *raft, struct octo_step *step)
     octo_raft_requests_send(raft, step, OCTO_MESSAGE_PRE_VOTE_REQUEST, term);
 }
 
-/* Leader stickiness (thesis 4.2.3): who has heard from a live leader within the least election
- * timeout does not help to replace it. For pre-votes only, unless it has promised more (lease.c). A
- * real vote request follows upon a majority of pre-votes, so a majority has missed the leader
- * already; refusing it then would leave its sender in a term that nobody else joins, until the
- * leader hears of that term and falls anyway.
- */
+/* Leader stickiness (thesis 4.2.3): a node that has heard from a leader within the minimum election
+ * timeout does not help to replace it. This applies only to pre-votes, unless the node has granted
+ * a lease (lease.c). A real vote request follows a majority of pre-votes, so a majority has already
+ * missed the leader. Refusing it would leave the candidate alone in its term, until the leader
+ * learns of that term and steps down anyway. */
 bool octo_raft_leader_alive(const struct octo_raft *raft, const struct octo_step *step)
 {
     if (raft->role == OCTO_ROLE_LEADER)
@@ -48,7 +46,8 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
         octo_raft_election_awaited(raft, step, message->from);
     if (!octo_raft_candidate_current(raft, request->last_term, request->last_index))
         octo_raft_blocks(raft, octo_raft_leader_alive(raft, step));
-    /* A refusal carries our own term: an asker behind it must learn of it, or never win (A21). */
+    /* A refusal carries our own term. A sender with a lower term must learn it, or it can never
+     * win. */
     struct octo_message response = {
         .type = OCTO_MESSAGE_PRE_VOTE_RESPONSE,
         .term = granted ? message->term : term,
@@ -57,9 +56,9 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
     octo_raft_reply(raft, step, &response, message->from);
 }
 
-/* Who has led this term has its longest log, and has been silent for a time-out before it asks. If
- * it is refused, that time is not over for the other one: its own clock runs away. It would ask
- * again and again, and so be the first when the time is over, each time. */
+/* This term's former leader has the longest log, and is silent for a timeout before it asks for
+ * pre-votes. A refusal means that this timeout has not passed for the peer, so our clock is fast.
+ * Without a backoff, this node would keep asking, and always be first when the peers time out. */
 static void refusal_count(struct octo_raft *raft, octo_term term)
 {
     if (raft->too_soon || term == 0 || term != raft->led || term != octo_raft_term(raft))
@@ -79,7 +78,7 @@ void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
         return;
     }
     if (raft->role != OCTO_ROLE_PRE_CANDIDATE)
-        return; /* the question is settled; this is no vote (A6) */
+        return; /* the pre-vote is over, and this is not a real vote */
     if (granted && message->term != term + 1) {
         octo_step_probe(step, OCTO_MARK_STALE_MESSAGE);
         return;

@@ -1,4 +1,4 @@
-/* Roles, terms, and the way of a message to its handler. */
+/* Roles, terms, and message dispatch. */
 #include "kernel/raft/parts.h"
 
 size_t octo_raft_bytes(const struct octo_config *config)
@@ -31,8 +31,9 @@ void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t se
     raft->durable = octo_wal_durable(raft->wal);
     raft->stored = octo_wal_stored(raft->wal);
     raft->commit = octo_raft_log(raft)->base.index;
-    /* Entries and term are saved side by side, so a crash may keep a term's entries and not the
-     * term. Nothing was promised in it; but a log is never ahead of its node's term. */
+    /* Entries and the term are saved concurrently, so a crash may keep a term's entries but lose
+     * the term. The node promised nothing in that term, but its log must never be ahead of its
+     * term. */
     const struct octo_log *log = octo_raft_log(raft);
     const octo_term last_term = octo_log_term(log, log->last);
     if (last_term > octo_raft_term(raft))
@@ -40,7 +41,7 @@ void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t se
     raft->applied = applied;
     octo_raft_members_start(raft, members);
     if (raft->config->lease_drift_ppm != 0)
-        raft->leader_heard = step->now; /* it may have promised a leader something before */
+        raft->leader_heard = step->now; /* it may have granted a lease before the restart */
     octo_raft_read_start(raft);
     raft->log_end_number = octo_mix(raft->random ^ step->now);
     octo_raft_follow(raft, step, 0);
@@ -54,7 +55,7 @@ void octo_raft_halt(struct octo_raft *raft, struct octo_step *step)
 octo_index octo_raft_log_term_search(const struct octo_raft *raft, octo_index index, octo_term term)
 {
     const struct octo_log *log = octo_raft_log(raft);
-    octo_index low = log->base.index; /* what is committed matches whoever leads */
+    octo_index low = log->base.index; /* committed entries match those of any leader */
     octo_index high = index;
 
     octo_assert(index <= log->last);
@@ -78,7 +79,7 @@ void octo_raft_role_set(struct octo_raft *raft, struct octo_step *step, enum oct
     const enum octo_role from = raft->role;
 
     octo_assert(from != OCTO_ROLE_HALTED);
-    if (leader != raft->leader) { /* what was verified was verified against the one before */
+    if (leader != raft->leader) { /* this state refers to the previous leader */
         raft->verified = 0;
         raft->acked = 0;
         raft->told = 0;
@@ -124,12 +125,13 @@ void octo_raft_follow(struct octo_raft *raft, struct octo_step *step, octo_node_
 {
     const bool was_follower = raft->role == OCTO_ROLE_FOLLOWER;
 
-    /* The vote stays: it was given in this term, whatever the role becomes (A1). */
+    /* The vote stays: it holds for the whole term, in any role. */
     octo_raft_role_set(raft, step, OCTO_ROLE_FOLLOWER, leader);
     raft->grants = 0;
     raft->requests_unsent = false;
-    /* A follower's clock runs on when somebody merely raises the term: only a leader's message or
-     * a granted vote resets it (section 5.2), or one that cannot win would keep all waiting. */
+    /* A higher term alone does not reset a follower's election timer. Only a leader's message or a
+     * granted vote does (section 5.2). Otherwise a candidate that cannot win would delay all
+     * others. */
     if (!was_follower)
         octo_raft_election_reset(raft, step);
 }
@@ -158,8 +160,8 @@ void octo_raft_broadcast(struct octo_raft *raft, struct octo_step *step,
     }
 }
 
-/* No correct node sends term 0 (before any election) except in refusing a pre-vote; nor one so high
- * that it could not have been reached by campaigning, or left none to campaign in. */
+/* Term 0 (before any election) is valid only in a pre-vote refusal and in fetch messages. A term is
+ * also invalid if it is too high to have been reached by elections, or leaves no higher terms. */
 static bool term_ok(const struct octo_message *message)
 {
     if (message->term == 0)
@@ -174,7 +176,7 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
 {
     if (!term_ok(message))
         return OCTO_ERR_RANGE;
-    if (octo_raft_disturbs(raft, message)) { /* its term is not taken over either */
+    if (octo_raft_disturbs(raft, message)) { /* its term is not adopted either */
         octo_step_probe(step, OCTO_MARK_NOT_A_MEMBER);
         return OCTO_ERR_OK;
     }
@@ -186,10 +188,10 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
     if (message->type == OCTO_MESSAGE_VOTE_REQUEST && octo_raft_lease_binds(raft, step) &&
         !(message->term == octo_raft_term(raft) && octo_wal_vote(raft->wal) == message->from)) {
         octo_step_probe(step, OCTO_MARK_VOTE_REFUSED_LEASE);
-        return OCTO_ERR_OK; /* nor is its term taken over: the lead would end by that */
+        return OCTO_ERR_OK; /* adopting its term would depose the leader */
     }
-    /* Pre-votes never raise the term by themselves (A22): their term is hypothetical. Nor does a
-     * node that asks for what it lost, or one that gives it. */
+    /* Pre-vote messages do not raise the term here, because their term is hypothetical. Fetch
+     * messages do not raise it either. */
     if (!termless) {
         if (message->term > octo_raft_term(raft))
             octo_raft_term_raise(raft, step, message->term);
@@ -288,7 +290,7 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
     octo_raft_members_follow(raft, step);
     octo_raft_learners_watch(raft, step);
     durable_look(raft, step);
-    if (octo_wal_vote_saved(raft->wal)) { /* K3: every promise is made in a saved term */
+    if (octo_wal_vote_saved(raft->wal)) { /* K3: promises are made only in a durable term */
         octo_raft_vote_requests_due(raft, step);
         octo_raft_vote_grant_due(raft, step);
         octo_raft_append_ack_due(raft, step);
@@ -370,12 +372,14 @@ enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
 void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
 {
     const uint64_t peers = octo_config_slots(config) - 1;
-    const uint64_t sends = OCTO_RAFT_SENDS_MAX * peers; /* a heartbeat only if none of these */
-    const uint64_t requests = 4 * peers; /* for votes, in two ways, or for a lease, and to confirm
-                                            the lead; and read indexes */
-    const uint64_t answers = 9; /* a refusal, a grant, an acknowledgement, one of a snapshot, one to
-                                   a confirm request; a standing, a TIMEOUT_NOW, a question for a
-                                   read index, and one for the end of the log */
+    /* a heartbeat is sent only instead of these */
+    const uint64_t sends = OCTO_RAFT_SENDS_MAX * peers;
+    /* For each peer: two kinds of vote request or a lease request, a confirm request, and a read
+     * index response. */
+    const uint64_t requests = 4 * peers;
+    /* A refusal, a vote, an append response, a snapshot response, a confirm response, a STANDING, a
+     * TIMEOUT_NOW, a read index request and a request for the end of the log. */
+    const uint64_t answers = 9;
     const uint64_t traces = 22; /* two each of TERM, ROLE, VOTE_RECEIVED, APPEND, CONFIRMED,
                                    MEMBERS; three of COMMIT; one each of TRUNCATE, DURABLE, READY;
                                    some to spare */

@@ -1,20 +1,20 @@
 /* READ_INDEX_REQUEST and READ_INDEX_RESPONSE: a follower answers reads from its own state (thesis
  * 6.4).
  *
- *     follower ──number──> leader: confirms that it leads ──number, read index──> follower: applies
- *     up to there, and answers all reads that came before it asked
+ * 1. The follower sends a numbered request.
+ * 2. The leader confirms its leadership, and returns the number and a read index.
+ * 3. The follower applies up to that index, and answers all reads that arrived before the request.
  *
- * If the follower and the leader are a majority, as in a cluster of three, the question itself is
- * the confirmation: both were in this term after the reads had come, so no later leader existed.
+ * If the follower and the leader are a majority, as in a cluster of three, the request itself is
+ * the confirmation: both were in this term after the reads arrived, so no later leader existed.
  *
- * One question is under way at a time, and is repeated with the same number until it is answered;
- * reads that come meanwhile share the next one. Numbers begin anywhere after each boot, so that an
- * answer to a former incarnation speaks for no read of this one (E2).
- */
+ * One request is pending at a time, and is resent with the same number until it is answered. Reads
+ * that arrive meanwhile share the next one. Numbers start at a random value after each boot, so
+ * that a response to an earlier incarnation confirms no read of this one. */
 #include "kernel/raft/parts.h"
 
-/* A leader that does not answer for an election time-out, since it is of a release that does not
- * know the question, is not asked for as many. */
+/* A leader that does not answer within an election timeout may run a release without this request.
+ * The follower then sends none for this many timeouts. */
 #define DEAF_FOR 10u
 
 void octo_raft_read_start(struct octo_raft *raft)
@@ -92,7 +92,7 @@ void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_mes
 
     if (message->term < octo_raft_term(raft) || raft->leader != message->from ||
         !under_way(asking) || response->number != asking->number)
-        return; /* late, delivered twice, or for a former incarnation */
+        return; /* late, duplicated, or for an earlier incarnation */
     asking->answered = asking->number;
     asking->index = response->index;
 }
@@ -112,13 +112,13 @@ void octo_raft_read_index_request(struct octo_raft *raft, struct octo_step *step
 {
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER ||
         raft->term_first > octo_raft_log(raft)->last)
-        return; /* it asks again, whoever leads then */
+        return; /* the follower retries with the leader at that time */
     const uint64_t number = message->read_index_request.number;
     const uint32_t slot = octo_slot(message->from);
     struct octo_asked *asked = &raft->asked[slot - 1];
 
-    /* Repeated, it goes on to wait for its round: where answers take longer than a heartbeat, it
-     * would else never be answered. */
+    /* A repeated request keeps waiting for its original round. Otherwise it would never be answered
+     * when a round takes longer than a heartbeat interval. */
     if ((raft->asked_by & octo_raft_bit(slot)) != 0 && asked->number == number)
         return;
     raft->asked_by |= octo_raft_bit(slot);
@@ -157,8 +157,8 @@ void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step)
 
 octo_index octo_raft_read_index(const struct octo_raft *raft)
 {
-    /* What earlier terms committed is in a new leader's log, but up to where it learns only when an
-     * entry of its own term is committed (section 8, E1). */
+    /* A new leader's log holds all entries that earlier terms committed, but it learns how far they
+     * reach only when an entry of its own term commits (section 8). */
     return octo_max_u64(raft->commit, raft->term_first);
 }
 

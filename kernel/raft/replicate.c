@@ -1,14 +1,13 @@
-/* APPEND_REQUEST at the leader: how far each follower is, and what it is sent next (section 5.3,
- * thesis 10.2.1 for the pipeline).
+/* APPEND_REQUEST at the leader: each follower's progress, and the next messages to send it (section
+ * 5.3; thesis 10.2.1 for the pipeline).
  *
  *     PROBE ─ entries taken ─> REPLICATE    match < next <= last + 1
  *       ^ next goes down           │
  *       └──────── refused ─────────┘
  *
- * From either to SNAPSHOT when the log no longer has the entry before next (snapshot_request.c),
- * and back to PROBE when that is installed. What memory has dropped since may still be in segments:
- * it is read back until `next` is in memory again.
- */
+ * Either mode changes to SNAPSHOT when the log no longer has the entry before `next`
+ * (snapshot_request.c), and back to PROBE once the snapshot is installed. Entries that have left
+ * memory may still be in segments. They are read back until `next` is in memory again. */
 #include "kernel/raft/parts.h"
 
 static octo_index *ring_of(const struct octo_raft *raft, const struct octo_peer *peer)
@@ -52,8 +51,8 @@ void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* Encodes the entries from `next` on, at most `count` of them and as many as fit, straight to where
- * the message has them: each byte is copied once. Returns how many there are. */
+/* Encodes as many entries from `next` on as fit, at most `count`, and returns their number. It
+ * writes directly into the message, so each byte is copied once. */
 uint32_t octo_raft_entries_encode(const struct octo_raft *raft, octo_index next, uint32_t count,
                                   uint8_t *out, uint32_t capacity, uint32_t *bytes)
 {
@@ -80,7 +79,7 @@ static bool next_in_memory(const struct octo_raft *raft, const struct octo_peer 
     return octo_log_has(octo_raft_log(raft), peer->next - 1);
 }
 
-/* octo_raft_entries_encode of entries that the log in memory has dropped: those that were read. */
+/* Like octo_raft_entries_encode, for entries that were read back from segments. */
 static uint32_t past_encode(const struct octo_raft *raft, octo_index next, uint32_t count,
                             uint8_t *out, uint32_t capacity, uint32_t *bytes)
 {
@@ -104,7 +103,8 @@ static octo_term term_before(const struct octo_raft *raft, const struct octo_pee
                                       : octo_wal_past_term(raft->wal, peer->next - 1);
 }
 
-/* Sends up to count entries from `next` on (none: a heartbeat) and returns how many those were. */
+/* Sends up to `count` entries from `next` on, or a heartbeat if it is 0. Returns the number
+ * sent. */
 static uint32_t append_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
                             uint32_t count)
 {
@@ -140,7 +140,7 @@ static uint32_t append_send(struct octo_raft *raft, struct octo_step *step, stru
     octo_step_send(step, message.to, out, size);
     peer->sent_at = step->now;
     peer->sent_commit = raft->commit;
-    peer->heartbeat_due = false; /* any append request is one */
+    peer->heartbeat_due = false; /* any append request serves as a heartbeat */
     return message.append_request.entry_count;
 }
 
@@ -164,8 +164,8 @@ static void window_free(const struct octo_raft *raft, struct octo_peer *peer)
     }
 }
 
-/* Whether the entry at next is here: in memory, or read back from a segment. Followers take turns
- * at reading back, so one that does not answer would only hold up the others. */
+/* Returns true if the entry at `next` is in memory or has been read back from a segment. Only one
+ * follower at a time is served by reading back, so an unresponsive one is skipped. */
 static bool next_ready(struct octo_raft *raft, struct octo_step *step, const struct octo_peer *peer)
 {
     if (next_in_memory(raft, peer))
@@ -192,7 +192,7 @@ static void entries_send(struct octo_raft *raft, struct octo_step *step, struct 
         if (!next_ready(raft, step, peer))
             return;
         const uint32_t count = append_send(raft, step, peer, raft->config->append_entries_max);
-        octo_assert(count > 0); /* a message has room for the longest command */
+        octo_assert(count > 0); /* the longest command fits in a message */
         peer->next += count;
         window_push(raft, peer, peer->next - 1);
     }
@@ -209,7 +209,7 @@ static void probe_send(struct octo_raft *raft, struct octo_step *step, struct oc
     peer->probe_last = peer->next - 1 + count;
 }
 
-/* A late grant can end a transfer whose chunks are all on their way. The follower may then have
+/* A late grant can end a transfer whose chunks are all in flight. The follower may then have
  * installed the kept snapshot without having said so yet, and needs no newer one. */
 static void snapshot_begin(const struct octo_raft *raft, const struct octo_step *step,
                            struct octo_peer *peer)
@@ -229,7 +229,7 @@ void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
     for (uint32_t others = octo_raft_others(raft); others != 0; others &= others - 1) {
         struct octo_peer *peer = &raft->peers[__builtin_ctz(others) - 1];
         if (peer->mode == OCTO_PEER_REPLICATE && peer->next > last && !peer->heartbeat_due)
-            continue; /* nearly always: it has been sent all */
+            continue; /* common case: all entries have been sent */
         if (peer->forgotten != 0) {
             octo_raft_rollback_tell(raft, step, peer);
             continue;
@@ -240,14 +240,14 @@ void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
             octo_raft_snapshot_send(raft, step, peer);
             continue;
         }
-        if (peer->mode == OCTO_PEER_SNAPSHOT) /* its log reaches ours by another way */
+        if (peer->mode == OCTO_PEER_SNAPSHOT) /* the log can serve it again */
             octo_raft_peer_snapshot_end(raft, peer, OCTO_PEER_PROBE);
         if (peer->mode == OCTO_PEER_REPLICATE)
             entries_send(raft, step, peer);
         else if (!peer->probe_sent && next_ready(raft, step, peer))
             probe_send(raft, step, peer);
-        /* At next - 1, not at match: were all messages of a full window lost, the refusal of this
-         * one says so, and nothing else would (L1). */
+        /* The heartbeat uses next - 1, not match. If all messages of a full window were lost, only
+         * its refusal would reveal that. */
         if (peer->heartbeat_due)
             append_send(raft, step, peer, 0);
     }
@@ -263,8 +263,8 @@ void octo_raft_heartbeat(struct octo_raft *raft, const struct octo_step *step)
     raft->heartbeat_at = step->now + interval;
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         struct octo_peer *peer = &raft->peers[i];
-        /* Not to one that was just sent entries and answers: the heartbeat could overtake them, and
-         * its refusal would stop the pipeline for nothing. */
+        /* Skip a responsive peer that was just sent entries. The heartbeat could overtake them, and
+         * its refusal would needlessly stop the pipeline. */
         peer->heartbeat_due = !peer->heard || step->now - peer->sent_at >= interval / 2;
         peer->heard = false;
     }
@@ -283,11 +283,11 @@ void octo_raft_peer_matched(struct octo_raft *raft, struct octo_peer *peer, octo
     peer->next = octo_max_u64(peer->next, peer->match + 1);
 }
 
-/* A grant says where the logs match, not that the entries were taken: a follower whose log is full
- * takes none and grants all the same. The window opens for one that has all that the probe brought.
- * Were it opened for the other, too, the messages that follow would be refused, the refusals would
- * call for probes, and the grants of those for more messages. It is probed again when it answers a
- * heartbeat that was sent after the probe (which may have been lost): once a round. */
+/* A grant says where the logs match, not that the entries were appended: a follower with a full log
+ * appends none and still grants. The window opens only if the follower has all entries of the
+ * probe. Otherwise the next messages would be refused, the refusals would cause probes, and their
+ * grants would cause more messages. Such a follower is probed again once per round, when it answers
+ * a heartbeat that was sent after the probe. That also covers a lost probe. */
 static void probe_granted(struct octo_peer *peer, const struct octo_append_response *grant)
 {
     if (grant->hint_index >= peer->probe_last)
@@ -317,11 +317,11 @@ void octo_raft_peer_refused(struct octo_raft *raft, struct octo_step *step, stru
                             const struct octo_append_response *refusal)
 {
     if (peer->mode == OCTO_PEER_SNAPSHOT)
-        return; /* of a message from before */
-    /* Stale: it matched there meanwhile, or the refused probe is not the present one. But a
-     * follower that lost what it had acknowledged is served below its match. (That match stays
-     * counted in what was committed: it votes by the position that it acknowledged, whether it
-     * still has the entries or not.) */
+        return; /* it refuses an earlier message */
+    /* A refusal is stale if the follower has since matched that index, or if it is not for the
+     * current probe. But a follower that has lost acknowledged entries is served below its match.
+     * Commits that counted that match stay safe, because the follower votes by the position that it
+     * acknowledged, even without the entries. */
     if (refusal->index <= peer->match && refusal->lost == 0)
         return;
     if (peer->mode == OCTO_PEER_PROBE && refusal->index != peer->next - 1)
@@ -329,7 +329,7 @@ void octo_raft_peer_refused(struct octo_raft *raft, struct octo_step *step, stru
     if (refusal->index <= peer->match)
         octo_step_probe(step, OCTO_MARK_SERVED_BELOW_MATCH);
     octo_step_probe(step, OCTO_MARK_PROBE_AFTER_REJECT);
-    /* No entry of ours above this one has a term as low as the follower's at its hint. */
+    /* All our entries above this index have a higher term than the follower's entry at its hint. */
     const octo_index hint =
         octo_raft_log_term_search(raft, refusal->hint_index, refusal->hint_term);
     const octo_index next = octo_min_u64(refusal->index, hint + 1);

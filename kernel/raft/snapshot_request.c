@@ -1,13 +1,13 @@
-/* SNAPSHOT_REQUEST: a leader sends the snapshot itself to a follower that wants entries which are
- * no longer in the log (section 7), a chunk of its file at a time. To one that can take more,
- * chunk_request.c. */
+/* SNAPSHOT_REQUEST: a leader sends its snapshot, one chunk at a time, to a follower that needs
+ * entries which are no longer in the log (section 7). chunk_request.c serves followers that accept
+ * several chunks at once. */
 #include "kernel/raft/parts.h"
 
 #define NEEDED_TIMEOUTS 4u /* A follower may be silent for this many election timeouts. */
 
 /* ---- The leader ------------------------------------------------------------------------------ */
 
-/* Sends a chunk; none: a heartbeat. */
+/* Sends a chunk, or a heartbeat if `chunk` is NULL. */
 static void request_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
                          const struct octo_snapshot_chunk *chunk)
 {
@@ -53,8 +53,8 @@ const struct octo_snapshot_chunk *octo_raft_snapshot_chunk(const struct octo_raf
     return chunk;
 }
 
-/* What it can take is not known before it has told of itself. The first release does not know the
- * question: who is heard, and has told nothing for an election time-out, is of it. */
+/* A peer's formats are unknown until it answers a confirm request. The first release never does, so
+ * a responsive peer that has not answered for an election timeout is assumed to run it. */
 static bool unknown(const struct octo_raft *raft, const struct octo_step *step,
                     const struct octo_peer *peer)
 {
@@ -62,7 +62,8 @@ static bool unknown(const struct octo_raft *raft, const struct octo_step *step,
            (peer->told_at == 0 || step->now - peer->told_at < raft->config->election_timeout_ns);
 }
 
-/* One chunk at a time: nothing is sent before the one before is written there. */
+/* Sends one chunk at a time: the next is sent only when the follower has written the previous
+ * one. */
 static void single_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
 {
     const struct octo_snapshot_chunk *chunk = octo_raft_snapshot_chunk(raft, peer);
@@ -86,8 +87,8 @@ void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step, str
     const struct octo_snapshot_file *file =
         octo_snapshots_of(raft->snapshots, peer->snapshot.index);
 
-    octo_assert(file->number != 0);                     /* what the log has dropped is in it */
-    if (peer->snapshot.index != file->position.index) { /* another one: from the beginning */
+    octo_assert(file->number != 0); /* it covers the entries that the log has dropped */
+    if (peer->snapshot.index != file->position.index) { /* a different snapshot: start over */
         peer->snapshot = (struct octo_peer_snapshot){.index = file->position.index};
         peer->probe_sent = false;
     }
@@ -99,8 +100,7 @@ void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step, str
 }
 
 /* Nothing is read for a follower while it writes, verifies or loads a snapshot, or is slow to take
- * the entries after it, and each of these can take any time. Its answers show that it is at work.
- */
+ * the entries after it. Each of these can take any time, so its responses count as progress. */
 void octo_raft_snapshot_retain(struct octo_raft *raft, const struct octo_step *step)
 {
     const octo_time_ns timeout = raft->config->election_timeout_ns;
@@ -128,7 +128,7 @@ void octo_raft_snapshot_retain(struct octo_raft *raft, const struct octo_step *s
 
 /* ---- The follower ---------------------------------------------------------------------------- */
 
-/* Its sender learns our term and steps down. */
+/* The sender learns our term and steps down. */
 void octo_raft_snapshot_refuse(struct octo_raft *raft, struct octo_step *step,
                                const struct octo_message *request, octo_index index)
 {
@@ -184,7 +184,8 @@ void octo_raft_installed(struct octo_raft *raft, struct octo_step *step,
     octo_wal_install(raft->wal, step, position);
     const octo_index last = octo_raft_log(raft)->last;
     raft->verified = octo_min_u64(raft->verified, last);
-    /* Until the log says durably where it begins, nothing is acknowledged; then all is anew. */
+    /* Nothing is acknowledged until the log's new base is durable. Then it is all acknowledged
+     * again. */
     raft->acked =
         octo_min_u64(octo_min_u64(raft->acked, raft->verified), octo_wal_durable(raft->wal));
     raft->told = octo_min_u64(octo_min_u64(raft->told, raft->verified), octo_wal_stored(raft->wal));

@@ -1,8 +1,9 @@
-/* SNAPSHOT_RESPONSE: how far a follower is with the snapshot that it is sent, and what the leader
- * makes of it. */
+/* SNAPSHOT_RESPONSE: a follower's progress with an incoming snapshot, and the leader's handling of
+ * it. */
 #include "kernel/raft/parts.h"
 
-/* Installed: committed here, and durable, be it in a snapshot or in the log (K3). */
+/* A snapshot counts as installed once its index is committed and durable here, in a snapshot or in
+ * the log (K3). */
 static bool covered(const struct octo_raft *raft, octo_index index)
 {
     return index <= raft->commit && index <= octo_wal_durable(raft->wal);
@@ -36,7 +37,7 @@ void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step)
     raft->snapshot_acked = wanted;
     if (!installed)
         return;
-    /* What is committed is in the leader's log too. */
+    /* Committed entries are in the leader's log too. */
     raft->receiving = (struct octo_position){.index = 0};
     raft->verified = octo_max_u64(raft->verified, index);
     raft->acked = octo_max_u64(raft->acked, index);
@@ -50,8 +51,8 @@ bool octo_raft_snapshot_overtaken(const struct octo_peer_snapshot *snapshot, uin
            (round == snapshot->told_round && offset < snapshot->offset);
 }
 
-/* A follower that has all of the file for the second time has found it damaged the first time. It
- * may be the file here that is, and then it would be refused for ever. */
+/* A follower that receives the whole file twice found it damaged the first time. The leader's own
+ * file may be the damaged one, and would then be refused forever. */
 void octo_raft_snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
                             uint64_t offset)
 {
@@ -75,7 +76,7 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
         return OCTO_ERR_OK;
     if (response->index > octo_raft_log(raft)->last)
-        return OCTO_ERR_RANGE; /* it answers a message of ours */
+        return OCTO_ERR_RANGE; /* our requests never name such an index */
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     peer->heard = true;
@@ -94,8 +95,8 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
         octo_raft_snapshot_overtaken(&peer->snapshot, response->round, response->offset))
         return OCTO_ERR_OK;
     peer->snapshot.told_round = response->round;
-    /* The same offset again is a reason to send the chunk again only in answer to a heartbeat after
-     * it: the follower may be busy with it. And nothing is sent again to one that is silent. */
+    /* The same offset causes a resend only in the response to a heartbeat that followed the chunk,
+     * because the follower may still be writing it. Nothing is resent to a silent follower. */
     if (response->offset != peer->snapshot.offset || response->round > peer->probe_round) {
         octo_raft_snapshot_had(raft, step, peer, response->offset);
         peer->snapshot.offset = response->offset;

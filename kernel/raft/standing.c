@@ -1,9 +1,10 @@
-/* STANDING: what a follower would be as a leader. Told from time to time where that is not the
- * usual: nodes that are configured alike say nothing. */
+/* STANDING: a follower reports its priority and whether it can lead. It does so periodically, and
+ * only if they differ from the defaults. */
 #include "kernel/raft/parts.h"
 
-/* A follower that has become usual again says so only once, and not at all after a restart. A
- * leader therefore forgets what a follower that answers has not repeated for this many timeouts. */
+/* A follower that returns to the defaults reports that only once, and not at all after a restart. A
+ * leader therefore forgets a report that a responsive follower has not repeated for this many
+ * timeouts. */
 #define STANDING_TIMEOUTS 4u
 
 static bool unusual(const struct octo_raft *raft)
@@ -31,7 +32,7 @@ void octo_raft_standing_due(struct octo_raft *raft, struct octo_step *step)
 void octo_raft_standing(struct octo_raft *raft, const struct octo_message *message)
 {
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
-        return; /* it followed somebody before us */
+        return; /* the report is for an earlier leader */
     octo_raft_peer(raft, message->from)->priority = message->standing.priority;
     octo_raft_peer(raft, message->from)->unable = message->standing.able == 0;
     octo_raft_peer(raft, message->from)->standing_age = 0;

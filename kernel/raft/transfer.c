@@ -1,13 +1,13 @@
-/* TIMEOUT_NOW: a leader hands over (thesis 3.10).
+/* TIMEOUT_NOW: leadership transfer (thesis 3.10).
  *
- *     asked ──> the target has what the log held then ──> no more is appended ──> it has the whole
- *     log ──> TIMEOUT_NOW ──> it stands at once, without pre-vote ──> its higher term ends this
- * lead
+ * 1. The target catches up to where the log ended when the transfer was requested.
+ * 2. The leader stops appending, and waits until the target has the whole log.
+ * 3. The leader sends TIMEOUT_NOW, and the target campaigns at once, without a pre-vote.
+ * 4. The target's higher term deposes the leader.
  *
- * So clients wait for a round trip and an election that nobody contests, however far behind the
- * target was. What has not come about within an election time-out is given up, and the leader goes
- * on. A TIMEOUT_NOW may still be under way then: it costs a change of leader, and no more.
- */
+ * Clients therefore wait only for a round trip and an uncontested election, however far behind the
+ * target was. A transfer that takes longer than an election timeout is abandoned, and the leader
+ * continues. A TIMEOUT_NOW may still be in flight then, but it costs only a change of leader. */
 #include "kernel/raft/parts.h"
 
 void octo_raft_transfer_reset(struct octo_raft *raft, const struct octo_step *step)
@@ -16,7 +16,7 @@ void octo_raft_transfer_reset(struct octo_raft *raft, const struct octo_step *st
     raft->preferred = (struct octo_preferred){.since = step->now};
 }
 
-/* Heard from since the last quorum check, or in the interval before it. */
+/* Returns true if the peer was heard since the last quorum check, or in the interval before it. */
 static bool connected(const struct octo_raft *raft, uint32_t slot)
 {
     return ((raft->active | raft->active_before) & octo_raft_bit(slot)) != 0;
@@ -33,7 +33,7 @@ static bool better(const struct octo_peer *a, const struct octo_peer *b)
     return a->priority != b->priority ? a->priority > b->priority : a->match > b->match;
 }
 
-/* The best of those that can take over and have all up to `match`; 0: none. */
+/* Returns the best peer that can take over and has the log up to `match`, or 0. */
 static octo_node_id best(const struct octo_raft *raft, octo_index match)
 {
     const uint32_t voters = octo_members_voting(&raft->members);
@@ -76,7 +76,7 @@ enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step,
 
     if (err != OCTO_ERR_OK) {
         octo_step_probe(step, OCTO_MARK_TRANSFER_REFUSED);
-        (void)octo_raft_confirm(raft); /* what they told of their disks may be old */
+        (void)octo_raft_confirm(raft); /* the peers' disk reports may be stale */
         return err;
     }
     raft->transfer = (struct octo_transfer){
@@ -137,13 +137,13 @@ void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step)
     };
     octo_raft_lease_end(raft);
     octo_raft_reply(raft, step, &message, transfer->to);
-    transfer->sent_at = step->now; /* again after a heartbeat: it may be lost */
+    transfer->sent_at = step->now; /* resent after a heartbeat interval, in case it is lost */
 }
 
-/* A node whose clock runs fast wins a transfer, and steps down before anybody can answer. Leaders
- * that must hand over to it, because it runs older code, would do so for ever. After a few such
+/* A node whose clock runs fast wins a transfer, and steps down before any peer can answer. Leaders
+ * that must hand over to it, because it runs older code, would do so forever. After a few such
  * transfers it therefore declines, for four times as long each time. Its clock may be repaired
- * meanwhile, so the heartbeats of the leaders limit that time. */
+ * meanwhile, so the leaders' heartbeats limit that time. */
 #define HANDED_IN_VAIN_USUAL 3u
 #define DECLINE_DOUBLINGS    8u  /* That is enough for a clock that runs 64 times too fast. */
 #define DECLINE_TIMEOUTS     32u /* It declines for at most this many timeouts of the leaders. */
@@ -168,14 +168,14 @@ enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *st
                                     const struct octo_message *message)
 {
     if (message->term < octo_raft_term(raft))
-        return OCTO_ERR_OK; /* it stands already, or somebody else has */
+        return OCTO_ERR_OK; /* this node or another has already campaigned */
     if (raft->leader != 0 && raft->leader != message->from)
-        return OCTO_ERR_MALFORMED; /* a second leader in this term: no correct node is */
+        return OCTO_ERR_MALFORMED; /* a second leader in this term breaks the protocol */
     if (message->timeout_now.last_index > octo_raft_log(raft)->last)
-        return OCTO_ERR_OK; /* it has lost its tail since: others may have to lead */
+        return OCTO_ERR_OK; /* it has since lost its tail, so another node may have to lead */
     if (!octo_raft_takes_over(raft, step)) {
         octo_raft_follow(raft, step, message->from);
-        raft->told_unable = true; /* and the leader hears of it at once */
+        raft->told_unable = true; /* report that to the leader at once */
         raft->standing_at = 0;
         return OCTO_ERR_OK;
     }
@@ -188,8 +188,8 @@ enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *st
 
 /* ---- Priorities ------------------------------------------------------------------------------ */
 
-/* For so many election time-outs without a break a node has to be the better leader before it is
- * made one: whoever comes and goes does not take the lead along each time. */
+/* A node must be the better leader for this many consecutive election timeouts before it gets the
+ * leadership. Otherwise a flapping node would take it each time that it returns. */
 #define PREFERRED_FOR 10u
 
 void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step)

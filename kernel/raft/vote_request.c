@@ -1,4 +1,4 @@
-/* VOTE_REQUEST: sent by a candidate, judged by everyone (section 5.2, 5.4.1). */
+/* VOTE_REQUEST: a candidate's request, and each receiver's decision (sections 5.2 and 5.4.1). */
 #include "kernel/raft/parts.h"
 
 void octo_raft_vote_requests_due(struct octo_raft *raft, struct octo_step *step)
@@ -9,7 +9,7 @@ void octo_raft_vote_requests_due(struct octo_raft *raft, struct octo_step *step)
     const octo_term term = octo_raft_term(raft);
 
     raft->requests_unsent = false;
-    octo_raft_election_reset(raft, step); /* the answers' time begins now, not at the decision */
+    octo_raft_election_reset(raft, step); /* the timeout starts when the requests are sent */
     if (raft->handed)
         octo_raft_requests_send(raft, step, OCTO_MESSAGE_TRANSFER_VOTE_REQUEST, term);
     octo_raft_requests_send(raft, step, OCTO_MESSAGE_VOTE_REQUEST, term);
@@ -27,7 +27,7 @@ static void vote_refuse(struct octo_raft *raft, struct octo_step *step, octo_nod
     octo_raft_reply(raft, step, &response, candidate);
 }
 
-/* Whether candidate may have our vote in this term: it has it already, or nobody has. */
+/* Returns true if our vote in this term is unused, or was already given to this candidate. */
 static bool vote_free(const struct octo_raft *raft, octo_node_id candidate)
 {
     const octo_node_id vote = octo_wal_vote(raft->wal);
@@ -60,7 +60,7 @@ void octo_raft_vote_request(struct octo_raft *raft, struct octo_step *step,
     }
     if (octo_wal_vote(raft->wal) == 0)
         octo_raft_vote_set(raft, step, term, message->from);
-    raft->grant_to = message->from; /* told when the vote is saved (K3, A12) */
+    raft->grant_to = message->from; /* sent once the vote is durable (K3) */
     octo_raft_election_reset(raft, step);
 }
 

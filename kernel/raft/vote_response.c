@@ -1,4 +1,4 @@
-/* VOTE_RESPONSE: granted once the vote is saved, and counted by the candidate. */
+/* VOTE_RESPONSE: a voter sends its grant once the vote is durable, and the candidate counts it. */
 #include "kernel/raft/parts.h"
 
 void octo_raft_vote_grant_due(struct octo_raft *raft, struct octo_step *step)
@@ -22,7 +22,7 @@ void octo_raft_vote_response(struct octo_raft *raft, struct octo_step *step,
     if (message->term < term || raft->role != OCTO_ROLE_CANDIDATE)
         return;
     if (raft->requests_unsent)
-        return; /* an answer to a question that was not asked yet */
+        return; /* no request has been sent yet */
     if (octo_raft_tally(raft, step, message->from, term, message->vote_response.granted != 0))
         octo_raft_lead(raft, step);
 }

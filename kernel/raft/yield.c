@@ -1,21 +1,22 @@
-/* A leader that cannot serve makes way: its disk fails, hangs or is full, or nothing of what waits
- * is committed, whatever the cause.
+/* A leader yields if it cannot serve: its disk fails, hangs or is full, or pending entries do not
+ * commit for any reason.
  *
- *     a majority without it has told that their disks are good    it gives up its lead
- *     there may be such a majority: some are not heard            it falls silent for a while
- *     there is none                                               it stays: nobody would do better
+ * - If a majority without it has reported good disks, a leader with a bad disk steps down.
+ * - If there may be such a majority, because some nodes have not reported, it falls silent for a
+ *   while.
+ * - If there is no such majority, it stays, because no other node would do better.
  *
- * A silent leader sends neither entries nor heartbeats, so that its followers stand for election.
- * If one can win it does; if none can nothing is lost: the leader still answers reads, and goes on.
- */
+ * A silent leader sends neither entries nor heartbeats, so that its followers campaign. If none of
+ * them can win, nothing is lost: the leader still answers reads, and later resumes. */
 #include "kernel/raft/parts.h"
 
-#define YIELDS_MAX   4u /* elections that it leaves to the others, one after the other */
-#define SETBACKS_MAX 2u /* A restart or a damaged file may set a sound transfer back so often. */
+#define YIELDS_MAX   4u /* consecutive elections that a node leaves to others */
+/* A restart or a damaged file may set a healthy transfer back this many times. */
+#define SETBACKS_MAX 2u
 
-/* In election time-outs, since it last got on: */
+/* The silent period, in election timeouts since the leader last made progress. */
 #define SILENT_FROM 2u
-#define SILENT_TO   6u /* the slowest follower waits for two, and its election takes a while */
+#define SILENT_TO   6u /* the slowest follower waits two timeouts, and must then be elected */
 
 void octo_raft_yield_reset(struct octo_raft *raft, const struct octo_step *step)
 {
@@ -24,8 +25,8 @@ void octo_raft_yield_reset(struct octo_raft *raft, const struct octo_step *step)
     raft->progress = 0;
 }
 
-/* Rises while the next commit comes nearer. A node that has that entry already does not count. A
- * new leader commits nothing before its no-op (section 5.4.2). */
+/* Returns a number that rises as the next commit comes nearer. A node that already has that entry
+ * adds no progress. A new leader commits nothing before its no-op (section 5.4.2). */
 static uint64_t progress_of(const struct octo_raft *raft)
 {
     const octo_index next = octo_max_u64(raft->commit + 1, raft->term_first);
@@ -36,8 +37,8 @@ static uint64_t progress_of(const struct octo_raft *raft)
     return progress + raft->commit + raft->in_transit;
 }
 
-/* A snapshot on its way to somebody who answers may take any time, unless that node cannot store
- * it: on a full disk, it begins again for ever. */
+/* A snapshot transfer to a responsive peer may take any time, unless the peer cannot store the
+ * file: on a full disk, the transfer restarts forever. */
 static bool snapshot_under_way(const struct octo_raft *raft)
 {
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
@@ -55,8 +56,8 @@ static bool gets_on(const struct octo_raft *raft)
            snapshot_under_way(raft);
 }
 
-/* The other nodes whose disks are good, as far as this leader knows; or, with `perhaps`, those that
- * have not told of late as well. */
+/* Returns the other nodes that have recently reported a good disk. With `perhaps`, it includes the
+ * nodes that have no recent report. */
 static uint32_t able(const struct octo_raft *raft, const struct octo_step *step, bool perhaps)
 {
     uint32_t set = 0;
@@ -76,8 +77,8 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
     const octo_time_ns timeout = raft->config->election_timeout_ns;
     const enum octo_disk_state disk = octo_wal_disk_state(raft->wal);
     const bool good = disk == OCTO_DISK_STATE_GOOD;
-    /* Until its no-op is committed it may be the only one that can be elected; and that commit may
-     * be all that its full log needs. */
+    /* Until its no-op commits, this leader may be the only electable node. That commit may also be
+     * all that its full log needs. */
     const bool needed = disk == OCTO_DISK_STATE_FULL && raft->commit < raft->term_first;
     const bool serves = (good || needed) && gets_on(raft);
 
@@ -95,13 +96,13 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
         octo_raft_follow(raft, step, 0);
         return;
     }
-    (void)octo_raft_confirm(raft); /* what they told is old, or not good: they are asked again */
+    (void)octo_raft_confirm(raft); /* the reports are stale or bad, so ask again */
     raft->silent = step->now - raft->serves_at >= SILENT_FROM * timeout &&
                    octo_members_majority(&raft->members, able(raft, step, true));
 }
 
-/* Those whose disks work go first. But it may be that nobody else has all that was committed, or
- * that all disks are full: then it has to stand after all. */
+/* Nodes with working disks campaign first. But this node may be the only one with all committed
+ * entries, or all disks may be full, so it eventually campaigns too. */
 bool octo_raft_yields_election(struct octo_raft *raft)
 {
     if (octo_wal_disk_state(raft->wal) == OCTO_DISK_STATE_GOOD || raft->yields == YIELDS_MAX) {

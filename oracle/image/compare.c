@@ -1,4 +1,4 @@
-/* The durable image read as a whole, against what reading it step by step came to. */
+/* Compares a full decoding of the durable image with the incremental one. */
 #include "oracle/oracle_state.h"
 
 #define SECTOR_BYTES 512u /* of octo_images */
@@ -51,7 +51,7 @@ static bool segments_equal(octo_node_id node, uint32_t number, const struct octo
     return true;
 }
 
-/* Whether both topics are the same bytes: then the second needs no decoding of its own. */
+/* Returns true if both log copies have the same bytes, so that the second needs no decoding. */
 static bool topics_equal(struct octo_oracles *oracles, const struct oracle_node *node,
                          const struct octo_images *images)
 {

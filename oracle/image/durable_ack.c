@@ -1,17 +1,20 @@
-/* durable-ack: whatever a node promised is, at that moment, in the image that an honest disk holds.
+/* durable-ack: when a node makes a promise, the promised state is in the durable image, as a disk
+ * without silent corruption would hold it.
  *
- * A promise is a vote that leaves (granted, or asked for on one's own behalf), a granted append,
- * and the node's own word that an index may be acknowledged, since a leader counts itself by that.
- * Once found in the image a promise is remembered: it must be there after every crash, and in the
- * memory of the next incarnation, until the log is replaced on a later leader's order.
- */
+ * These are promises:
+ * - a granted vote, or a vote request, which implies the node's vote for itself
+ * - a granted append
+ * - the node's own report that an index is durable, because a leader counts itself by that
+ *
+ * The oracle remembers each promise. It must be in the image after every crash, and in the memory
+ * of the next incarnation, until a later leader replaces the log. */
 #include "oracle/oracle_state.h"
 
 #include <stdio.h>
 
 /* ---- Entries ------------------------------------------------------------------------------- */
 
-/* How the image falls short, for the why line. */
+/* Describes what the image lacks, for the verdict's message. */
 static void image_shortfall(const struct oracle_node *node, octo_index index, uint64_t chain,
                             char *text, size_t size)
 {
@@ -50,8 +53,8 @@ void oracle_promise_move(struct octo_oracles *oracles, struct oracle_node *node,
     node->acked_event = oracles->event;
 }
 
-/* Where a disk lied, a repair that was torn or refused leaves old entries in one topic only, and
- * the node goes on with that: what it promises on top of them is whole in that one. */
+/* After silent corruption, a torn or failed repair leaves old entries in only one log copy, and the
+ * node continues. The log up to its later promises is then complete only in that copy. */
 static bool one_topic_promises(const struct oracle_node *node, octo_index index, uint64_t chain)
 {
     for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
@@ -63,9 +66,9 @@ static bool one_topic_promises(const struct oracle_node *node, octo_index index,
     return false;
 }
 
-/* A leader's snapshot is durable and not yet installed: entries that it contradicts are on their
- * way out with all that follow them, and what was on its way to the disk of them may still arrive
- * there. */
+/* Returns true if a leader's snapshot is durable but not yet installed, and replaces this index.
+ * Conflicting entries and all later ones are about to be dropped, although their writes in flight
+ * may still reach the disk. */
 static bool is_replaced_soon(const struct oracle_node *node, octo_index index)
 {
     const struct oracle_point *at = &node->image.snapshot.at;
@@ -82,14 +85,14 @@ static bool image_promises(struct octo_oracles *oracles, const struct oracle_nod
            (node->lied && one_topic_promises(node, index, chain));
 }
 
-/* The node says that its log up to index is durable. */
+/* Checks the node's claim that its log is durable up to `index`. */
 static void log_promised(struct octo_oracles *oracles, const struct oracle_step *step,
                          octo_index index, const char *how)
 {
     struct oracle_node *node = step->node;
 
     if (index <= node->acked)
-        return; /* was found there, and the log has not changed below */
+        return; /* already checked, and the log is unchanged up to there */
     if (index > node->log.last) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      SAY_NODE " %s index " SAY_ENTRY ", but its log ends at " SAY_ENTRY, node->id,
@@ -176,7 +179,7 @@ bool oracle_vote_own(struct octo_oracles *oracles, const struct oracle_step *ste
 
 /* ---- Messages ------------------------------------------------------------------------------ */
 
-/* The term of an acknowledgement is durable, as the log that it is about is. */
+/* The term of an acknowledgement must be durable, like the entries that it acknowledges. */
 static void term_promised(struct octo_oracles *oracles, const struct oracle_step *step,
                           octo_term term, octo_index index)
 {
@@ -194,7 +197,7 @@ static void term_promised(struct octo_oracles *oracles, const struct oracle_step
     promised(oracles, node, term);
 }
 
-/* "I follow you in this term": who has said so does not come back in an older one. */
+/* A node that has confirmed a leader must not restart in an older term. */
 static void confirm_promised(struct octo_oracles *oracles, const struct oracle_step *step,
                              octo_term term)
 {
@@ -220,7 +223,8 @@ static void append_promised(struct octo_oracles *oracles, const struct oracle_st
     log_promised(oracles, step, index, "acknowledges");
     if (oracles->stopped)
         return;
-    /* What is committed needs nobody's word: after a start that is what the snapshot holds. */
+    /* Committed entries need no verification by the leader. After a boot, those are the snapshot's
+     * entries. */
     const octo_index verified =
         octo_max_u64(node->verified_term == term ? node->verified : 0, step->view.commit);
     if (index > verified) {
@@ -233,7 +237,8 @@ static void append_promised(struct octo_oracles *oracles, const struct oracle_st
     term_promised(oracles, step, term, index);
 }
 
-/* "I need no such snapshot": all up to its index is committed and durable here. */
+/* A node that reports a snapshot as installed claims that all entries up to its index are committed
+ * and durable here. */
 static void snapshot_promised(struct octo_oracles *oracles, const struct oracle_step *step,
                               octo_term term, octo_index index)
 {
@@ -300,7 +305,7 @@ void oracle_send(struct octo_oracles *oracles, const struct oracle_step *step,
 
     if (!message_promises(effect))
         return;
-    if (type == OCTO_MESSAGE_PRE_VOTE_RESPONSE) { /* binds nobody */
+    if (type == OCTO_MESSAGE_PRE_VOTE_RESPONSE) { /* a pre-vote is not a promise */
         oracle_lead_helped(oracles, step, effect->send.to);
         return;
     }
@@ -327,9 +332,9 @@ void oracle_send(struct octo_oracles *oracles, const struct oracle_step *step,
 
 /* ---- Afterwards ---------------------------------------------------------------------------- */
 
-/* Terms never fall along a log: with a snapshot of a later term no entry of the promise's can have
- * been committed behind it. One that a leader has just sent may be of an earlier term, and yet
- * replace the log: a later term has committed its entries. */
+/* Terms never fall along a log, so no entry of the promised term can be committed after a snapshot
+ * of a later term. A snapshot that a leader has just sent may be of an earlier term and still
+ * replace the log, because a later term has committed its entries. */
 static bool snapshot_contradicts(const struct octo_oracles *oracles, const struct oracle_node *node)
 {
     const struct oracle_point *at = &node->image.snapshot.at;
@@ -339,9 +344,11 @@ static bool snapshot_contradicts(const struct octo_oracles *oracles, const struc
            oracle_committed_is(oracles, at->index, at->chain);
 }
 
-/* Whether the image still holds what the node acknowledged: in its log, in a snapshot (of another
- * entry there, if a leader has replaced it), or, where the node may lose it, as its floor. After a
- * lie it may be in one topic alone: a crash has torn the sector that was being repaired. */
+/* Returns true if the image still holds what the node acknowledged, in one of these forms:
+ * - in its log
+ * - in a snapshot, which may have another entry there if a leader has replaced it
+ * - as its floor (the acknowledged high-water mark), if the node is allowed to lose data
+ * - after silent corruption, in only one log copy, if a crash has torn the sector under repair */
 static bool acked_kept(struct octo_oracles *oracles, struct oracle_node *node,
                        const struct octo_images *images)
 {
@@ -354,22 +361,24 @@ static bool acked_kept(struct octo_oracles *oracles, struct oracle_node *node,
     const struct oracle_marker *marker = &found.marker;
     if (node->lied && found.acked)
         return true;
-    /* A marker that rotted in both topics leaves the entries that it covered: the boot writes them
-     * again, over the marker if that was the last of all, and marks them anew. */
+    /* If a commit marker is corrupted in both copies, the entries that it covered remain. The boot
+     * rewrites them, over the marker if that was the last record, and writes a new marker. */
     if (oracle_may_lose(node) && oracle_image_holds(oracles, node, node->acked, node->acked_chain))
         return true;
-    /* A boot takes the end of a log whose snapshot is lost for the floor, marked or not. */
+    /* If a log's snapshot is lost, a boot takes the log's end as the floor, with or without a
+     * commit marker. */
     if (oracle_may_lose(node) && found.unfounded &&
         oracle_position_reaches(found.last.term, found.last.index, node->acked_term, node->acked))
         return true;
-    /* Likewise the position of a marker that its log does not reach. */
+    /* It also takes the position of a commit marker that its log does not reach. */
     return node->impaired && marker->found &&
            (oracle_position_reaches(marker->floor_term, marker->floor_index, node->acked_term,
                                     node->acked) ||
             oracle_position_reaches(marker->term, marker->index, node->acked_term, node->acked));
 }
 
-/* What was lost before is owed still: the image knows it as the node's floor, or has it again. */
+/* Entries that were lost earlier are still owed: the image must cover them with the node's floor,
+ * or hold them again. */
 static bool owed_kept(const struct oracle_node *node, const struct oracle_found *found)
 {
     const struct oracle_marker *marker = &found->marker;

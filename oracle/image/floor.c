@@ -1,13 +1,13 @@
-/* What a node may lose, and what starting again gives.
+/* Checks which data a node may lose, and its state after a restart.
  *
- * A node that finds acknowledged entries damaged in both topics comes up with a *floor*: the
- * position that it had promised. It votes by that, does not campaign, and acknowledges nothing that
- * it has not got again. Only a node that the budget of faults allows to lose that much may do so
- * (durable-ack); what it lost is *owed* until its log reaches that position.
+ * A node that finds acknowledged entries damaged in both log copies starts with a *floor*: the
+ * high-water mark of its acknowledgements. It votes by that position, does not campaign, and
+ * acknowledges only entries that it has received again. Only a node that the fault budget allows to
+ * lose that much may do so (durable-ack). The lost entries are *owed* until its log reaches that
+ * position.
  *
- * And without any lie on its disk, what a node has after a power loss follows from the image
- * (recovery-idempotent): however often it crashes on the way to its next READY.
- */
+ * Without silent corruption, the image determines a node's state after a power loss, however often
+ * the node crashes before its next READY (recovery-idempotent). */
 #include "oracle/oracle_state.h"
 
 /* ---- Positions ----------------------------------------------------------------------------- */
@@ -19,8 +19,9 @@ static void position_raise(struct oracle_point *position, octo_term term, octo_i
     *position = (struct oracle_point){.index = index, .term = term};
 }
 
-/* What a boot will vote by if its log does not reach so far: the position and the floor of the
- * marker that counts, which is that with the highest sequence, the later one of equals. */
+/* Raises `position` to the one that a boot will vote by if its log is shorter: the position and the
+ * floor of the current commit marker. That is the marker with the highest sequence number, or the
+ * later one in a tie. */
 static void image_floor_raise(const struct oracle_node *node, struct oracle_point *position)
 {
     const struct oracle_marker *a = &node->image.topics[0].marker;
@@ -102,7 +103,7 @@ void octo_oracles_log_erased(struct octo_oracles *oracles, octo_node_id id)
     oracles->nodes[id].log_erased = true;
 }
 
-/* The log lacks what was acknowledged: from now on that is owed. */
+/* The log lacks acknowledged entries, which are owed from now on. */
 static void loss_note(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
@@ -113,7 +114,7 @@ static void loss_note(struct octo_oracles *oracles, const struct oracle_step *st
         node->owed_term = node->acked_term;
         node->owed_index = node->acked;
     }
-    /* What is left of it is held as before, if it is a part of what was acknowledged. */
+    /* The remaining entries stay promised, if they are part of what was acknowledged. */
     oracle_image_refresh(oracles, node, step->images);
     const bool held = last < node->acked &&
                       oracle_image_holds(oracles, node, last, oracle_log_chain(&node->log, last)) &&
@@ -137,7 +138,7 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
     struct oracle_node *node = step->node;
     const struct octo_node_view *view = &step->view;
 
-    /* Entries can be durable before their term is. The node has then told nobody of them, and a
+    /* Entries can be durable before their term is. The node has then not acknowledged them, and a
      * floor at the end of its last promised term covers all that it has acknowledged. */
     if (node->log_erased && node->acked_term > node->promised &&
         oracle_position_reaches(view->floor_term, view->floor_index, node->promised, node->acked))
@@ -153,8 +154,8 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
     floor_allowed(oracles, step);
     if (oracles->stopped)
         return;
-    /* Terms never fall along a log: on a snapshot of a later term no entry of the promise's can
-     * have been committed. One of an earlier term may have replaced the log all the same. */
+    /* Terms never fall along a log, so no entry of the promised term can be committed after a
+     * snapshot of a later term. A snapshot of an earlier term may also have replaced the log. */
     const bool replaced = node->log.base.index != 0 && node->log.last == node->log.base.index &&
                           oracle_promise_overtaken(oracles, node);
     if (node->acked <= node->log.base.index || node->acked_term < node->log.base.term || replaced) {
@@ -209,7 +210,8 @@ void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step 
 void oracle_predict(struct octo_oracles *oracles, struct oracle_node *node, bool power_loss,
                     const struct octo_images *images)
 {
-    /* A killed process leaves more in the page cache. */
+    /* Only a power loss allows a prediction, because a killed process leaves more data in the page
+     * cache. */
     if (power_loss && !node->predicted.valid && node->started)
         node->predicted = (struct oracle_prediction){
             .valid = true,

@@ -1,13 +1,14 @@
-/* The durable image of one node: what changed, what it comes to, and questions about it.
+/* The durable image of one node: its changes, its decoding, and queries about it.
  *
- * Changes are noted when they are reported and decoded when somebody asks. Three things make a
- * topic be decoded anew: bytes that change before `resume` (a repair in place, a crash, the remains
- * of a batch that failed), a segment that went away while the log still rested on it, and another
- * snapshot to begin from, unless the log holds that one's last entry: then it begins there instead.
+ * Changes are recorded when they are reported, and decoded on demand. A log copy is decoded from
+ * scratch in three cases:
+ * - Bytes before `resume` change: by a repair in place, a crash, or the remains of a failed batch.
+ * - A segment is removed while the log still depends on it.
+ * - The current snapshot changes. If the log holds the new snapshot's last entry, only its base
+ *   moves.
  *
- * Mostly the same has become durable in both topics. Then the main one is read, and the other one
- * is compared with it and takes the same records.
- */
+ * Usually the same data has become durable in both copies. The main copy is then decoded, and the
+ * other is compared with it and takes the same records. */
 #include "oracle/oracle_state.h"
 
 bool oracle_image_init(struct octo_oracles *oracles, struct oracle_node *node)
@@ -42,7 +43,7 @@ static void topic_changed(struct oracle_topic *topic, uint32_t number, uint64_t 
     const uint64_t low = octo_segment_place(number, offset);
     uint32_t at = topic->dirty_count;
 
-    if (at > 0 && topic->dirty[at - 1].high == low) { /* as a log grows */
+    if (at > 0 && topic->dirty[at - 1].high == low) { /* common case: an append */
         topic->dirty[at - 1].high += length;
         return;
     }
@@ -60,8 +61,8 @@ static void topic_changed(struct oracle_topic *topic, uint32_t number, uint64_t 
         spans_join(topic, at - 1);
 }
 
-/* Nothing of what was decoded stood in a segment behind `resume`: a new one, which never came to be
- * durable. */
+/* A segment after `resume` held no decoded records, so its removal is ignored. It is a new one that
+ * never became durable. */
 static void segment_gone(struct oracle_topic *topic, uint32_t number)
 {
     if (number > topic->gone && octo_segment_place(number, 0) <= topic->resume)
@@ -79,12 +80,13 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
     if (file.kind == OCTO_FILE_SNAPSHOT && file.number != OCTO_SNAPSHOT_SPARE) {
         image->snapshot_dirty = true;
         if (file.number == image->snapshot.number)
-            image->snapshot.checksum = ~image->snapshot.checksum; /* what was decoded changed */
+            /* invalidate the cached decoding */
+            image->snapshot.checksum = ~image->snapshot.checksum;
     }
     if (file.kind != OCTO_FILE_MAIN && file.kind != OCTO_FILE_RECOVERY)
         return;
     struct oracle_topic *topic = &image->topics[file.kind == OCTO_FILE_MAIN ? 0 : 1];
-    /* A file that goes is reported as a whole. */
+    /* A removed file is reported as a whole. */
     if (offset == 0 && !images->size(images->context, node->id, file, &size))
         segment_gone(topic, file.number);
     else if (length > 0)
@@ -93,7 +95,7 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
 
 /* ---- Decoding ------------------------------------------------------------------------------ */
 
-/* Whether the log of a topic stays what it is without its segments up to `gone`. */
+/* Returns true if a copy's log stays the same without its segments up to `gone`. */
 static bool log_outlives(const struct oracle_topic *topic, uint32_t gone)
 {
     const uint64_t kept = octo_segment_place(gone + 1, 0);
@@ -103,17 +105,17 @@ static bool log_outlives(const struct oracle_topic *topic, uint32_t gone)
         return false;
     if (topic->marker.found && topic->marker.place < kept)
         return false;
-    /* Entries stand in the order of their places: the first one tells. */
+    /* Entries are in the order of their places, so checking the first one is enough. */
     return log->last == log->base.index || oracle_slot(log, log->base.index + 1)->place >= kept;
 }
 
-/* Whether nothing has happened to the topic since it was decoded. */
+/* Returns true if the copy has not changed since it was decoded. */
 static bool topic_current(const struct oracle_topic *topic)
 {
     return topic->dirty_count == 0 && topic->gone == 0;
 }
 
-/* Whether what is known of the topic is no ground for what it holds now. */
+/* Returns true if the copy must be decoded from scratch. */
 static bool topic_stale(const struct oracle_topic *topic)
 {
     if (topic->dirty_count > 0 && topic->dirty[0].low < topic->resume)
@@ -121,8 +123,8 @@ static bool topic_stale(const struct oracle_topic *topic)
     return topic->gone != 0 && !log_outlives(topic, topic->gone);
 }
 
-/* Where the last record of a topic may begin: what was decoded ends at `resume`, and what is behind
- * that has not changed but for the dirty places. */
+/* Returns an upper bound for the place of a copy's last record. The decoded part ends at `resume`,
+ * and only the dirty places have changed after that. */
 static uint64_t topic_end(const struct oracle_topic *topic)
 {
     const uint32_t count = topic->dirty_count;
@@ -130,7 +132,7 @@ static uint64_t topic_end(const struct oracle_topic *topic)
     return octo_max_u64(topic->resume, count > 0 ? topic->dirty[count - 1].high : 0);
 }
 
-/* Whether the two topics are to be read on in the same places. */
+/* Returns true if decoding continues at the same places in both copies. */
 static bool topics_abreast(const struct oracle_topic *a, const struct oracle_topic *b)
 {
     if (a->resume != b->resume || a->dirty_count != b->dirty_count)
@@ -142,7 +144,8 @@ static bool topics_abreast(const struct oracle_topic *a, const struct oracle_top
     return true;
 }
 
-/* The main topic comes first, and leaves an echo for the other one if that is abreast of it. */
+/* The main copy is decoded first. It leaves an echo for the other copy if that has the same places
+ * to decode. */
 static void topic_refresh(struct octo_oracles *oracles, struct oracle_node *node, uint32_t number,
                           bool anew, const struct octo_images *images)
 {
@@ -174,7 +177,7 @@ static void topic_refresh(struct octo_oracles *oracles, struct oracle_node *node
         oracle_topic_whole(&reading);
 }
 
-/* The log begins at another snapshot: true if it can go on from there as it is. */
+/* Moves the log's base to a new snapshot. Returns false if the log must be decoded again. */
 static bool topic_rebase(struct oracle_topic *topic, const struct oracle_point *base)
 {
     struct oracle_log *log = &topic->log;
@@ -280,8 +283,9 @@ bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic
            a->marker.floor_index == b->marker.floor_index;
 }
 
-/* Two topics with records in the same places are the whole. The same log is not enough: a record in
- * one of them, be it a copy, may lead to records of the other that nothing leads to there. */
+/* One copy represents both only if they have records in the same places. Equal logs are not enough:
+ * a record in one copy, even a duplicate, may lead to records that are otherwise unreachable in the
+ * other. */
 struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct oracle_node *node,
                                        const struct octo_images *images)
 {

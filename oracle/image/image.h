@@ -1,14 +1,14 @@
-/* What a node's disk holds durably, as docs/formats.md says. Private to oracle/.
+/* Decodes the durable content of a node's disk, as docs/formats.md specifies it. Private to
+ * oracle/. In the names, a "topic" is a log copy, and a "cut" is a truncation record.
  *
- *     image.c           what changed, and questions
- *     topic.c     from records to a log
- *     record.c    one record
- *     snapshot.c  the snapshot that counts
- *     vote.c      term and vote
- *     compare.c   read step by step, and as a whole
+ *     image.c     tracks changes, and answers queries
+ *     topic.c     builds a log from records
+ *     record.c    reads one record
+ *     snapshot.c  finds the current snapshot
+ *     vote.c      reads the term and vote
+ *     compare.c   compares incremental and full decoding
  *
- * Nothing here shares code with the kernel, but for the magics of kernel/format.h.
- */
+ * This code shares nothing with the kernel except the magic numbers of kernel/format.h. */
 #ifndef OCTO_ORACLE_IMAGE_IMAGE_H
 #define OCTO_ORACLE_IMAGE_IMAGE_H
 
@@ -18,14 +18,14 @@ struct oracle_node;
 
 /* ---- Logs ------------------------------------------------------------------------------------ */
 
-/* A place in a log; the chain stands for all before it. */
+/* A position in a log. The chain identifies all entries up to it. */
 struct oracle_point {
     octo_index index; /* 0: before the first entry; term and chain are 0 then */
     octo_term term;
     uint64_t chain;
 };
 
-/* Whether a log that ends with (term, index) is not behind one that ends with the other. */
+/* Returns true if a log that ends at (term, index) is at least as up to date as the other one. */
 static inline bool oracle_position_reaches(octo_term term, octo_index index, octo_term other_term,
                                            octo_index other_index)
 {
@@ -36,11 +36,11 @@ struct oracle_slot {
     octo_term term;
     uint64_t chain;         /* of this entry and all before it */
     octo_sequence sequence; /* images only: of its record */
-    uint64_t place : 63;    /* images only: where that stands */
-    uint64_t again : 1;     /* likewise: and once more further on, as a boot writes the tail */
+    uint64_t place : 63;    /* images only: the record's place */
+    uint64_t again : 1;     /* images only: a boot rewrote it further on, with the tail */
 };
 
-/* A log: a node's, or one that a topic holds. Entries base + 1 .. last. */
+/* A node's log, or the log that one copy holds. It has the entries base + 1 .. last. */
 struct oracle_log {
     struct oracle_table slots; /* by index - 1 */
     struct oracle_point base;
@@ -54,7 +54,7 @@ static inline struct oracle_slot *oracle_slot(const struct oracle_log *log, octo
     return &chunk[(index - 1) % ORACLE_CHUNK_ITEMS];
 }
 
-/* oracle_log_chain and oracle_log_term: of an index from base to last. */
+/* oracle_log_chain and oracle_log_term take an index from base to last. */
 static inline uint64_t oracle_log_chain(const struct oracle_log *log, octo_index index)
 {
     return index == log->base.index ? log->base.chain : oracle_slot(log, index)->chain;
@@ -65,13 +65,13 @@ static inline octo_term oracle_log_term(const struct oracle_log *log, octo_index
     return index == log->base.index ? log->base.term : oracle_slot(log, index)->term;
 }
 
-/* oracle_log_has: index lies in the log (its base included), with this chain. */
+/* oracle_log_has returns true if the log, including its base, has this chain at this index. */
 static inline bool oracle_log_has(const struct oracle_log *log, octo_index index, uint64_t chain)
 {
     return index >= log->base.index && index <= log->last && oracle_log_chain(log, index) == chain;
 }
 
-/* oracle_log_restart empties the log: it goes on after base. */
+/* oracle_log_restart empties the log, which then continues after `base`. */
 static inline void oracle_log_restart(struct oracle_log *log, const struct oracle_point *base)
 {
     log->base = *base;
@@ -97,29 +97,29 @@ struct oracle_span {
     uint64_t high;
 };
 
-/* A batch, and the segments that are prepared meanwhile: more are joined. */
+/* Enough for a batch and the segments that are prepared meanwhile. Further spans are merged. */
 #define ORACLE_SPANS_MAX 4u
 
-/* What one topic holds durably, or both together. Places are octo_segment_place. */
+/* The durable content of one log copy, or of both together. A place is an octo_segment_place. */
 struct oracle_topic {
     struct oracle_log log;
-    octo_sequence accepted; /* the highest sequence taken */
+    octo_sequence accepted; /* highest accepted sequence number */
     struct oracle_marker marker;
     bool contradiction; /* a marker disagreed with the records that it covers */
-    bool unfounded;     /* the log goes on from a snapshot that is not there */
-    uint64_t places;    /* stands for where valid records were found, taken or not */
+    bool unfounded;     /* the log continues from a missing snapshot */
+    uint64_t places;    /* hash of the places of all valid records, accepted or not */
     octo_index marked;  /* entries up to here are covered by the marker, or by the snapshot */
-    uint64_t resume;    /* end of the last valid record: below it nothing changed since */
-    struct oracle_span dirty[ORACLE_SPANS_MAX]; /* became durable since; rising, apart */
+    uint64_t resume;    /* end of the last valid record; decoding continues here */
+    struct oracle_span dirty[ORACLE_SPANS_MAX]; /* newly durable; ascending, disjoint */
     uint32_t dirty_count;
-    uint32_t gone; /* the highest segment, of those up to `resume`, that went away since; 0: none */
+    uint32_t gone; /* highest segment up to `resume` that was removed since; 0: none */
 };
 
 #define ORACLE_TOPICS 2u
 
 struct oracle_cut {
     uint64_t place;
-    octo_sequence sequence; /* once all are known: the lowest one from this cut on */
+    octo_sequence sequence; /* after cuts_prepare: the minimum of this and all later cuts */
 };
 
 /* A verified record. */
@@ -130,7 +130,7 @@ struct oracle_record {
     octo_term term;
     uint64_t chain;       /* as in the record */
     uint64_t entry_chain; /* entry: of itself and all before it */
-    octo_term floor_term; /* marker */
+    octo_term floor_term; /* markers only */
     octo_index floor_index;
     uint64_t place;
     uint64_t bytes; /* in the file, padding included */
@@ -138,10 +138,10 @@ struct oracle_record {
 
 #define ORACLE_ECHO_RECORDS 128u
 
-/* The records that were found in the dirty places of the main topic. As long as the other one has
- * the same bytes wherever that was read, they are its records, too. */
+/* The records that were found in the dirty places of the main copy. They are also the recovery
+ * copy's records, provided that it has the same bytes in all places that were read. */
 struct oracle_echo {
-    bool whole; /* it has, and all of them are here */
+    bool whole; /* the bytes are equal, and all records fit in the array */
     uint32_t count;
     struct oracle_record records[ORACLE_ECHO_RECORDS];
 };
@@ -152,17 +152,17 @@ struct oracle_ballot {
     uint64_t generation;
     octo_term term;
     octo_node_id vote;
-    uint32_t copies; /* valid ones of this generation */
+    uint32_t copies; /* number of valid copies of this generation */
     bool known;      /* false: no vote file, or both copies of a pair are damaged */
 };
 
-/* The snapshot that counts: the valid one of the highest index, and of equal ones the one with the
+/* The current snapshot: the valid one with the highest index, and among those the one with the
  * highest number. */
 struct oracle_snapshot {
     uint32_t number;   /* 0: there is none */
-    uint64_t checksum; /* of the file's header: with the number, it stands for the content */
+    uint64_t checksum; /* of the file's header; with the number, it identifies the content */
     struct oracle_point at;
-    uint32_t machine_version; /* The state machine's bytes are in this version. */
+    uint32_t machine_version; /* version of the state machine's bytes */
     uint32_t in_force;
     uint64_t sessions_bytes;
     uint64_t sessions_hash;
@@ -170,53 +170,54 @@ struct oracle_snapshot {
     uint64_t machine_hash;
 };
 
-#define ORACLE_SNAPSHOTS_MAX 16u /* files that a node keeps at a time, far from reached */
+#define ORACLE_SNAPSHOTS_MAX 16u /* most files that a node may keep; real counts are far lower */
 
 #define ORACLE_DECODED_COUNT 32u
 
-/* A snapshot that some node had. */
+/* A cached decoding of a snapshot, from any node. */
 struct oracle_decoded {
-    uint64_t content; /* of the checksums of its header and of its blocks */
+    uint64_t content; /* hash of the checksums of its header and blocks */
     struct oracle_snapshot snapshot;
 };
 
-/* Scratch for decoding; no part of what is known. */
+/* Scratch space for decoding. It is not part of the oracles' state. */
 struct oracle_scratch {
-    uint32_t *segments[ORACLE_TOPICS]; /* numbers of a node's files, rising */
+    uint32_t *segments[ORACLE_TOPICS]; /* numbers of a node's files, ascending */
     uint32_t segment_capacity[ORACLE_TOPICS];
     uint32_t segment_count[ORACLE_TOPICS];
-    struct oracle_cut *cuts; /* of the topic that is decoded, in the order of their places */
+    struct oracle_cut *cuts; /* truncation records of the copy being decoded, by place */
     uint32_t cut_capacity;
     uint32_t cut_count;
-    uint8_t *window; /* bytes put together from several sectors */
+    uint8_t *window; /* buffer for data that spans several sectors */
     uint32_t window_bytes;
     struct oracle_topic merged;
     struct oracle_echo echo;
     struct oracle_decoded decoded[ORACLE_DECODED_COUNT]; /* by content */
 };
 
-/* What came of verifying the newest records of a node: record.c. No part of what is known. */
+/* A cache of a node's newest verified records (record.c). It is not part of the oracles' state. */
 struct oracle_verified;
 
-/* All that a node's disk holds durably. */
+/* The whole durable content of a node's disk. */
 struct oracle_image {
     struct oracle_topic topics[ORACLE_TOPICS];
     struct oracle_snapshot snapshot;
     bool snapshot_dirty;
     struct oracle_ballot ballot;
     bool ballot_dirty;
-    octo_sequence decoded; /* what the main topic had accepted at the last full decode */
+    octo_sequence decoded; /* the main copy's `accepted` at the last full decode */
     struct oracle_verified *verified;
 };
 
-/* What a start of the node would find: the log that both topics give together. */
+/* The log that a boot would find in both copies together. */
 struct oracle_found {
-    struct oracle_point last;  /* where the records end */
-    struct oracle_point start; /* where the log ends that they give: with the snapshot that counts,
-                                  if they go on from one that is not there any more */
+    struct oracle_point last; /* where the records end */
+    /* Where the resulting log ends. That is the current snapshot, if the records continue from a
+     * missing one. */
+    struct oracle_point start;
     struct oracle_marker marker;
-    bool unfounded; /* they do go on from such a one */
-    bool acked;     /* what the node acknowledged is in it, and marked */
+    bool unfounded; /* the records continue from a missing snapshot */
+    bool acked;     /* it has all acknowledged entries, under a commit marker */
 };
 
 /* ---- image.c --------------------------------------------------------------------------------- */
@@ -225,16 +226,20 @@ bool oracle_image_init(struct octo_oracles *oracles, struct oracle_node *node) O
 void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint64_t offset,
                           uint64_t length, const struct octo_images *images);
 
-/* oracle_image_refresh decodes what became durable since the last time: snapshot and topics.
- * oracle_image_ballot: term and vote. */
+/* oracle_image_refresh decodes the snapshot and log data that became durable since the last call.
+ * oracle_image_ballot does the same for the term and vote. */
 void oracle_image_refresh(struct octo_oracles *oracles, struct oracle_node *node,
                           const struct octo_images *images);
 void oracle_image_ballot(struct octo_oracles *oracles, struct oracle_node *node,
                          const struct octo_images *images);
 
-/* Of a refreshed image. oracle_image_covers: the snapshot covers index, and is what the cluster has
- * committed. oracle_image_holds: the log up to index with this chain is covered so, or held by both
- * topics. oracle_image_marked: and a marker covers it in both. */
+/* These need a refreshed image:
+ * - oracle_image_covers returns true if the snapshot covers the index, and matches the cluster's
+ *   committed log.
+ * - oracle_image_holds returns true if that snapshot, or both log copies, hold the log up to the
+ *   index with this chain.
+ * - oracle_image_marked returns true if that snapshot, or a commit marker in both copies, covers
+ *   the index. */
 bool oracle_image_covers(const struct octo_oracles *oracles, const struct oracle_node *node,
                          octo_index index);
 bool oracle_image_holds(const struct octo_oracles *oracles, const struct oracle_node *node,
@@ -242,14 +247,14 @@ bool oracle_image_holds(const struct octo_oracles *oracles, const struct oracle_
 bool oracle_image_marked(const struct octo_oracles *oracles, const struct oracle_node *node,
                          octo_index index);
 
-/* oracle_image_log is the longer one of the two topics' logs. */
+/* oracle_image_log returns the log of the copy that has accepted the higher sequence number. */
 const struct oracle_log *oracle_image_log(const struct oracle_node *node);
 
-/* oracle_image_found reads both topics together. */
+/* oracle_image_found reads both log copies together. */
 struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct oracle_node *node,
                                        const struct octo_images *images);
 
-/* oracle_topics_agree: both decode to the same log with the same marker. */
+/* oracle_topics_agree returns true if both copies decode to the same log and commit marker. */
 bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic *b);
 
 /* ---- topic.c --------------------------------------------------------------------------------- */
@@ -260,8 +265,9 @@ static inline struct octo_file oracle_topic_file(uint32_t topic, uint32_t number
                               .number = number};
 }
 
-/* What is decoded: topic `first`, or both together (first 0, count 2), into `into`. No valid record
- * begins at the place `end` or behind it: what recycled segments hold is not looked at again. */
+/* The parameters for decoding the copy `first`, or both copies together (first 0, count 2), into
+ * `into`. No valid record begins at or after the place `end`, so the old content of recycled
+ * segments is not scanned again. */
 struct oracle_reading {
     struct octo_oracles *oracles;
     const struct octo_images *images;
@@ -269,21 +275,21 @@ struct oracle_reading {
     struct oracle_topic *into;
     uint32_t first;
     uint32_t count;
-    uint64_t end;             /* oracle_topic_whole; UINT64_MAX if nobody knows */
-    struct oracle_echo *echo; /* oracle_topic_more of the main topic fills it; NULL: none */
+    uint64_t end;             /* for oracle_topic_whole; UINT64_MAX if unknown */
+    struct oracle_echo *echo; /* filled by oracle_topic_more for the main copy; or NULL */
 };
 
-/* oracle_topic_whole decodes all of it anew, up to `end`. oracle_topic_more decodes the dirty
- * places, all of which lie behind `resume`; false if a cut among them voids what was taken before.
- */
+/* oracle_topic_whole decodes everything from scratch, up to `end`. oracle_topic_more decodes only
+ * the dirty places, which must all lie after `resume`. It returns false if a truncation record
+ * among them voids records that were already accepted. */
 void oracle_topic_whole(const struct oracle_reading *reading);
 bool oracle_topic_more(const struct oracle_reading *reading);
 
-/* oracle_topic_echo is oracle_topic_more, by a whole echo of a topic that had the same `resume` and
- * the same dirty places. */
+/* oracle_topic_echo is like oracle_topic_more, but takes the records from a whole echo of a copy
+ * that had the same `resume` and the same dirty places. */
 bool oracle_topic_echo(const struct oracle_reading *reading, const struct oracle_echo *echo);
 
-/* oracle_topic_segments lists the segments of a topic in the scratch. */
+/* oracle_topic_segments lists the segments of a log copy in the scratch space. */
 void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
                            const struct octo_images *images);
 
@@ -298,10 +304,10 @@ struct oracle_reader {
     struct oracle_verified *verified; /* the node's */
     octo_node_id node;
     struct octo_file file;
-    uint64_t size;        /* of the file; 0 if it is not there */
-    uint64_t sector;      /* the one looked at last; UINT64_MAX at first */
-    const uint8_t *bytes; /* of it */
-    bool paired;          /* oracle_reader_pair: the other copy would have given the same so far */
+    uint64_t size;        /* of the file; 0 if it does not exist */
+    uint64_t sector;      /* last sector accessed; UINT64_MAX at first */
+    const uint8_t *bytes; /* its content */
+    bool paired;          /* oracle_reader_pair: the other copy has been identical so far */
     uint64_t wanted;      /* bytes up to here will be read: their sectors are fetched in runs */
     uint64_t run_first;
     uint32_t run_count;
@@ -311,29 +317,30 @@ struct oracle_reader {
 void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracles,
                         octo_node_id node, struct octo_file file, const struct octo_images *images);
 
-/* oracle_reader_pair: a reader of the main topic, just opened, compares all that it finds with the
- * other topic's file of that number. */
+/* oracle_reader_pair makes a newly opened reader of the main copy compare all that it reads with
+ * the recovery copy's file of the same number. */
 void oracle_reader_pair(struct oracle_reader *reader);
 
-/* oracle_sectors is images->sectors, also where there is none. */
+/* oracle_sectors calls images->sectors, or emulates it if that is NULL. */
 void oracle_sectors(const struct octo_images *images, octo_node_id node, struct octo_file file,
                     uint64_t first, uint32_t count, const uint8_t **bytes);
 
-/* oracle_sectors_equal: whether two such runs have their holes, and their bytes, in common. */
+/* oracle_sectors_equal returns true if two runs of sectors have the same holes and the same
+ * bytes. */
 bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint32_t count);
 
-/* oracle_reader_next: where something may stand from `at` on, after a look at a sector that was a
- * hole; `at` if that is not known. */
+/* If the last sector accessed was a hole, oracle_reader_next returns the first offset from `at` on
+ * that may hold data. Otherwise, or if that is unknown, it returns `at`. */
 uint64_t oracle_reader_next(struct oracle_reader *reader, uint64_t at);
 
-/* oracle_window_room: up to `want` bytes are read from now on without taking memory. */
+/* oracle_window_room grows the window, so that reads of up to `want` bytes allocate no memory. */
 bool oracle_window_room(struct octo_oracles *oracles, uint64_t want);
 
-/* oracle_reader_bytes: the bytes [at, at + length), zeros beyond the end; valid until the next
- * call. NULL if memory is full. */
+/* oracle_reader_bytes returns the bytes [at, at + length), with zeros beyond the end of the file.
+ * They are valid until the next call. It returns NULL if memory is full. */
 const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, uint64_t length);
 
-/* oracle_verified_create: of no record yet. NULL if the arena is full. */
+/* oracle_verified_create returns an empty cache, or NULL if the arena is full. */
 struct oracle_verified *oracle_verified_create(struct octo_arena *arena) OCTO_MUST_USE;
 void oracle_verified_clear(struct oracle_verified *verified);
 
@@ -342,14 +349,14 @@ bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle
 
 /* ---- snapshot.c, vote.c ---------------------------------------------------------------------- */
 
-/* oracle_snapshot_read finds the snapshot that counts. What is `known` already, by number and
- * checksum, is not decoded again. */
+/* oracle_snapshot_read finds the current snapshot. A file with the number and checksum of `known`
+ * is not decoded again. */
 struct oracle_snapshot oracle_snapshot_read(struct octo_oracles *oracles, octo_node_id node,
                                             const struct oracle_snapshot *known,
                                             const struct octo_images *images);
 
-/* oracle_snapshot_durable: whether a valid snapshot of that index is durable; number: its file's, 0
- * for any. */
+/* oracle_snapshot_durable returns true if a valid snapshot of that index is durable in the file
+ * `number`, or in any file if that is 0. */
 bool oracle_snapshot_durable(struct octo_oracles *oracles, octo_node_id node, octo_index index,
                              uint64_t number, const struct octo_images *images);
 
@@ -359,7 +366,8 @@ struct oracle_ballot oracle_vote_read(const struct octo_oracles *oracles, octo_n
 
 /* ---- compare.c ------------------------------------------------------------------------------- */
 
-/* oracle_image_compare decodes the whole image anew; ASSERT breaks if that gives anything else. */
+/* oracle_image_compare decodes the whole image from scratch, and reports a violation of ASSERT if
+ * the result differs from the incremental one. */
 void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node,
                           const struct octo_images *images);
 

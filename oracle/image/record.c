@@ -1,10 +1,12 @@
-/* One record of the durable image, read as docs/formats.md says. Shares no code with the kernel.
+/* Reads one record of the durable image, as docs/formats.md specifies it. It shares no code with
+ * the kernel.
  *
- * A record is read many times: in both topics, and whenever one of them is decoded anew. Whether it
- * is valid, and its chain, follow from its node, its place and its bytes; so the newest valid ones
- * are kept, and one that has the very bytes of a kept one, at its place, is not hashed again. The
- * bytes are always those that the image has now. Nor is one hashed that has the checksum of a valid
- * record in another segment: that is what a recycled segment is full of. */
+ * A record is read many times: in both log copies, and whenever one of them is decoded from
+ * scratch. Its validity and its chain depend only on its node, its place and its bytes. The newest
+ * valid records are therefore cached, and a record with the same bytes at the same place is not
+ * hashed again. The comparison always uses the image's current bytes. A record with the checksum of
+ * a valid record in another segment is not hashed either, because recycled segments are full of
+ * those. */
 #include "oracle/oracle_state.h"
 
 #if defined(__x86_64__)
@@ -14,14 +16,15 @@
 #define SECTOR_BYTES     512u /* of octo_images */
 #define WINDOW_BYTES_MIN 8192u
 
-/* Far beyond any command of a simulation: keeps a damaged size from being believed. */
+/* Far above the size of any command in a simulation. It rejects damaged sizes. */
 #define COMMAND_BYTES_MAX (1u << 20)
 
-#define KEPT_SEQUENCES 512u /* of so many of the newest: an entry and a marker each */
+#define KEPT_SEQUENCES 512u /* newest sequences cached, with an entry and a marker each */
 #define KEPT_COUNT     (2 * KEPT_SEQUENCES)
-#define KEPT_BYTES     248u /* longer records are few, and not kept */
+#define KEPT_BYTES     248u /* longer records are rare, and not cached */
 
-/* Of older ones too, a word: the upper bits of the checksum, and the lower ones of the segment. */
+/* More records, including older ones, have a one-word signature: the upper bits of the checksum,
+ * and the lower bits of the segment number. */
 #define SIGNED_SEQUENCES 2048u
 #define SIGNED_SEGMENT   0xffffu
 
@@ -31,7 +34,7 @@ struct kept_record {
 };
 
 struct oracle_verified {
-    uint64_t places[KEPT_COUNT]; /* UINT64_MAX, which no record has: nothing is kept there */
+    uint64_t places[KEPT_COUNT]; /* UINT64_MAX, which no record has, for an empty entry */
     uint64_t signatures[2 * SIGNED_SEQUENCES];
     struct kept_record records[KEPT_COUNT];
 };
@@ -96,7 +99,8 @@ __attribute__((target("avx2"))) static bool sector_equal_avx2(const uint8_t *a, 
 }
 #endif
 
-/* They are as a rule, so that to look for the first difference, as memcmp does, is work in vain. */
+/* The sectors are usually equal, so looking for the first difference, as memcmp does, is wasted
+ * work. */
 static bool sector_equal(const uint8_t *a, const uint8_t *b)
 {
 #if defined(__x86_64__)
@@ -136,7 +140,7 @@ void oracle_reader_pair(struct oracle_reader *reader)
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
 
-/* The run that begins with `sector`. */
+/* Fetches the run that begins with `sector`. */
 __attribute__((noinline)) static void run_fetch(struct oracle_reader *reader, uint64_t sector)
 {
     const uint64_t end = octo_align_up(reader->wanted, SECTOR_BYTES) / SECTOR_BYTES;
@@ -153,7 +157,7 @@ __attribute__((noinline)) static void run_fetch(struct oracle_reader *reader, ui
     reader->paired = oracle_sectors_equal(reader->run, copies, count);
 }
 
-/* Where the bytes of a sector stand; beyond the end and in a hole the file counts as zeros. */
+/* Returns a sector's bytes. Holes, and sectors beyond the end, read as zeros. */
 static const uint8_t *sector_at(struct oracle_reader *reader, uint64_t sector)
 {
     if (reader->sector != sector) {
@@ -231,7 +235,7 @@ static bool payload_valid(uint8_t kind, uint32_t size)
     return command == (kind == OCTO_ENTRY_LIMITS ? 24 : 0);
 }
 
-/* Everything in the header but magic and checksum. */
+/* Checks all fields of the header except the magic and the checksum. */
 static bool header_valid(const uint8_t *at)
 {
     if (at[4] != OCTO_RECORD_VERSION)
@@ -254,8 +258,8 @@ static bool header_valid(const uint8_t *at)
     return payload_valid(kind, size);
 }
 
-/* Whether the checksum of the record at `place`, whose bytes these are, matches. Both topics hold
- * the same bytes at the same offsets: both use the kind of the main one. */
+/* Verifies the checksum of the record at `place`. Both log copies hold the same bytes at the same
+ * offsets, so both use the main copy's file kind in the seed. */
 static bool checksum_valid(const struct oracle_reader *reader, uint64_t place, const uint8_t *bytes,
                            uint32_t size)
 {
@@ -284,8 +288,8 @@ static struct octo_entry entry_of(const uint8_t *at, uint32_t size)
     };
 }
 
-/* Whether the bytes, a header with its magic and all the payload that it names, are a valid record
- * at `place`. */
+/* Returns true if `bytes` is a valid record at `place`. It must hold a header with the right magic,
+ * and the whole payload. */
 static bool record_verify(const struct oracle_reader *reader, uint64_t place, const uint8_t *bytes,
                           uint64_t *entry_chain)
 {
@@ -306,7 +310,7 @@ static uint64_t length_of(const uint8_t *header)
     return OCTO_RECORD_HEADER_BYTES + (uint64_t)octo_get_u32(header + 64);
 }
 
-/* Where a record is kept, if it is: by its sequence, and an entry beside its marker. */
+/* Returns a record's index in the cache: by sequence number, with an entry next to its marker. */
 static size_t kept_number(const uint8_t *header)
 {
     return (2 * octo_get_u64(header + 16) + header[5]) % KEPT_COUNT;
@@ -332,7 +336,7 @@ static bool from_elsewhere(const struct oracle_reader *reader, const uint8_t *he
     return differs != 0 && differs <= SIGNED_SEGMENT;
 }
 
-/* record_verify; a valid one is kept. */
+/* Calls record_verify, and caches a valid record. */
 __attribute__((noinline)) OCTO_FLAT static bool record_learn(const struct oracle_reader *reader,
                                                              uint64_t place, const uint8_t *bytes,
                                                              uint64_t *entry_chain)
@@ -350,7 +354,7 @@ __attribute__((noinline)) OCTO_FLAT static bool record_learn(const struct oracle
     return true;
 }
 
-/* record_verify, unless it has said yes to the same before. */
+/* Like record_verify, but it tries the cache first. */
 static bool record_valid(const struct oracle_reader *reader, uint64_t place, const uint8_t *bytes,
                          uint64_t *entry_chain)
 {
@@ -364,7 +368,7 @@ static bool record_valid(const struct oracle_reader *reader, uint64_t place, con
            record_learn(reader, place, bytes, entry_chain);
 }
 
-/* All bytes of a record that may go on in the next sector; NULL if its header is of none. */
+/* Returns all bytes of a record that may span sectors, or NULL if its header is invalid. */
 __attribute__((noinline)) static const uint8_t *record_gather(struct oracle_reader *reader,
                                                               uint64_t at)
 {

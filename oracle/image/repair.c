@@ -1,12 +1,11 @@
-/* durable-ack, the part of the disk that a start mends: when a node is READY, both topics hold all
- * that the marker covered with which it began. What rotted in one of them before was copied from
- * its other copy, or the next rot takes the last copy of what was acknowledged. What a boot has
- * written once more, further on, the topic holds there.
- */
+/* durable-ack for repairs at boot. When a node is READY, both log copies must hold all entries that
+ * the commit marker covered when the boot began. Data that was corrupted in one copy must have been
+ * restored from the other, or the next corruption would destroy the last copy of acknowledged data.
+ * An entry that a boot has rewritten further on counts as held there. */
 #include "oracle/oracle_state.h"
 
 #define SECTOR_BYTES 512u /* of octo_images */
-#define PADDING_MAX  7u   /* behind a record, and no part of it */
+#define PADDING_MAX  7u   /* after a record, and not part of it */
 
 void oracle_repair_expect(struct oracle_node *node)
 {
@@ -22,8 +21,8 @@ void oracle_repair_failed(struct oracle_node *node, const struct octo_trace *tra
         node->unable = true;
 }
 
-/* The last entry that begins before `place`; the log's base if there is none. They stand in order.
- */
+/* Returns the last entry that begins before `place`, or the log's base. Entries are ordered by
+ * place. */
 static octo_index entry_before(const struct oracle_log *log, uint64_t place)
 {
     octo_index low = log->base.index;
@@ -39,7 +38,8 @@ static octo_index entry_before(const struct oracle_log *log, uint64_t place)
     return low;
 }
 
-/* Whether anything that the image has in [from, to) of the file reads otherwise. */
+/* Returns true if the corrupted sector differs from the image anywhere in [from, to) of the
+ * file. */
 static bool reads_otherwise(struct oracle_reader *reader, const struct octo_rotten *rotten,
                             uint64_t from, uint64_t to)
 {
@@ -53,9 +53,9 @@ static bool reads_otherwise(struct oracle_reader *reader, const struct octo_rott
     return bytes != NULL && memcmp(bytes, rotten->bytes + (from - start), to - from) != 0;
 }
 
-/* An entry which the marker covered, and of which the sector holds a part that reads otherwise; 0
- * if there is none, or if the other copy lacks a record of this sector, or has one that no marker
- * covered: it is no help then. */
+/* Returns an entry that the commit marker covered and that is corrupted in this sector, or 0. It
+ * also returns 0 if the other copy cannot repair the sector, because it lacks one of the sector's
+ * records or has one that no marker covered. */
 static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_node *node,
                              const struct octo_rotten *rotten, const struct octo_images *images)
 {

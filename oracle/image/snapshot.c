@@ -1,7 +1,6 @@
-/* The durable snapshot that counts, read as docs/formats.md says. Decoded once for each content: a
- * file is known by its number and its header's checksum, until something changes in it; and nodes
- * mostly have the same files, whose blocks are then verified, and not decompressed again.
- */
+/* Reads the current durable snapshot, as docs/formats.md specifies it. Each content is decoded only
+ * once. A file is identified by its number and its header's checksum until it changes. Nodes mostly
+ * have identical files, whose blocks are then verified but not decompressed again. */
 #include "oracle/oracle_state.h"
 
 #include <lz4.h>
@@ -16,7 +15,7 @@ struct block {
     uint64_t bytes; /* in the file, padding included */
 };
 
-/* The raw bytes that the blocks stand for. */
+/* The decompressed bytes of the blocks. */
 struct raw {
     uint8_t *bytes;
     uint64_t size;
@@ -52,7 +51,7 @@ static bool header_read(struct oracle_reader *reader, struct oracle_snapshot *sn
 
 /* ---- Blocks -------------------------------------------------------------------------------- */
 
-/* A block's header as it stands; its checksum is another matter. */
+/* Parses a block's header, without verifying its checksum. */
 static bool block_look(struct oracle_reader *reader, uint64_t at, uint32_t number,
                        struct block *block)
 {
@@ -100,8 +99,8 @@ static bool block_take(struct raw *raw, const uint8_t *stored, const struct bloc
     return made >= 0 && (uint32_t)made == block->raw;
 }
 
-/* Verifies all blocks: how many raw bytes they say they stand for, and *content for what they hold.
- * False if one is damaged, or they do not reach a last one. */
+/* Verifies all blocks. It sets *size to their declared raw size, and *content to a hash of their
+ * checksums. Returns false if a block is damaged or the last block is missing. */
 static bool blocks_verify(struct oracle_reader *reader, uint64_t checksum, uint64_t *size,
                           uint64_t *content)
 {
@@ -121,7 +120,7 @@ static bool blocks_verify(struct oracle_reader *reader, uint64_t checksum, uint6
     return false;
 }
 
-/* Of blocks that are verified. */
+/* Decompresses blocks that have been verified. */
 static bool raw_read(struct oracle_reader *reader, struct raw *raw)
 {
     uint64_t at = OCTO_SNAPSHOT_HEADER_BYTES;
@@ -153,7 +152,7 @@ static bool content_decode(struct oracle_reader *reader, uint64_t raw_bytes,
 
     if (raw.capacity < 8)
         return false;
-    /* The window grows in the arena, and what the blocks stand for goes behind it. */
+    /* The window grows in the arena, so it must grow before the raw bytes are placed after it. */
     if (!oracle_window_room(oracles, OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES))
         return false;
     struct octo_arena free_end = *oracles->arena;

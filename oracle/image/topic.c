@@ -1,25 +1,23 @@
-/* What the records of a topic mean together: docs/formats.md, "What the records mean".
+/* Builds a log from the records of a log copy (docs/formats.md, "What the records mean").
  *
- * The log is a function of the records in the order of their places and of the snapshot that
- * counts. Only valid records change what is known, so the state after the last valid one (`resume`)
- * is the state for everything behind it, and bytes that become durable there are scanned from there
- * on.
+ * The log is a function of the records, in the order of their places, and of the current snapshot.
+ * Only valid records change the state, so the state after the last valid one (`resume`) holds for
+ * all later places. When bytes become durable there, scanning continues from `resume`.
  *
- * A cut voids records that stand *before* it. It hardly ever finds one that was taken; when it
- * does, all is decoded again with every cut known beforehand.
- */
+ * A truncation record ("cut") voids records that come *before* it. It rarely affects an accepted
+ * record. If it does, everything is decoded again with all cuts known in advance. */
 #include "oracle/oracle_state.h"
 
 #define PLACES_FACTOR 0x9e3779b97f4a7c15ull
-#define PLACE_MAX     (UINT64_MAX >> 1) /* of a slot */
+#define PLACE_MAX     (UINT64_MAX >> 1) /* maximum place in a slot */
 
 struct scan {
     const struct oracle_reading *reading;
     struct octo_oracles *oracles;
     struct oracle_topic *topic;
-    const struct oracle_point *foundation; /* the snapshot that counts */
-    bool cuts_known; /* the scratch holds them all, and each the lowest sequence from it on */
-    uint32_t cut;    /* cuts_known: the first one behind the present place */
+    const struct oracle_point *foundation; /* the current snapshot */
+    bool cuts_known; /* the scratch holds all cuts, prepared by cuts_prepare */
+    uint32_t cut;    /* if cuts_known: the first cut after the current place */
     bool contradicted;
 };
 
@@ -32,7 +30,7 @@ static void log_restart(struct scan *scan, const struct oracle_point *base)
     scan->topic->unfounded = base != scan->foundation;
 }
 
-/* Whether an entry that is above the base goes on from what stands before it. */
+/* Returns true if an entry above the base continues the log before it. */
 static bool entry_connects(struct scan *scan, const struct oracle_record *record)
 {
     const struct oracle_log *log = &scan->topic->log;
@@ -40,7 +38,7 @@ static bool entry_connects(struct scan *scan, const struct oracle_record *record
 
     if (scan->topic->unfounded && previous == scan->foundation->index &&
         record->chain == scan->foundation->chain)
-        log_restart(scan, scan->foundation); /* here it is, replaced from the ground up */
+        log_restart(scan, scan->foundation); /* the log restarts from the current snapshot */
     return oracle_log_has(log, previous, record->chain);
 }
 
@@ -99,7 +97,7 @@ static void marker_found(struct scan *scan, const struct oracle_record *record, 
     const struct oracle_log *log = &topic->log;
 
     if (topic->marker.found && record->sequence < topic->marker.sequence)
-        return; /* of equals the later one counts: it may raise or lower the floor */
+        return; /* in a tie the later marker wins; it may raise or lower the floor */
     topic->marker = (struct oracle_marker){
         .found = true,
         .sequence = record->sequence,
@@ -110,8 +108,8 @@ static void marker_found(struct scan *scan, const struct oracle_record *record, 
         .floor_index = record->floor_index,
         .place = place,
     };
-    /* What the snapshot covers was cut to it, and is not compared; nor is the word of a node that
-     * lost entries, which stand here still. */
+    /* Entries that the snapshot covers have been dropped, so they are not compared. Neither is the
+     * marker of a node that has lost entries, which are still in this image. */
     const bool comparable = record->sequence == topic->accepted && !topic->unfounded &&
                             record->index > scan->foundation->index && record->floor_index == 0;
     if (comparable &&
@@ -137,7 +135,7 @@ static void cut_found(struct scan *scan, const struct oracle_record *record, uin
         (struct oracle_cut){.place = place, .sequence = record->sequence};
 }
 
-/* Whether a cut further on voids the record. */
+/* Returns true if a later truncation record voids this record. */
 static bool record_void(struct scan *scan, octo_sequence sequence, uint64_t place)
 {
     const struct oracle_scratch *scratch = &scan->oracles->scratch;
@@ -187,7 +185,7 @@ void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint
     scratch->segment_count[topic] = count;
 }
 
-/* The first segment, in any of the topics that are read, from `number` on; 0 if there is none. */
+/* Returns the first segment from `number` on in any of the copies being read, or 0. */
 static uint32_t segment_next(const struct oracle_reading *reading, uint32_t number)
 {
     const struct oracle_scratch *scratch = &reading->oracles->scratch;
@@ -203,7 +201,7 @@ static uint32_t segment_next(const struct oracle_reading *reading, uint32_t numb
     return next;
 }
 
-/* Where the next batch may begin, behind a place without a record. */
+/* Returns where the next batch may begin, after a place without a record. */
 static uint64_t batch_next(struct oracle_reader *readers, bool both, uint64_t sector, uint64_t at)
 {
     const uint64_t from = (at | (sector - 1)) + 1;
@@ -214,8 +212,8 @@ static uint64_t batch_next(struct oracle_reader *readers, bool both, uint64_t se
     return next & ~(sector - 1);
 }
 
-/* Reads the records of a segment that begin in [at, end), and what stands in the same batch behind
- * the last of them: it may have been durable before, but nothing led to it. */
+/* Reads the records of a segment that begin in [at, end), and the rest of the last one's batch.
+ * That rest may have been durable before, but was unreachable. */
 static inline void segment_read(struct scan *scan, uint32_t number, uint64_t at, uint64_t end,
                                 bool both, struct oracle_echo *echo)
 {
@@ -253,7 +251,8 @@ static inline void segment_read(struct scan *scan, uint32_t number, uint64_t at,
         echo->whole = false;
 }
 
-/* segment_read, compiled for each of its three uses: every record of every boot comes by here. */
+/* segment_read, specialized for each of its three uses, because every record of every boot passes
+ * through here. */
 OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t at, uint64_t end)
 {
     struct oracle_echo *echo = scan->reading->echo;
@@ -320,7 +319,7 @@ static void topic_clear(struct scan *scan)
     log_restart(scan, scan->foundation);
 }
 
-/* Gives every cut the lowest sequence from it on. */
+/* Gives each cut the lowest sequence number of itself and all later cuts. */
 static void cuts_prepare(struct oracle_scratch *scratch)
 {
     for (uint32_t i = scratch->cut_count; i > 1; i--) {
@@ -354,7 +353,7 @@ bool oracle_topic_more(const struct oracle_reading *reading)
     topic->dirty_count = 0;
     scan.oracles->scratch.cut_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        /* A record that became whole may begin before what is dirty, but in the same segment. */
+        /* A newly completed record may begin before the dirty span, but in the same segment. */
         const struct oracle_span *span = &topic->dirty[i];
         const uint64_t segment = span->low >> 32 << 32;
         places_scan(&scan, octo_max_u64(segment, topic->resume), span->high);

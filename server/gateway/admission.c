@@ -28,8 +28,8 @@ static uint32_t number_of(const struct octo_gateway *gateway, const struct calle
     return (uint32_t)(caller - gateway->callers);
 }
 
-/* What is in flight may end up in one batch, and a leader that takes more than an election timeout
- * for that makes way. So the horizon is three election timeouts at most. */
+/* All requests in flight may end up in one batch, and a leader that needs more than an election
+ * timeout for it yields. The horizon is therefore at most three election timeouts. */
 void admission_init(struct octo_gateway *gateway)
 {
     const struct octo_gateway_options *options = &gateway->options;
@@ -64,7 +64,7 @@ static bool too_late(const struct window *window, octo_time_ns now, const struct
     return caller->deadline <= now + window_needed_ns(window, now);
 }
 
-/* An overloaded node lets as many wait as are in flight. That keeps the window full. */
+/* An overloaded node queues as many requests as are in flight. That keeps the window full. */
 static uint64_t waiting_max(const struct window *window, octo_time_ns now)
 {
     return window_saturated(window, now) ? window_count(window) + 1 : UINT64_MAX;

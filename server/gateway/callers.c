@@ -1,13 +1,14 @@
-/* The half that asks: one request of each connection on its way to whoever leads.
+/* The client half of the gateway, which sends one request per connection to the current leader.
  *
- * Each attempt repeats session and sequence, so that the cluster executes a command once, however
- * many attempts arrive. What an attempt without an answer leaves is *doubt*: a later refusal does
- * not end it, only an answer does, which the session's record gives, too. */
+ * Each attempt has the same session and sequence number, so the cluster executes a command once,
+ * however many attempts arrive. An unanswered attempt leaves the outcome indeterminate (`doubt`). A
+ * later refusal does not resolve that. Only an answer does, which may also come from the session's
+ * record. */
 #include "server/gateway/state.h"
 
 #define PAUSE_MIN_NS (5 * OCTO_MS)
 #define PAUSE_MAX_NS (100 * OCTO_MS)
-#define HOPS_MAX     2u /* hints in a row that are followed at once: two nodes may name each other */
+#define HOPS_MAX     2u /* hints followed without a pause; two nodes may name each other */
 
 #define LATE_REFUSALS 2u /* A tick that is late reports only this many refusals early. */
 
@@ -121,7 +122,7 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct calle
     caller->node = to;
     caller->again = now + gateway->options.attempt_ns;
     if (to == gateway->options.node_id)
-        inbound_request(gateway, now, to, &ask); /* may refuse it at once */
+        inbound_request(gateway, now, to, &ask); /* may refuse the request at once */
     else if (!ask_send(gateway, to, &ask))
         pause(caller, now);
 }
@@ -161,8 +162,8 @@ static void phase_begin(struct octo_gateway *gateway, octo_time_ns now, struct c
     attempt(gateway, now, caller, here ? gateway->options.node_id : gateway->leader);
 }
 
-/* Sends the requests that have waited, as far as the windows allow. A session may have expired
- * while its caller was being refused. It is replaced first, or the command would be sent twice. */
+/* Sends the waiting requests, as far as the windows allow. A session may have expired while its
+ * caller was being refused. It is replaced first, or the command would be sent twice. */
 static void waiting_send(struct octo_gateway *gateway, octo_time_ns now)
 {
     struct caller *caller;
@@ -181,7 +182,8 @@ static void waiting_send(struct octo_gateway *gateway, octo_time_ns now)
 
 /* ---- Ends ------------------------------------------------------------------------------------ */
 
-/* Drops what the own server side may still have of the present phase: the command's bytes go. */
+/* Drops the current phase's request from the local server side, because the command's bytes are
+ * about to be freed. */
 static void inbound_clear(struct octo_gateway *gateway, const struct caller *caller)
 {
     const struct ask ask = ask_of(gateway, caller, 0);
@@ -205,7 +207,7 @@ static void finish(struct octo_gateway *gateway, struct caller *caller, enum oct
 
     admission_leave(gateway, 0, caller, ENDING_OTHER, 0);
     inbound_clear(gateway, caller);
-    if (connection == NULL) { /* nobody waits: a session was to be closed */
+    if (connection == NULL) { /* detached: the request was only to close a session */
         caller_free(gateway, caller);
         return;
     }
@@ -220,7 +222,7 @@ static void finish(struct octo_gateway *gateway, struct caller *caller, enum oct
                        told ? answer->size : 0);
 }
 
-/* Time is up, or no attempt will help. */
+/* Ends a request that has timed out, or that no retry can help. */
 static void fail(struct octo_gateway *gateway, struct caller *caller, enum octo_fate fate)
 {
     const bool writes = caller->phase != PHASE_OPENING && !caller->request.reads;
@@ -255,8 +257,8 @@ static void answered(struct octo_gateway *gateway, octo_time_ns now, struct call
     phase_begin(gateway, now, caller, caller->connection == NULL ? PHASE_CLOSING : PHASE_ASKING);
 }
 
-/* Gone: closed, or not used for long. Nothing of this attempt was applied, so that a new session
- * may take the command, unless a former attempt may have been. */
+/* The session was closed or has expired. This attempt was not applied, so the command can be
+ * retried in a new session, unless an earlier attempt may have been applied. */
 static void session_gone(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller)
 {
     if (caller->phase == PHASE_CLOSING) {
@@ -275,7 +277,7 @@ static void session_gone(struct octo_gateway *gateway, octo_time_ns now, struct 
         phase_begin(gateway, now, caller, PHASE_OPENING);
 }
 
-/* Asks again: where a hint points to at once, else after a pause. */
+/* Retries at once at the hinted node, or otherwise after a pause. */
 static void again(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
                   octo_node_id hint)
 {
@@ -302,14 +304,14 @@ static void refused(struct octo_gateway *gateway, octo_time_ns now, struct calle
         fail(gateway, caller, OCTO_FATE_TOO_LARGE);
     } else if (answer->status == OCTO_ERR_NO_SPACE && !caller->doubt) {
         fail(gateway, caller, OCTO_FATE_NO_SPACE);
-    } else { /* NOT_LEADER, NOT_READY, FULL: it will be another moment, or another node */
+    } else { /* NOT_LEADER, NOT_READY, FULL: retry later, or at another node */
         caller->refusal = answer->status == OCTO_ERR_FULL ? OCTO_FATE_BUSY : OCTO_FATE_NO_LEADER;
         again(gateway, now, caller, answer->leader);
     }
 }
 
-/* Opened by an attempt whose caller has got another session since, or has given up. It cannot be
- * kept for the next connection: what was done with it is not known here. */
+/* Closes a session that a late attempt has opened, after its caller got another one or gave up. It
+ * cannot be kept for the next connection, because its history is unknown here. */
 static void unused_close(struct octo_gateway *gateway, octo_time_ns now, octo_client_id session)
 {
     const uint32_t number = caller_take(gateway, CALLERS_BUSY);
@@ -337,9 +339,9 @@ void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct
         return;
     }
     if (answer->status == OCTO_ERR_OK && caller->phase == PHASE_OPENING && answer->session == 0)
-        gateway->counts.frames_refused++; /* no server side says so */
+        gateway->counts.frames_refused++; /* no correct server side sends this */
     else if (answer->status == OCTO_ERR_OK && !answer->doubt)
-        answered(gateway, now, caller, answer); /* to whichever attempt */
+        answered(gateway, now, caller, answer); /* an answer to any attempt counts */
     else if (caller->asked && caller->attempt == answer->attempt)
         refused(gateway, now, caller, answer);
     waiting_send(gateway, now);
@@ -391,7 +393,7 @@ void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_
         caller->request = (struct octo_gateway_request){.command = NULL};
     }
     if (caller->phase == PHASE_OPENING && list == CALLERS_BUSY)
-        return; /* closed as soon as it is open */
+        return; /* the session is closed as soon as it is open */
     if (caller->phase == PHASE_ASKING)
         inbound_clear(gateway, caller);
     caller->phase = PHASE_NONE;
@@ -443,7 +445,7 @@ void callers_leader(struct octo_gateway *gateway, octo_time_ns now)
     while (left-- > 0 && gateway->callers_in.heads[CALLERS_BUSY].first != 0) {
         const uint32_t number = gateway->callers_in.heads[CALLERS_BUSY].first;
         struct caller *caller = &gateway->callers[number];
-        lists_move(&gateway->callers_in, number, CALLERS_BUSY); /* to the end: seen */
+        lists_move(&gateway->callers_in, number, CALLERS_BUSY); /* move it to the end, as visited */
         if (caller->asked && caller->node == gateway->leader)
             continue;
         give_up(caller);
@@ -468,7 +470,7 @@ void callers_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id n
 
 static void spares_close(struct octo_gateway *gateway, octo_time_ns now)
 {
-    for (;;) { /* in the order in which they are due */
+    for (;;) { /* the list is ordered by expiry */
         const uint32_t number = gateway->callers_in.heads[CALLERS_SPARE].first;
         struct caller *caller = &gateway->callers[number];
         if (number == 0 || caller->again > now)
@@ -482,9 +484,9 @@ static void spares_close(struct octo_gateway *gateway, octo_time_ns now)
     }
 }
 
-/* A caller that is told may begin again and be refused again. That waits for the next tick. If this
- * tick is late, the processor is what is short, and refusals and their retries would use it up.
- * Most callers then hear of theirs later, by their deadlines. */
+/* A caller that learns of its refusal may retry and be refused again, and that refusal waits for
+ * the next tick. If this tick is late, the processor is the bottleneck, and refusals and retries
+ * would use it up. Most refusals are then reported later, at the latest by their deadlines. */
 static void refusals_tell(struct octo_gateway *gateway, octo_time_ns now)
 {
     const bool late = now - gateway->ticked_at > OCTO_GATEWAY_TICK_NS / 2 * 3;

@@ -1,14 +1,13 @@
-/* What gateways say to each other: an *ask*, and the *answer* to it. Private to server/gateway/.
+/* The frames between gateways: a request (`ask`) and its `answer`. Private to server/gateway/.
  *
  *   ask    = 1 u8 | kind u8 | frees u8 | attempt u32 | id u64 | patience u32, ms | session u64
  *            | sequence u64 | command
  *   answer = 2 u8 | status u8, negated | doubt u8 | leader u8 | attempt u32 | id u64 | session u64
  *            | result
  *
- * The leader is a hint, left out if it does not fit: the asker's own node soon knows who leads.
- * Integers are little-endian. The transport says who sent a frame, and keeps its bytes. Frames
- * that begin with 3 are not the gateway's.
- */
+ * The leader is a hint. It is omitted if it does not fit, because the requesting node soon learns
+ * the leader itself. Integers are little-endian. The transport identifies the sender, and delivers
+ * the bytes intact. Frames that begin with 3 or more are not the gateway's. */
 #ifndef OCTO_SERVER_GATEWAY_FRAMES_H
 #define OCTO_SERVER_GATEWAY_FRAMES_H
 
@@ -27,10 +26,10 @@ enum ask_kind {
 
 struct ask {
     enum ask_kind kind;
-    bool frees; /* ASK_COMMAND: it only frees space */
+    bool frees; /* ASK_COMMAND: the command only frees space */
     uint32_t attempt;
-    uint64_t id;          /* the caller's */
-    uint32_t patience_ms; /* afterwards nobody waits for the answer */
+    uint64_t id;          /* identifies the caller */
+    uint32_t patience_ms; /* how long the caller will wait for the answer */
     uint64_t session;
     uint64_t sequence;
     const uint8_t *command;
@@ -39,11 +38,11 @@ struct ask {
 
 struct answer {
     enum octo_err status;
-    bool doubt; /* not refused: it may take effect, or have done so */
+    bool doubt; /* indeterminate: the request may take or have taken effect */
     octo_node_id leader;
     uint32_t attempt;
     uint64_t id;
-    uint64_t session; /* to ASK_OPEN: the session */
+    uint64_t session; /* for ASK_OPEN: the new session */
     const uint8_t *result;
     uint32_t size;
 };
@@ -51,12 +50,12 @@ struct answer {
 #define ASK_HEADER_BYTES    35u
 #define ANSWER_HEADER_BYTES 24u
 
-/* Headers only: the command or the result goes behind them. */
+/* These encode only the header. The command or the result follows it. */
 void ask_encode(const struct ask *ask, uint8_t *at);
 void answer_encode(const struct answer *answer, uint8_t *at);
 
-/* frame_decode reads a frame of either kind, the other one's pointer left alone: 1: *ask, 2:
- * *answer, 0: neither. Pointers point into bytes. */
+/* frame_decode returns 1 and fills *ask, returns 2 and fills *answer, or returns 0 for an invalid
+ * frame. Pointers in the result point into `bytes`. */
 int frame_decode(const uint8_t *bytes, uint32_t size, struct ask *ask, struct answer *answer);
 
 #endif

@@ -46,7 +46,7 @@ struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *opti
     gateway->buckets_mask = buckets - 1;
     gateway->frame_bytes = ASK_HEADER_BYTES + (uint32_t)octo_max_u64(options->command_bytes_max,
                                                                      options->result_bytes_max);
-    /* As many sessions again may wait for a connection, or to be closed. */
+    /* Up to callers_max further sessions may wait for a connection, or to be closed. */
     gateway->callers_in.capacity = 2 * options->callers_max;
     gateway->asks_in.capacity = options->asks_max;
     if (!tables_make(gateway)) {

@@ -1,21 +1,22 @@
-/* From any node's clients to the leader, and back: pure, with neither I/O nor clock.
+/* The gateway carries requests from any node's clients to the leader, and the results back. It is
+ * pure, with neither I/O nor a clock.
  *
- * A gateway has two halves. Its *callers* are the connections of this node's clients: each has a
- * session that the cluster opened, and one request at a time, which is carried to the leader and
- * repeated there, with the same sequence, until its fate is known: it takes effect once, whoever
- * leads meanwhile. Its *server side* serves what comes to this node, from its own callers and from
- * other nodes': while it leads, requests go to the kernel, and the kernel's answers back.
+ * A gateway has two halves:
+ * - Its *callers* are the connections of this node's clients. Each has a session that the cluster
+ *   opened, and one request at a time. The request is sent to the leader, and retried with the same
+ *   sequence number until its outcome is known. It takes effect once, even if the leader changes.
+ * - Its *server side* handles requests from its own callers and from those of other nodes. While
+ *   this node leads, it passes them to the kernel and returns the kernel's answers.
  *
  * A gateway sends only as many requests as the cluster can answer in time. Under overload its
- * callers take turns, and the other requests end as BUSY (admission.c).
+ * callers are served in rotation, and the other requests end as BUSY (admission.c).
  *
  *     octo_gateway_begin / _received / _leader / _lost / _tick    ...something happened
  *     while (octo_gateway_event(gateway, &event))                 ...then, before waiting again:
- *         ...step the node, and hand its effects to _reply, _read, _session, _abandoned...
+ *         ...step the node, and pass its effects to octo_gateway_effect...
  *
- * Callbacks are called from within, last of all: they may call octo_gateway_attach, _begin and
- * _detach, but none of the others.
- */
+ * The gateway's functions call the callbacks as their last step. A callback may call
+ * octo_gateway_attach, _begin and _detach, but none of the others. */
 #ifndef OCTO_SERVER_GATEWAY_GATEWAY_H
 #define OCTO_SERVER_GATEWAY_GATEWAY_H
 
@@ -23,12 +24,12 @@
 #include "server/outcome.h"
 
 struct octo_gateway;
-typedef uint32_t octo_caller; /* a connection of a client; 0 is none */
+typedef uint32_t octo_caller; /* a client's connection; 0 is none */
 
 struct octo_gateway_attempt {
-    const uint8_t *command; /* This is NULL while a session is opened for the request. */
+    const uint8_t *command; /* NULL while a session is being opened for the request */
     uint32_t size;
-    octo_client_id session; /* This is 0 for a read, and the token while a session is opened. */
+    octo_client_id session; /* 0 for a read; the token while a session is being opened */
     uint64_t sequence;
     bool frees; /* The request only frees space. */
 };
@@ -36,14 +37,15 @@ struct octo_gateway_attempt {
 struct octo_gateway_host {
     void *context;
     struct octo_heap heap;
-    /* Sends a frame to another node's gateway, which gets it by octo_gateway_received, or not at
-     * all. False: there is no connection, or no room; it was not sent. The bytes are copied. */
+    /* Sends a frame to another node's gateway, which gets it through octo_gateway_received unless
+     * it is lost. The bytes are copied. Returns false, and sends nothing, if there is no connection
+     * or no space. */
     bool (*send)(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size);
-    /* A caller's request has come to its end; result (DONE only) is valid until the callback begins
-     * another one, or returns. */
+    /* Reports the outcome of a caller's request. `result` is set only for DONE, and is valid until
+     * the callback returns or begins another request. */
     void (*done)(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
                  uint32_t size);
-    /* octo_node_query, on the state as it is now. */
+    /* Runs octo_node_query on the current state. */
     void (*query)(void *context, const uint8_t *command, uint32_t size, struct octo_buffer *result);
     /* This optional clock limits the time for queries to `query_ns_max` in each iteration. */
     octo_time_ns (*stopwatch)(void *context);
@@ -54,54 +56,55 @@ struct octo_gateway_host {
 
 struct octo_gateway_options {
     octo_node_id node_id;
-    uint64_t seed;                /* of the system: tokens of sessions come from it */
-    uint32_t callers_max;         /* attached at a time */
-    uint32_t asks_max;            /* of all nodes' callers, that wait at this node */
-    uint64_t asks_bytes_max;      /* of commands that other nodes sent, likewise */
-    uint32_t command_bytes_max;   /* as the kernel's */
-    uint32_t result_bytes_max;    /* of a read; the kernel's bounds those of commands */
-    octo_time_ns timeout_ns;      /* a request's fate is told within this */
-    octo_time_ns attempt_ns;      /* the leader is asked again if it has not answered after this */
-    octo_time_ns session_idle_ns; /* a session without a connection waits so long for the next one,
-                                     before it is closed */
+    uint64_t seed;              /* random, from the system; the source of session tokens */
+    uint32_t callers_max;       /* callers attached at a time */
+    uint32_t asks_max;          /* requests from all nodes that may wait at this node */
+    uint64_t asks_bytes_max;    /* bytes of waiting commands from other nodes */
+    uint32_t command_bytes_max; /* the same as the kernel's */
+    uint32_t result_bytes_max;  /* for reads; the kernel limits the results of commands */
+    octo_time_ns timeout_ns;    /* a request's outcome is reported within this time */
+    octo_time_ns attempt_ns;    /* an unanswered attempt is retried after this time */
+    /* A session without a connection is kept this long for the next connection, and then closed. */
+    octo_time_ns session_idle_ns;
     octo_time_ns session_timeout_ns; /* The cluster forgets an unused session after this. */
     octo_time_ns query_ns_max;
     uint32_t gather_entries; /* These two are explained at octo_gateway_backlog. */
     octo_time_ns gather_ns;
-    bool reads_here; /* reads are asked at this node first, whoever leads */
+    bool reads_here; /* reads go to this node first, even if it does not lead */
 };
 
 struct octo_gateway_counts {
     uint64_t requests, attempts, fates_unknown;
-    uint64_t asks, asks_refused, asks_expired; /* at the server side */
-    uint64_t frames_refused;                   /* that made no sense */
+    uint64_t asks, asks_refused, asks_expired; /* on the server side */
+    uint64_t frames_refused;                   /* invalid frames */
     uint64_t sessions_opened, sessions_reused, sessions_closed;
     uint32_t callers; /* attached now */
-    uint32_t busy;    /* of them, with a request on its way */
-    uint32_t waiting; /* asks at the server side now */
+    uint32_t busy;    /* callers with a request in flight */
+    uint32_t waiting; /* requests now waiting on the server side */
 };
 
-/* octo_gateway_create makes a gateway; host is copied. NULL: no memory. */
+/* octo_gateway_create makes a gateway, and copies *host. It returns NULL if there is no memory. */
 struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *options,
                                          const struct octo_gateway_host *host) OCTO_MUST_USE;
 void octo_gateway_free(struct octo_gateway *gateway);
 
 /* ---- Callers --------------------------------------------------------------------------------- */
 
-/* octo_gateway_attach makes a caller for a connection; `connection` comes back in `done`. 0: there
- * are callers_max, or as many sessions without a connection, which wait to be closed. */
+/* octo_gateway_attach makes a caller for a connection, and `done` later receives `connection`. It
+ * returns 0 if callers_max callers are attached, or if as many sessions without a connection wait
+ * to be closed. */
 octo_caller octo_gateway_attach(struct octo_gateway *gateway, void *connection) OCTO_MUST_USE;
 
-/* octo_gateway_detach forgets it. What it has on its way may still take effect; `done` is not
- * called. Its session is closed, or goes to the next connection. */
+/* octo_gateway_detach removes a caller. Its request in flight may still take effect, but `done` is
+ * not called. Its session is closed, or reused by the next connection. */
 void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_time_ns now);
 
-/* A command, as the machine takes it. */
+/* A command for the state machine. */
 struct octo_gateway_request {
-    const uint8_t *command; /* stays as it is until `done` or octo_gateway_detach */
+    const uint8_t *command; /* must not change until `done` or octo_gateway_detach */
     uint32_t size;
-    bool reads; /* the machine's query answers it */
-    bool frees; /* it only frees space: there is some for it on a full disk */
+    bool reads; /* the state machine's query answers it */
+    bool frees; /* it only frees space, so a full disk still accepts it */
 
     /* A client may hold a session itself, and use it at any node. With `opens`, there is no
      * command, and the result is a new session as a u64. With `session`, the command is sent under
@@ -116,26 +119,26 @@ struct octo_gateway_request {
  * this request has taken effect. */
 #define OCTO_GATEWAY_SESSION_GONE OCTO_FATE_NONE
 
-/* octo_gateway_begin carries a request for a caller, which must have none on its way. */
+/* octo_gateway_begin starts a request for a caller, which must have none in flight. */
 void octo_gateway_begin(struct octo_gateway *gateway, octo_caller number, octo_time_ns now,
                         const struct octo_gateway_request *request);
 
 /* ---- What happens ---------------------------------------------------------------------------- */
 
-/* octo_gateway_received takes a frame that `from` has sent. One that makes no sense is counted. */
+/* octo_gateway_received handles a frame from the node `from`. Invalid frames are counted. */
 void octo_gateway_received(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
                            const uint8_t *bytes, uint32_t size);
 
-/* octo_gateway_leader says whom this node believes to lead, 0: nobody; to be called when that has
- * changed, and whenever it may have. */
+/* octo_gateway_leader reports the leader that this node knows, or 0. Call it whenever the leader
+ * may have changed. */
 void octo_gateway_leader(struct octo_gateway *gateway, octo_time_ns now, octo_node_id leader);
 
-/* octo_gateway_lost says that the connection to a node broke: what it was asked, and its answers,
+/* octo_gateway_lost reports a broken connection to a node. Requests to that node and their answers
  * may be lost. */
 void octo_gateway_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node);
 
-/* octo_gateway_tick does what is due; octo_gateway_deadline says when it wants to be called next:
- * soon, as long as anything waits, else OCTO_NEVER. */
+/* octo_gateway_tick does the work that is due. octo_gateway_deadline returns the time for the next
+ * tick: soon while anything is pending, and otherwise OCTO_NEVER. */
 #define OCTO_GATEWAY_TICK_NS (10 * OCTO_MS)
 void octo_gateway_tick(struct octo_gateway *gateway, octo_time_ns now);
 octo_time_ns octo_gateway_deadline(const struct octo_gateway *gateway, octo_time_ns now);
@@ -168,12 +171,13 @@ void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_i
                           octo_index applied);
 octo_time_ns octo_gateway_gathers_until(const struct octo_gateway *gateway);
 
-/* octo_gateway_event gives the next event for the node's kernel (kind and its struct; not `now`,
- * not `wall`); false: there is none. The bytes in it are valid until the next call. */
+/* octo_gateway_event returns the next event for the node's kernel, or false if there is none. It
+ * sets the kind and its struct, but not `now` or `wall`. The event's bytes are valid until the next
+ * call. */
 bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event) OCTO_MUST_USE;
 
-/* octo_gateway_effect takes the kernel's answers: REPLY, READ, SESSION, ABANDONED; others are left
- * alone. In order, before the node's next step. */
+/* octo_gateway_effect handles the kernel's REPLY, READ, SESSION and ABANDONED effects, and ignores
+ * all others. Pass the effects in order, before the node's next step. */
 void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,
                          const struct octo_effect *effect);
 

@@ -1,9 +1,11 @@
-/* The half that serves: asks of all nodes' callers on their way through this node's kernel.
+/* The server half of the gateway, which passes the requests of all nodes' callers through this
+ * node's kernel.
  *
- * An ask has a key: session and sequence, or what stands for them. The same one again (its caller
- * gave up waiting for an answer) takes the place of the former, and goes to the kernel again, which
- * knows a command again. It does not know an OPEN or a CLOSE again, and each OPEN makes a session:
- * what it has of those is waited for, and a session that nobody waits for any more is closed. */
+ * A request's key is its session and sequence number, or an equivalent. A retry replaces the
+ * earlier request with that key and goes to the kernel again, which deduplicates commands. The
+ * kernel does not deduplicate an OPEN or a CLOSE, and each OPEN creates a session. A retry of those
+ * therefore waits for the one that the kernel already has. A new session that no caller waits for
+ * any more is closed. */
 #include "server/gateway/state.h"
 
 #define SWEEP_NS          (100 * OCTO_MS)
@@ -15,7 +17,7 @@ struct key {
 
 static struct key key_of(const struct ask *ask, octo_node_id from)
 {
-    if (ask->kind == ASK_READ) /* no session's sequence is as high */
+    if (ask->kind == ASK_READ) /* no session's sequence number is this high */
         return (struct key){ask->id, ~(uint64_t)from};
     return (struct key){ask->session, ask->sequence};
 }
@@ -69,7 +71,7 @@ static void forget(struct octo_gateway *gateway, uint32_t number)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Tells a caller; result may already stand behind the header's place in gateway->frame. */
+/* Sends an answer to a caller. The result may already be in gateway->frame, after the header. */
 static void tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to,
                  const struct answer *answer)
 {
@@ -83,12 +85,12 @@ static void tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to
     if (answer->size > 0 && answer->result != body)
         memcpy(body, answer->result, answer->size);
     answer_encode(answer, gateway->frame);
-    /* Lost if it cannot be sent: the caller asks again. */
+    /* An answer that cannot be sent is dropped, and the caller retries. */
     (void)gateway->host.send(gateway->host.context, to, gateway->frame,
                              ANSWER_HEADER_BYTES + answer->size);
 }
 
-/* Answers an ask and forgets it first, since its caller may ask anew at once. */
+/* Answers a request. It is removed first, because its caller may send a new one at once. */
 static void settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t number,
                    struct answer answer)
 {
@@ -111,7 +113,7 @@ static void refuse(struct octo_gateway *gateway, octo_time_ns now, octo_node_id 
 
 /* ---- Asks ------------------------------------------------------------------------------------ */
 
-/* Keeps the command of another node's ask; false: there is no room. */
+/* Copies the command of another node's request. Returns false if there is no space. */
 static bool command_keep(struct octo_gateway *gateway, struct inbound_request *kept)
 {
     const uint32_t size = kept->ask.size;
@@ -144,8 +146,8 @@ void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_i
         gateway->asks[former].expires = now + ask->patience_ms * OCTO_MS;
         return;
     }
-    /* A client has repeated its request on another connection. The first one may still wait, and is
-     * told to ask again. */
+    /* A client has repeated its request on another connection. The first connection may still be
+     * waiting, and is told to retry. */
     if (former != 0 && ask->kind == ASK_COMMAND &&
         (gateway->asks[former].from != from || gateway->asks[former].ask.id != ask->id))
         settle(gateway, now, former, (struct answer){.status = OCTO_ERR_FULL, .doubt = true});
@@ -182,7 +184,8 @@ void inbound_forget(struct octo_gateway *gateway, const struct ask *ask)
         forget(gateway, number);
 }
 
-/* Every list of asks, all numbers that satisfy the condition: they are forgotten. */
+/* Drops all requests of the node `from` or, if that is 0, all expired ones. Returns their
+ * number. */
 static uint32_t forget_if(struct octo_gateway *gateway, octo_node_id from, octo_time_ns now)
 {
     uint32_t forgotten = 0;
@@ -248,7 +251,7 @@ static void held_release(struct octo_gateway *gateway, octo_time_ns now)
     }
 }
 
-/* The waiting commands get a turn between two waits, even if the kernel has added entries. */
+/* The waiting commands are released between two waits, even if the kernel has added entries. */
 static void gather_follow(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
                           octo_index applied)
 {
@@ -289,7 +292,7 @@ void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_i
     }
 }
 
-/* The kernel copies a command: its bytes go with the next event, not with the answer. */
+/* The kernel copies a command, so its bytes are freed at the next event and not at the answer. */
 static void command_give(struct octo_gateway *gateway, struct inbound_request *ask)
 {
     octo_assert(gateway->given == NULL);
@@ -334,7 +337,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
     return true;
 }
 
-/* False: nobody waits for it. */
+/* Returns false if no request waits for this reply. */
 static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key,
                   const struct answer *answer)
 {
@@ -395,8 +398,8 @@ bool octo_gateway_reads_wait(const struct octo_gateway *gateway)
     return gateway->asks_in.heads[INBOUND_CONFIRMED].count != 0;
 }
 
-/* Any later state may answer a confirmed read. After a restart, the kernel's may be an earlier one.
- */
+/* Any later state may answer a confirmed read. After a restart, the kernel's state may be an
+ * earlier one. */
 void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool readable)
 {
     while (octo_gateway_reads_wait(gateway)) {
@@ -408,7 +411,8 @@ void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool rea
     }
 }
 
-/* The state holds all that the reads of this round have to see: now, before the next step. */
+/* The state now has all entries that this round's reads must see. That holds before the node's next
+ * step. */
 static void round_end(struct octo_gateway *gateway, octo_time_ns now,
                       const struct octo_effect *effect)
 {
@@ -430,7 +434,7 @@ static void round_end(struct octo_gateway *gateway, octo_time_ns now,
     gateway->rounds[at] = 0;
 }
 
-/* Nobody hears of what the kernel had: each of it may take effect or not. */
+/* The kernel will not answer the requests that it had, so their outcomes are indeterminate. */
 static void abandoned(struct octo_gateway *gateway, octo_time_ns now)
 {
     const struct answer answer = {

@@ -1,6 +1,6 @@
-/* Numbers 1 .. capacity, each in one of a few lists. Private to server/gateway/.
+/* Keeps each of the numbers 1 .. capacity in one of a few lists. Private to server/gateway/.
  *
- * A number that was never taken costs no memory that is touched. */
+ * The memory for a number is not touched until the number is first taken. */
 #ifndef OCTO_SERVER_GATEWAY_LISTS_H
 #define OCTO_SERVER_GATEWAY_LISTS_H
 
@@ -29,10 +29,10 @@ void lists_move(struct lists *lists, uint32_t number, uint32_t list);
 /* lists_insert puts number, which is in another list, before `next`, or at the end if that is 0. */
 void lists_insert(struct lists *lists, uint32_t number, uint32_t list, uint32_t next);
 
-/* lists_take gives a free number, put at the end of list; 0: there is none. */
+/* lists_take appends a free number to `list` and returns it, or returns 0 if none is free. */
 uint32_t lists_take(struct lists *lists, uint32_t list);
 
-/* lists_in: whether number is one that was taken, and in which list it is; LIST_FREE if not. */
+/* lists_in returns the list that holds a number, or LIST_FREE if the number is not in use. */
 static inline uint32_t lists_in(const struct lists *lists, uint32_t number)
 {
     return number == 0 || number > lists->touched ? LIST_FREE : lists->links[number].list;

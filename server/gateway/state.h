@@ -10,16 +10,16 @@
 enum { GATE_WRITES, GATE_READS, GATES };
 
 enum caller_list {
-    CALLERS_QUIET = 1, /* attached, nothing on its way */
+    CALLERS_QUIET = 1, /* attached, with no request in flight */
     CALLERS_BUSY = 2,
     CALLERS_SPARE = 3,   /* a session without a connection */
-    CALLERS_REFUSED = 4, /* Its request was not admitted, and it has not been told yet. */
-    CALLERS_WAITING = 5, /* It waits for admission. There is one list for each gate. */
+    CALLERS_REFUSED = 4, /* its request was not admitted, and it has not been told yet */
+    CALLERS_WAITING = 5, /* it waits for admission; one list for each gate */
 };
 
 enum caller_phase {
     PHASE_NONE = 0,
-    PHASE_OPENING = 1, /* its session, before the first command */
+    PHASE_OPENING = 1, /* opening its session, before the first command */
     PHASE_ASKING = 2,
     PHASE_CLOSING = 3,
 };
@@ -36,29 +36,29 @@ struct caller {
     octo_time_ns deadline;
 
     /* Admission. */
-    octo_time_ns served_at;  /* It was last answered then. OCTO_NEVER: it has no place yet. */
-    octo_time_ns session_at; /* Its session was last used or opened then. */
+    octo_time_ns served_at;  /* when it was last answered; OCTO_NEVER: no queue position yet */
+    octo_time_ns session_at; /* when its session was last used or opened */
     bool admitted;
     struct ticket ticket;
 
-    /* Where it is. */
+    /* The state of the attempts. */
     uint64_t token; /* OPENING */
     uint32_t attempt;
-    uint32_t hops; /* attempts in a row that followed a hint at once */
+    uint32_t hops; /* consecutive attempts that followed a hint at once */
     bool asked;    /* an answer is awaited from `node`, until `again` */
-    bool doubt;    /* an attempt has ended without a word: it may take effect */
+    bool doubt;    /* an attempt ended without an answer, and may take effect */
     octo_node_id node;
-    octo_time_ns again;     /* the next attempt */
-    octo_time_ns pause;     /* before the one after a refusal */
-    enum octo_fate refusal; /* why it was refused last */
+    octo_time_ns again;     /* time of the next attempt */
+    octo_time_ns pause;     /* backoff after the next refusal */
+    enum octo_fate refusal; /* reason for the last refusal */
 };
 
 enum inbound_list {
-    INBOUND_READY = 1,     /* for the kernel */
-    INBOUND_KERNEL = 2,    /* it has them */
-    INBOUND_GATHERED = 3,  /* reads, for the next round */
-    INBOUND_CONFIRMED = 4, /* reads whose round is over, and for which there was no time yet */
-    INBOUND_ROUNDS = 5,    /* reads of a round: one list each */
+    INBOUND_READY = 1,     /* waiting to go to the kernel */
+    INBOUND_KERNEL = 2,    /* passed to the kernel */
+    INBOUND_GATHERED = 3,  /* reads that wait for the next round */
+    INBOUND_CONFIRMED = 4, /* confirmed reads, deferred for lack of query time */
+    INBOUND_ROUNDS = 5,    /* reads in a round; one list for each round */
 };
 #define ROUNDS_MAX 8u
 
@@ -67,7 +67,7 @@ struct inbound_request {
     octo_node_id from;
     octo_time_ns expires;
     uint8_t *owned;  /* the command's bytes, if they came from another node */
-    uint32_t bucket; /* next one with the same hash */
+    uint32_t bucket; /* next request in the same hash bucket */
 };
 
 struct octo_gateway {
@@ -88,31 +88,31 @@ struct octo_gateway {
     uint32_t *buckets;
     uint32_t buckets_mask;
     uint64_t owned_bytes;
-    uint8_t *given; /* a command's bytes that the present event shows */
+    uint8_t *given; /* command bytes that the current event points to */
     uint32_t given_bytes;
-    uint64_t rounds[ROUNDS_MAX]; /* ids of READ events; 0: none under way */
+    uint64_t rounds[ROUNDS_MAX]; /* IDs of READ events; 0: none in progress */
     uint64_t last_round;
     octo_index applied;
     octo_index confirmed;  /* A state with this entry may answer the reads in INBOUND_CONFIRMED. */
     octo_time_ns query_at; /* Queries have taken `query_ns` in the iteration that has this time. */
     octo_time_ns query_ns;
     struct {
-        octo_index index; /* This was the end of the log at `since`. */
+        octo_index index; /* end of the log at the time `since` */
         octo_time_ns since;
         bool draining; /* Commands are held back until `index` is applied. */
     } backlog;
     struct {
-        octo_index last;    /* This was the end of the log at the previous report. */
+        octo_index last;    /* end of the log at the previous report */
         octo_index awaited; /* Commands are held back until this is applied. 0: they are not. */
         octo_time_ns until; /* They are held back no longer than this. */
     } gather;
-    octo_time_ns swept; /* when the server side was last looked through for what expired */
+    octo_time_ns swept; /* when the server side was last swept for expired requests */
 
     uint8_t *frame; /* scratch: a header, and the longest command or result */
     uint32_t frame_bytes;
 };
 
-/* callers_answer takes what a server side answered, this node's or another's. */
+/* callers_answer handles an answer from the server side of this node or another. */
 void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct answer *answer);
 void callers_tick(struct octo_gateway *gateway, octo_time_ns now);
 void callers_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node);
@@ -133,8 +133,8 @@ void admission_tick(struct octo_gateway *gateway, octo_time_ns now);
 bool admission_queued(const struct octo_gateway *gateway, octo_time_ns now,
                       const struct caller *caller);
 
-/* inbound_request takes an ask from a caller of node `from`. The command of one of this node's is
- * not copied: inbound_forget drops it when it may go. */
+/* inbound_request handles a request from a caller of the node `from`. A local caller's command is
+ * not copied, so inbound_forget must drop the request before those bytes are freed. */
 void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
                      const struct ask *ask);
 void inbound_forget(struct octo_gateway *gateway, const struct ask *ask);

@@ -13,11 +13,12 @@
 #define LATE       9u
 #define WHOLE      12u
 
-#define PROBE_HORIZONS  4u         /* It is measured at most once in this time. */
+#define PROBE_HORIZONS  4u         /* horizons between two probes, at least */
 #define ALONE           2u         /* A request that saw no more entries than this did not queue. */
 #define ONE             256u       /* Factors are in fixed point. */
 #define GAIN_MAX        (1u << 24) /* This keeps their products within 64 bits. */
-#define GROWTH          4u /* Other nodes see the same spare capacity, so each takes this part of it. */
+/* Other nodes see the same spare capacity, so each takes only 1 / GROWTH of it. */
+#define GROWTH          4u
 #define NEAR_SHARE      24u /* A latency below this part of the horizon needs no slow start. */
 #define START_GAIN      2u  /* Slow start multiplies the window by this in a round trip, */
 #define START_GAIN_MOST 4u  /* or by this if it has seen that the load does not matter. */
@@ -331,14 +332,16 @@ void window_end(struct window *window, octo_time_ns now, const struct ticket *ti
         break;
     case ENDING_TIMED_OUT:
         (void)probe_ended(window, now, ticket);
-        /* An outage shows nothing, and neither does a request that was admitted very late. */
+        /* A timeout says nothing about the load during an outage, or if the request was admitted
+         * very late. */
         if (now - ticket->at >= span(window, TARGET_MOST) &&
             (window->entries > ticket->entries || window->answered_at > ticket->at))
             measure(window, now, ticket, true);
         break;
     case ENDING_ABANDONED:
         (void)probe_ended(window, now, ticket);
-        /* Clients may have a shorter timeout of their own. This counts only if none is answered. */
+        /* Clients may have a shorter timeout of their own. This estimate matters only if no request
+         * is answered. */
         if (now - ticket->at >= span(window, 1))
             estimate_add(window, now, load_for(ticket->with, 2, 1));
         break;

@@ -27,8 +27,8 @@ struct load {
 /* A request holds a ticket while it is in flight. */
 struct ticket {
     uint64_t bytes;
-    struct load with;        /* This was in flight once the request was admitted. */
-    uint64_t ended, entries; /* The window had these values then. */
+    struct load with;        /* load in flight just after its admission */
+    uint64_t ended, entries; /* the window's values at that time */
     octo_time_ns at;
     bool opens;  /* The request needs a session first, and will then get another ticket. */
     bool waited; /* The window was full when the request arrived. */
@@ -42,23 +42,23 @@ enum ending {
 };
 
 struct window {
-    octo_time_ns timeout_ns; /* This is the request timeout. */
+    octo_time_ns timeout_ns; /* the request timeout */
     octo_time_ns horizon_ns; /* No request should take this long. It is at most `timeout_ns`. */
-    struct load initial;     /* This much is admitted without any measurement. */
+    struct load initial;     /* load that is admitted without any measurement */
     struct load flying;
     /* These requests will join `flying`. They have the same limit, and are not measured, because
      * a session can cost far less than a command. */
     struct load opening;
-    uint64_t ended;   /* This counts the requests that have ended. */
+    uint64_t ended;   /* number of requests that have ended */
     uint64_t entries; /* The owner sets this to the applied index, if the requests are writes. */
-    uint64_t result_bytes; /* This is a moving average. */
+    uint64_t result_bytes; /* moving average */
 
-    /* The window is the best estimate of the present period and the one before. */
+    /* The window is the highest estimate of the current period and the previous one. */
     struct load best[2];
-    octo_time_ns slowest[2]; /* These are the longest latencies of those periods. */
+    octo_time_ns slowest[2]; /* longest latencies of those periods */
     octo_time_ns period_at;
     octo_time_ns measured_at;
-    octo_time_ns answered_at, answered_ticket_at; /* These describe the latest answer. */
+    octo_time_ns answered_at, answered_ticket_at; /* times of the latest answer and its ticket */
 
     struct slow_start {
         octo_time_ns least_ns; /* This is the least latency since `first_at`, or OCTO_NEVER. */
@@ -68,14 +68,15 @@ struct window {
     } start;
     octo_time_ns waited_at; /* A request that had waited for admission was last measured then. */
 
-    /* A probe drains the window, and sends one request. Its latency is the base. */
+    /* A probe drains the window and sends one request, whose latency becomes the base latency. */
     bool probes;
     bool base_alone; /* No other node's requests were ahead of the latest probe. */
     octo_time_ns base_ns, probe_at;
 
-    /* Requests have nearly reached the horizon since `late_since`. If that affects a second round
-     * of them, it was no stall, and the window is strained: it may be smaller than the initial one.
-     * So it is if a request misses the target after it has waited for admission. */
+    /* Latencies have been near the horizon since `late_since`. If a second round of requests is
+     * also late, the cause was not a stall, and the window is strained: it may shrink below the
+     * initial one. It is also strained if a request misses the target after waiting for
+     * admission. */
     octo_time_ns late_since, late_at;
     bool strained;
     bool saturated; /* The window limits the load, and cannot grow much. */

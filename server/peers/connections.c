@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#define FRAME_EXTRA_BYTES 64u /* This covers the header of a gateway's frame. */
+#define FRAME_EXTRA_BYTES 64u /* covers the header of a gateway frame */
 
 #define LOG_PAUSE_NS (10 * OCTO_SECOND) /* A peer that cannot be reached is logged this often. */
 
@@ -17,13 +17,13 @@ enum peer_state {
 
 struct peer_connection {
     enum peer_state state;
-    uint32_t generation; /* This rises with each close, because the number is reused at once. */
-    octo_node_id node;   /* This peer was dialled. It is 0 for an accepted connection. */
-    uint64_t host_hash;  /* This identifies the dialled address. It is 0 if there was no name. */
+    uint32_t generation; /* rises with each close, because the number is reused at once */
+    octo_node_id node;   /* the dialled peer; 0 for an accepted connection */
+    uint64_t host_hash;  /* hash of the dialled address; 0 if there was no name */
     bool writing;
     bool dirty; /* The connection is in the list, where it stays even if it closes. */
     struct peer_connection *next_dirty;
-    char remote[OCTO_END_BYTES]; /* This is for the log. */
+    char remote[OCTO_END_BYTES]; /* for log messages */
 };
 
 static octo_stream stream_of(const struct octo_server *server,
@@ -71,7 +71,7 @@ static void connection_fail(struct octo_server *server, struct peer_connection *
 
 /* ---- Dialling -------------------------------------------------------------------------------- */
 
-/* Notes that a connection ends before it was established, if that is so. */
+/* Records a failed attempt if the connection ends before it was established. */
 static void attempt_failed(struct octo_server *server, const struct peer_connection *connection,
                            const char *why)
 {
@@ -154,7 +154,7 @@ void server_peers_resolved(struct octo_server *server, const struct octo_server_
         struct peer_connection *connection = &server->peers.connections[i];
         if (connection->node == 0 || octo_slot(connection->node) != slot)
             continue;
-        /* An address that the name has lost may never answer. */
+        /* An address that the name no longer resolves to may never answer. */
         if (connection->state == PEER_CONNECTING && connection->host_hash != 0 &&
             !server_name_has(server, slot, connection->host_hash)) {
             connection_close(server, connection);
@@ -394,12 +394,12 @@ static void allow(struct octo_server *server, bool newcomers)
     const enum octo_err err =
         server->setup.transport->allow(server->peers.endpoint, server->now, allowed, count);
 
-    octo_assert(err == OCTO_ERR_OK); /* The peer table has no key twice. */
+    octo_assert(err == OCTO_ERR_OK); /* The peer table has no duplicate keys. */
     server_quic_allow(server, allowed, count);
 }
 
-/* Two steps close the connections of a slot's former node, even if its successor has the same key.
- */
+/* Updating in two steps closes the connections of a slot's former node, even if its successor has
+ * the same key. */
 void server_peers_renew(struct octo_server *server)
 {
     if (server->peers.endpoint == NULL)

@@ -22,14 +22,14 @@ struct server_peers {
     struct octo_endpoint *endpoint;
     void *block;
     size_t block_bytes;
-    struct peer_connection *connections; /* The index is the transport's stream. */
+    struct peer_connection *connections; /* indexed by the transport's stream */
     uint32_t count;
-    struct peer_connection *dirty; /* These have bytes to write. */
+    struct peer_connection *dirty; /* list of connections with bytes to write */
     bool lane_changed;
-    uint32_t current; /* These slots have sent a message that shows them to be of this release. */
+    uint32_t current; /* slots whose messages show that they run this release */
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
-    octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* The next failure to connect is logged then. */
+    octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* earliest time to log a failed connect again */
     octo_time_ns duplicate_log_at[OCTO_NODES_MAX + 1];
     struct server_quic quic;
 };
@@ -38,11 +38,11 @@ struct server_peers {
  * the key is not this node's, FULL and RANGE. */
 enum octo_err server_peers_create(struct octo_server *server,
                                   const uint8_t secret[OCTO_TRANSPORT_KEY_BYTES]) OCTO_MUST_USE;
-/* server_peers_close closes the port and all connections for good. */
+/* server_peers_close closes the port and all connections permanently. */
 void server_peers_close(struct octo_server *server);
 void server_peers_free(struct octo_server *server);
 
-/* server_peers_renew follows a change of the peer table. */
+/* server_peers_renew updates the transports' allow-lists after a change of the peer table. */
 void server_peers_renew(struct octo_server *server);
 void server_peers_event(struct octo_server *server, const struct octo_server_event *event);
 /* server_peers_resolved takes the event LOOKED_UP for the name of a peer. */
@@ -51,7 +51,7 @@ void server_peers_resolved(struct octo_server *server, const struct octo_server_
 bool server_peers_turn(struct octo_server *server);
 octo_time_ns server_peers_deadline(const struct octo_server *server);
 
-/* server_peers_send queues a message of the kernel, or loses it. */
+/* server_peers_send queues a kernel message. It may drop the message. */
 void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
                        uint32_t size);
 bool server_peers_up(const struct octo_server *server, octo_node_id node);

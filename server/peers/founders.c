@@ -25,8 +25,8 @@ static uint64_t members_hash(const struct octo_members *members)
     return octo_hash(bytes, octo_members_encode(members, bytes), 0) | 1;
 }
 
-/* Only a log that has changed the members is introduced. Until the kernel is ready,
- * this node does not know whether its own log has. */
+/* A node sends an introduction only if its log has a membership change. Until the kernel is ready,
+ * this node does not know whether its own log has one. */
 static void decide(struct octo_server *server, struct server_dissenter *peer)
 {
     const struct octo_config *config = &server->kernel.config;

@@ -9,19 +9,19 @@
 
 #include "server/server.h"
 
-/* This describes a peer that disagrees. */
+/* A peer that disagrees about the founders. */
 struct server_dissenter {
     octo_node_id node;
-    uint32_t founders;     /* This is 0 if the peer has joined. */
-    uint64_t members_hash; /* This stands for its last introduction. It is 0 before the first. */
-    bool lists_self;       /* That introduction has this node as a member. */
+    uint32_t founders;     /* 0 if the peer joined later */
+    uint64_t members_hash; /* hash of its last introduction; 0 before the first */
+    bool lists_self;       /* that introduction lists this node as a member */
     bool accepted;         /* It has turned out to share this node's history. */
-    octo_time_ns log_at;   /* The next refusal is logged no earlier than this. */
+    octo_time_ns log_at;   /* earliest time to log the next refusal */
 };
 
 struct server_founders {
-    uint32_t undecided;                            /* These slots have sent an introduction. */
-    struct server_dissenter peers[OCTO_NODES_MAX]; /* The index is slot - 1. */
+    uint32_t undecided;                            /* slots whose introduction awaits a decision */
+    struct server_dissenter peers[OCTO_NODES_MAX]; /* indexed by slot - 1 */
 };
 
 /* server_founders_tag returns this node's tag for the transport. */
@@ -30,7 +30,7 @@ uint8_t server_founders_tag(const struct octo_server *server);
 /* server_founders_admit returns false if a message from the transport must be dropped. */
 bool server_founders_admit(struct octo_server *server, const struct octo_transport_event *message);
 
-/* server_founders_turn halts the kernel if this node has turned out to be no founder. */
+/* server_founders_turn halts the kernel if this node turns out not to be a founder. */
 void server_founders_turn(struct octo_server *server);
 
 #endif

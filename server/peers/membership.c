@@ -78,8 +78,8 @@ static uint32_t introduction_send(struct octo_server *server, const struct octo_
     return full;
 }
 
-/* The only node that can win may need the vote of one that has never heard of it. If this node is
- * all that the other one knows, and cannot vote itself, nobody else can make them acquainted. */
+/* The only node that can win may need the vote of a node that has never heard of it. If that voter
+ * knows only this node, and this node cannot vote, no other node can introduce the two. */
 static void relay(struct octo_server *server)
 {
     struct server_relay *const kept = &server->membership.relay;
@@ -103,7 +103,8 @@ static void introduce(struct octo_server *server)
     struct octo_members members;
 
     octo_node_members(server->kernel.node, &members);
-    /* A new node's log may still name its predecessor in the slot, for which it would pass. */
+    /* A new node's log may still name its predecessor in the slot. Peers would mistake it for that
+     * node. */
     const bool informed = members.index != 0 && members.id_last >= server->options.node_id;
     server->membership.to_introduce =
         informed ? introduction_send(server, &members, server->membership.to_introduce) : 0;
@@ -136,7 +137,7 @@ void server_membership_follow_log(struct octo_server *server)
 }
 
 /* A leader stops replicating to a node before its removal is committed, so the node may never learn
- * of that from its log. Returns true while its connection stays open for telling it. */
+ * of that from its log. Returns true while its connection stays open for the notification. */
 static bool farewell(struct octo_server *server, uint32_t slot, octo_node_id id)
 {
     struct server_farewell *told = &server->membership.farewells[slot - 1];

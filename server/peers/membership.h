@@ -7,30 +7,30 @@
 #include "server/peers/table.h"
 #include "server/server.h"
 
-/* This node has been told of its removal, and stays a peer until then. */
+/* A node that has been notified of its removal. It stays a peer until the time `until`. */
 struct server_farewell {
     octo_node_id node;
     octo_time_ns until;
 };
 
-/* A node passes on an introduction that is ahead of its log, if no leader brings it that log. */
+/* A node relays an introduction that is ahead of its log, if no leader sends it that log. */
 struct server_relay {
-    struct octo_members members; /* It has no voters if there is nothing to pass on. */
-    uint32_t due;                /* These slots have not been sent it. */
-    octo_time_ns at;             /* At this time, it will have had no leader for long enough. */
+    struct octo_members members; /* has no voters if there is nothing to relay */
+    uint32_t due;                /* slots that have not been sent it */
+    octo_time_ns at;             /* when to relay it if there is still no leader */
 };
 
 struct server_membership {
-    struct server_farewell farewells[OCTO_NODES_MAX]; /* The index is slot - 1. */
-    octo_time_ns due;                                 /* A farewell or a relay is due then. */
-    octo_node_id removed_by; /* This peer has said that this node was removed. */
+    struct server_farewell farewells[OCTO_NODES_MAX]; /* indexed by slot - 1 */
+    octo_time_ns due;                                 /* when the next farewell or relay is due */
+    octo_node_id removed_by; /* the peer that reported this node's removal */
     struct octo_peer_table table;
     struct server_founders founders;
     struct server_relay relay;
     bool log_changed;      /* The kernel may have another configuration. */
     bool changed_ever;     /* The log has had a membership change, so a peer may be removed. */
     bool table_changed;    /* The table may have changed. */
-    uint32_t to_introduce; /* These slots are due an introduction. */
+    uint32_t to_introduce; /* slots that need an introduction */
 };
 
 void server_membership_init(struct octo_server *server);

@@ -80,8 +80,8 @@ static bool found_has(const struct octo_server_event *event, const char *host)
     return false;
 }
 
-/* Name servers rotate their answers. The known addresses keep their order, so that each of them
- * gets its turn. */
+/* Name servers rotate their answers. The known addresses keep their order, so that each of them is
+ * tried eventually. */
 static void addresses_update(struct server_name *entry, const struct octo_server_event *event)
 {
     octo_assert(entry->count == 0 || entry->next < entry->count);

@@ -17,12 +17,12 @@
 #define SERVER_NAME_ADDRESSES_MAX 8u
 
 struct server_name {
-    uint64_t hash; /* This identifies the host and the port. */
+    uint64_t hash; /* identifies the host and the port */
     uint16_t port;
     bool looking_up;
     octo_time_ns asked;
     uint32_t count;
-    uint32_t next; /* The next attempt uses this address. */
+    uint32_t next; /* index of the address for the next attempt */
     char addresses[SERVER_NAME_ADDRESSES_MAX][64];
 };
 
@@ -38,7 +38,7 @@ bool server_name_address(const struct octo_server *server, uint32_t index,
 bool server_name_has(const struct octo_server *server, uint32_t index, uint64_t host_hash);
 uint64_t server_host_hash(const char *host);
 
-/* server_name_failed moves on to the next address, if the present one has that hash. */
+/* server_name_failed moves on to the next address, if the current one has that hash. */
 void server_name_failed(struct octo_server *server, uint32_t index, uint64_t host_hash);
 
 /* server_name_resolved takes the event LOOKED_UP, and logs a failure for `text`. */

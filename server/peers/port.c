@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #define ERROR_PAUSE_NS (5 * OCTO_SECOND)
-#define SHORT_PAUSE_NS OCTO_SECOND /* This applies unless the sizes give a time to redial. */
+#define SHORT_PAUSE_NS OCTO_SECOND /* used unless sizes.redial_ns is set */
 
 static void listen_at(struct octo_server *server, const struct octo_address *address)
 {
@@ -29,7 +29,7 @@ void server_port_open(struct octo_server *server)
         listen_at(server, &address);
 }
 
-/* This follows an error that may pass by itself. */
+/* Returns the pause after an error that may be transient. */
 static octo_time_ns short_pause(const struct octo_server *server)
 {
     return server->sizes.redial_ns != 0 ? server->sizes.redial_ns : SHORT_PAUSE_NS;

@@ -7,8 +7,8 @@
 struct server_port {
     bool opening;          /* A LISTEN, or the look-up before it, is in flight. */
     bool named;            /* The address came from a look-up. */
-    uint64_t host_hash;    /* This identifies that address. */
-    octo_time_ns retry_at; /* After a failure, the next attempt waits until then. */
+    uint64_t host_hash;    /* identifies that address */
+    octo_time_ns retry_at; /* earliest time to retry after a failure */
 };
 
 /* server_port_open starts an attempt, unless one is in flight. */

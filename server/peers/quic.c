@@ -3,7 +3,7 @@
 
 #include <arpa/inet.h>
 
-#define HEAD_START_SHARE 4u /* QUIC is ahead of TCP by this part of the longest pause. */
+#define HEAD_START_SHARE 4u /* QUIC's head start over TCP is redial_ns divided by this. */
 
 static const uint8_t mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
 
@@ -87,8 +87,8 @@ static void head_start(struct octo_server *server, uint32_t slot)
     quic->tcp_at[slot] = server->now + quic->redial_ns / HEAD_START_SHARE;
 }
 
-/* What TCP had queued is lost with the change, so its lanes go down before those of QUIC come up.
- */
+/* Messages that TCP had queued are lost in the switch, so its lanes go down before those of QUIC
+ * come up. */
 static void carrier_change(struct octo_server *server, uint32_t slot, bool up)
 {
     struct server_quic *quic = &server->peers.quic;

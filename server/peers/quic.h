@@ -12,13 +12,13 @@
 
 /* Sets and arrays are indexed by slot. */
 struct server_quic {
-    struct octo_quic_endpoint *endpoint; /* This is NULL if the server uses only TCP. */
+    struct octo_quic_endpoint *endpoint; /* NULL if the server uses only TCP */
     octo_time_ns redial_ns, silence_ns;
     uint32_t listed;
     uint32_t carried; /* QUIC carries the messages to these peers. */
     uint32_t waiting; /* QUIC has until tcp_at to reach these, before TCP dials them. */
     octo_time_ns tcp_at[OCTO_NODES_MAX + 1];
-    uint32_t dials[OCTO_NODES_MAX + 1]; /* This selects among the addresses of a name. */
+    uint32_t dials[OCTO_NODES_MAX + 1]; /* selects among the addresses of a name */
     struct quic_carrier {
         struct octo_udp_address remote;
         bool foreign; /* That is not the address at which the peer is dialled. */
@@ -30,7 +30,7 @@ struct server_quic {
  */
 enum octo_err server_quic_create(struct octo_server *server,
                                  struct octo_transport_config *config) OCTO_MUST_USE;
-/* server_quic_close tells the peers that the server leaves. */
+/* server_quic_close tells the peers that the server is shutting down. */
 void server_quic_close(struct octo_server *server);
 void server_quic_free(struct octo_server *server);
 

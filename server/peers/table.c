@@ -88,8 +88,8 @@ static bool known(const struct octo_peer_table *peer_table, uint32_t slot)
             peer_table->nodes[slot - 1].id > peer_table->gone[slot - 1]);
 }
 
-/* A machine may come back under a new number, with the key that it had. Whoever has
- * not heard yet that the old number is gone knows it by that. */
+/* A host may rejoin under a new ID with its old key. A node that has not yet learned of the old
+ * ID's removal infers it from the key. */
 static bool superseded(const struct octo_peer_table *peer_table, const struct octo_shim_node *node)
 {
     for (uint32_t slot = 1; node->id != peer_table->self && slot <= OCTO_NODES_MAX; slot++) {
@@ -110,7 +110,8 @@ static void present_find(struct octo_peer_table *peer_table)
     }
 }
 
-/* Takes what `members` says of `wanted`, where no better source has; of whom it has said it. */
+/* Copies the details of the `wanted` slots from `members`, unless a source of higher precedence has
+ * supplied them. Returns the slots that got valid details. */
 static uint32_t take(struct octo_peer_table *peer_table, const struct octo_members *members,
                      uint32_t wanted)
 {
@@ -149,7 +150,8 @@ void octo_peer_table_init(struct octo_peer_table *peer_table,
     peer_table->present = peer_table->configured;
 }
 
-/* Who is being removed stays until that is committed; whose entry was truncated goes. */
+/* A node that is being removed stays until its removal is committed. A node whose entry was
+ * truncated is dropped. */
 void octo_peer_table_log(struct octo_peer_table *peer_table, const struct octo_members *members)
 {
     const uint32_t taken = take(peer_table, members, octo_members_all(members));
@@ -162,7 +164,7 @@ void octo_peer_table_log(struct octo_peer_table *peer_table, const struct octo_m
     present_find(peer_table);
 }
 
-/* Whoever introduces may be behind this node's log. */
+/* The sender of an introduction may be behind this node's log. */
 void octo_peer_table_introduce(struct octo_peer_table *peer_table,
                                const struct octo_members *members)
 {

@@ -1,35 +1,35 @@
-/* Whom a node talks to: the address and the key of each. Pure; private to server/.
+/* The peer table: the address and key of each node that this node talks to. Pure; private to
+ * server/.
  *
- * Three sources say so, each of which yields to those before it:
+ * It has three sources, in order of precedence:
  *
- *   settings       of this node: one machine may reach another by a way of its own
- *   introductions  of other nodes: the voters by which they count. A node that was away while its
- *                  next leader joined would else refuse the only one that brings it the log
- *   the log        the `about` of each member (docs/formats.md, "Members")
+ * 1. This node's settings, because a host may need its own address to reach another.
+ * 2. Introductions, in which other nodes list their voters. Without them, a node that was down
+ *    while its next leader joined would refuse the only node that can send it the log.
+ * 3. The log, in each member's `about` field (docs/formats.md, "Members").
  *
- * An entry that adds a learner may be truncated, and its number given to another machine. What is
- * said of a voter is committed, since one change is made at a time, and never changes: so
- * introductions need no order. Of two nodes with one slot the later one counts, whoever names it:
- * the other has left for good.
- */
+ * An entry that adds a learner may be truncated, and its ID given to another host. A voter's
+ * details are committed, because only one change is made at a time, and they never change.
+ * Introductions therefore need no order. If two nodes have the same slot, the newer one counts,
+ * whatever the source: the older one has left permanently. */
 #ifndef OCTO_SERVER_PEERS_TABLE_H
 #define OCTO_SERVER_PEERS_TABLE_H
 
 #include "server/options.h"
 
-/* Sets of nodes are bits, 1 << slot. It points into itself, and stays where it is. */
+/* Sets of nodes have the bit 1 << slot. The struct points into itself, so it must not move. */
 struct octo_peer_table {
-    uint32_t present;                            /* who is talked to, and this node */
-    struct octo_shim_node nodes[OCTO_NODES_MAX]; /* [slot - 1], of those */
+    uint32_t present;                            /* the peers, and this node */
+    struct octo_shim_node nodes[OCTO_NODES_MAX]; /* [slot - 1], for the slots in `present` */
 
-    /* Its own. */
+    /* Private fields. */
     octo_node_id self;
     uint32_t configured, introduced, logged; /* by source */
-    octo_node_id gone[OCTO_NODES_MAX];       /* [slot - 1]: this one has left, and all before it */
+    octo_node_id gone[OCTO_NODES_MAX];       /* [slot - 1]: this ID and all lower ones have left */
     char texts[OCTO_NODES_MAX][OCTO_SHIM_ADDRESSES_MAX + 1];
 };
 
-/* octo_peer_table_at: who is present in a slot; 0: nobody. */
+/* octo_peer_table_at returns the node that is present in a slot, or 0. */
 static inline octo_node_id octo_peer_table_at(const struct octo_peer_table *peer_table,
                                               uint32_t slot)
 {
@@ -41,32 +41,33 @@ static inline bool octo_peer_table_has(const struct octo_peer_table *peer_table,
     return id != 0 && octo_peer_table_at(peer_table, octo_slot(id)) == id;
 }
 
-/* octo_peer_table_init begins with the nodes of options, whose strings outlive the peer table. */
+/* octo_peer_table_init fills the table from the options, whose strings must outlive it. */
 void octo_peer_table_init(struct octo_peer_table *peer_table,
                           const struct octo_shim_options *options);
 
-/* octo_peer_table_log takes the members of this node's log, octo_peer_table_introduce those of
- * another's. octo_peer_table_remove: that node is no member any more, for good. */
+/* octo_peer_table_log takes the members from this node's log, and octo_peer_table_introduce those
+ * from another node's. octo_peer_table_remove records that a node has left permanently. */
 void octo_peer_table_log(struct octo_peer_table *peer_table, const struct octo_members *members);
 void octo_peer_table_introduce(struct octo_peer_table *peer_table,
                                const struct octo_members *members);
 void octo_peer_table_remove(struct octo_peer_table *peer_table, octo_node_id id);
 
 /* octo_peer_table_rekey takes a peer's key from new settings, and returns true if it has changed.
- * It ignores a node that is no peer, and a key that another node has. */
+ * It ignores a node that is not a peer, and a key that another node has. */
 bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo_shim_node *node);
 
-/* octo_peer_table_duplicate: the node of `among` that has the key or the address of `node`; 0:
- * none. */
+/* octo_peer_table_duplicate returns the node in `among` that has the key or the address of `node`,
+ * or 0. */
 octo_node_id octo_peer_table_duplicate(const struct octo_peer_table *peer_table, uint32_t among,
                                        const struct octo_shim_node *node);
 
-/* octo_about_encode writes key and addresses of a node into member's `about`. False, and it is
- * empty: there is no key, an address is none, or they are longer than OCTO_SHIM_ADDRESSES_MAX. */
+/* octo_about_encode writes a node's key and addresses into member->about. It returns false and
+ * leaves that empty if the key is missing, an address is invalid, or the addresses are longer than
+ * OCTO_SHIM_ADDRESSES_MAX. */
 bool octo_about_encode(const struct octo_shim_node *node, struct octo_member *member);
 
-/* octo_about_decode reads them; the node's strings lie in `text` then, and its id is 0. False: it
- * is nothing that octo_about_encode writes. */
+/* octo_about_decode reads them into *node, whose strings then point into `text` and whose id is 0.
+ * It returns false for data that octo_about_encode would not write. */
 bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *node,
                        char text[OCTO_SHIM_ADDRESSES_MAX + 1]) OCTO_MUST_USE;
 

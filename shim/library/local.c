@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CLUSTER 0x6c6f63616cull /* any number: their keys keep clusters apart */
-#define MADE    "made"          /* a file: all nodes have what they need */
+#define CLUSTER 0x6c6f63616cull /* arbitrary, because keys keep clusters apart */
+#define MADE    "made"          /* this file exists once all nodes are initialized */
 
-/* Those of one node; the others' are in the same places. */
+/* Sets the paths for one node. All nodes use the same buffers. */
 static void paths_of(struct octo_shim_local *local, struct octo_shim_options *options,
                      octo_node_id node)
 {
@@ -34,7 +34,7 @@ static enum octo_err keys_fill(struct octo_shim_local *local, struct octo_shim_o
     return err;
 }
 
-/* A node's directory that is there already is left from a process that was killed at this. */
+/* An existing node directory was left by a process that was killed during this step. */
 static enum octo_err directories_make(struct octo_shim_local *local,
                                       struct octo_shim_options *options, char *why,
                                       size_t why_bytes)
@@ -50,7 +50,7 @@ static enum octo_err directories_make(struct octo_shim_local *local,
     return err;
 }
 
-/* Under the folder's lock: processes may start together. */
+/* The caller holds the folder's lock, because processes may start at the same time. */
 static enum octo_err fill(struct octo_shim_local *local, struct octo_shim_options *options,
                           int folder, char *why, size_t why_bytes)
 {

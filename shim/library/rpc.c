@@ -62,14 +62,14 @@ static struct octo_rpc_endpoint *endpoint_of(const struct octo_service *service)
     return octo_service_lane_handler(service, OCTO_LANE_RPC);
 }
 
-/* Under the lock: whether another one may wait. */
+/* Returns OK if another post may be queued. The caller holds the lock. */
 static enum octo_err post_allowed(const struct octo_rpc_endpoint *endpoint, enum post_kind kind)
 {
     if (endpoint->ended || (endpoint->stopped && kind != POST_ANSWER))
         return OCTO_ERR_NOT_READY;
     if (kind == POST_ASK)
         return endpoint->requests < endpoint->options.requests_max ? OCTO_ERR_OK : OCTO_ERR_FULL;
-    /* Each task is answered once, so that answers are never too many if requests are not. */
+    /* Each task is answered once, so the limit on requests also bounds the answers. */
     return endpoint->waiting.count <
                    2 * (endpoint->options.requests_max + endpoint->options.tasks_max)
                ? OCTO_ERR_OK

@@ -1,10 +1,10 @@
-/* Requests between nodes, as the loop carries them. */
+/* Requests between nodes: the part that runs in the event loop. */
 #include "shim/library/rpc_loop.h"
 #include "shim/system/clock.h"
 
 #include <stdlib.h>
 
-#define RETRY_NS (5 * OCTO_MS) /* an answer that its connection did not take */
+#define RETRY_NS (5 * OCTO_MS) /* delay before retrying an unsent answer */
 
 /* ---- The loop: frames ------------------------------------------------------------------------ */
 
@@ -52,7 +52,7 @@ static void asked_remove(struct octo_rpc_endpoint *endpoint, struct post *post)
         post->next->before = post->before;
 }
 
-/* The place is free before the callback, which may want it. */
+/* The request's capacity is released before the callback, which may start another request. */
 static void settle(struct octo_rpc_endpoint *endpoint, struct post *post, enum octo_rpc_end end,
                    const uint8_t *bytes, uint32_t size)
 {
@@ -102,11 +102,11 @@ static void tell(struct octo_rpc_endpoint *endpoint, struct post *post)
         .to = post->to, .handler = post->handler, .bytes = post->bytes, .size = post->size};
 
     const enum octo_err err = octo_rpc_tell(endpoint->rpc, &link, &request);
-    (void)err; /* it may not arrive */
+    (void)err; /* a one-way message may be lost */
     post_free(post);
 }
 
-/* False: its connection does not take it now. */
+/* Returns false if the connection cannot take the answer now. */
 static bool answer(struct octo_rpc_endpoint *endpoint, octo_time_ns now, uint64_t task,
                    const uint8_t *bytes, uint32_t size)
 {
@@ -135,7 +135,7 @@ static void run_handler(struct octo_rpc_endpoint *endpoint, octo_time_ns now,
         answer(endpoint, now, event->task, endpoint->answer.bytes, endpoint->answer.size))
         return;
     struct post *post = post_make(&like, endpoint->answer.bytes, endpoint->answer.size);
-    if (post != NULL) /* else it expires */
+    if (post != NULL) /* otherwise the request expires */
         answer_later(endpoint, now, post);
 }
 
@@ -176,7 +176,7 @@ static void to_self_go(struct octo_rpc_endpoint *endpoint, octo_time_ns now)
     const struct octo_rpc_link link = link_of(endpoint);
     struct post *post;
 
-    /* What comes of these waits for the next turn: others have theirs. */
+    /* Frames that these cause wait for the next iteration, so that other work is not starved. */
     for (uint32_t left = endpoint->to_self.count; left > 0; left--) {
         post = post_take(&endpoint->to_self);
         octo_rpc_received(endpoint->rpc, &link, now, endpoint->host->options.node_id, post->bytes,

@@ -1,4 +1,4 @@
-/* Requests between nodes: the start. */
+/* Requests between nodes: startup. */
 #include "shim/system/clock.h"
 #include "shim/library/rpc_loop.h"
 #include "shim/transport/transport.h"

@@ -14,12 +14,12 @@
 
 #define REQUESTS_USUAL 1024u
 #define REQUESTS_MOST  100000u
-#define KEPT_BYTES     4096u /* of a command: the room for a longer one is given back */
+#define KEPT_BYTES     4096u /* larger command buffers are freed after use */
 #define METRICS_NS     (10 * OCTO_MS)
 #define IDLE_TURN_MS   50u
 
 struct request {
-    struct request *next; /* free, or waiting for the loop */
+    struct request *next; /* in the free list, or in the queue for the loop */
     enum octo_ask how;
     uint8_t *bytes; /* The command follows OCTO_CALL_HEADROOM_BYTES. */
     uint32_t size, capacity;
@@ -35,19 +35,19 @@ struct octo_service {
     uv_async_t wake;
     uv_timer_t idle; /* This refreshes the metrics of a node that has nothing else to do. */
 
-    /* The loop's alone. */
+    /* Only the loop uses these. */
     octo_node_id leader;
     bool stopping;
     octo_time_ns measured; /* when `metrics` was filled */
     bool over;             /* `ended` was called */
 
-    /* Everybody's, under the lock. */
+    /* Shared between threads, under the lock. */
     pthread_mutex_t lock;
     struct request *free;
     struct request *first, **last; /* waiting for the loop */
-    bool woken;                    /* it will look */
-    bool closed;                   /* no more requests */
-    bool gone;                     /* the loop takes no more turns */
+    bool woken;                    /* the loop has been woken */
+    bool closed;                   /* no more requests are accepted */
+    bool gone;                     /* the loop has ended */
     bool to_stop;
     struct octo_service_metrics metrics;
     struct octo_histogram syncs, commits;
@@ -195,7 +195,7 @@ enum octo_fate octo_service_call(struct octo_service *service, enum octo_ask how
     struct call call = {
         .lock = PTHREAD_MUTEX_INITIALIZER, .told = PTHREAD_COND_INITIALIZER, .result = result};
 
-    /* Nobody would be left to answer. */
+    /* A blocking call on the loop's own thread would deadlock. */
     octo_assert(!service->options.own_loop);
     octo_assert(!pthread_equal(pthread_self(), service->thread));
     if (result != NULL)
@@ -216,7 +216,7 @@ enum octo_fate octo_service_call(struct octo_service *service, enum octo_ask how
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
-/* The place is free before the callback, which may want it. */
+/* The request is released before the callback, which may start another one. */
 static void settle(struct octo_service *service, struct request *request, enum octo_fate fate,
                    const uint8_t *result, uint32_t size)
 {
@@ -294,7 +294,7 @@ static void measure(struct octo_service *service)
     pthread_mutex_unlock(&service->lock);
 }
 
-/* Takes what waits for the loop. */
+/* Takes all requests that are queued for the loop. */
 static struct request *waiting_take(struct octo_service *service)
 {
     struct request *first = service->first;
@@ -359,7 +359,7 @@ static void on_effect(void *context, const struct octo_server_effect *effect)
     }
 }
 
-/* The loop only has to look: on_turn follows. */
+/* Waking the loop is enough, because on_turn follows. */
 static void on_wake(uv_async_t *handle)
 {
     (void)handle;
@@ -421,7 +421,7 @@ void octo_service_free(struct octo_service *service)
         if (!service->over)
             (void)run(service);
     } else {
-        octo_assert(!pthread_equal(pthread_self(), service->thread)); /* not by a callback */
+        octo_assert(!pthread_equal(pthread_self(), service->thread)); /* not from a callback */
         (void)pthread_join(service->thread, NULL);
     }
     destroy(service);
@@ -492,7 +492,8 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
     return OCTO_ERR_FULL;
 }
 
-/* Writing to a connection that broke must not end a program that has its own thread do it. */
+/* When the program's own thread runs the loop, a write to a broken connection must not kill the
+ * program. */
 static void broken_pipes_ignore(void)
 {
     struct sigaction action;
@@ -527,10 +528,10 @@ enum octo_err octo_service_start(const struct octo_shim_options *node,
     if (service->host != NULL) {
         if (service->options.own_loop)
             broken_pipes_ignore();
-        /* Signals are for the program's threads, not for those that begin here. */
+        /* The threads that start here block all signals, which are for the program's threads. */
         (void)sigfillset(&all);
         (void)pthread_sigmask(SIG_SETMASK, &all, &former);
-        *started = service; /* the first callback may want it */
+        *started = service; /* the first callback may need it */
         err = start(service, why, why_bytes);
         (void)pthread_sigmask(SIG_SETMASK, &former, NULL);
         if (err != OCTO_ERR_OK)

@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define SYNC_BYTES   (16ull << 20) /* written between two syncs: little that a lost power undoes */
+#define SYNC_BYTES   (16ull << 20) /* written between syncs; bounds the loss at a power failure */
 #define FOOTER_BYTES 40u
 
 static const char footer_magic[8] = {'o', 'c', 't', 'p', 'a', 'r', 't', 1}; /* and version */
@@ -30,7 +30,7 @@ bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *room, uint
         if (got < 0 && errno == EINTR)
             continue;
         if (got == 0)
-            errno = ENODATA; /* it has become shorter */
+            errno = ENODATA; /* the file has shrunk */
         if (got <= 0)
             return failed(file);
         room += got;
@@ -40,7 +40,7 @@ bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *room, uint
     return true;
 }
 
-/* What tells a content from another one of the same file. */
+/* Returns a value that changes when the file's content changes. */
 static uint64_t version_of(const struct stat *status)
 {
     const uint64_t facts[] = {(uint64_t)status->st_ino, (uint64_t)status->st_size,
@@ -87,13 +87,13 @@ static bool footer_write(struct ship_file *file, uint64_t durable)
     return put(file, file->size, footer, sizeof footer);
 }
 
-/* How much of the part counts. */
+/* Returns how many bytes of the partial file are valid. */
 static uint64_t part_look(struct ship_file *file, uint64_t bytes)
 {
     uint8_t footer[FOOTER_BYTES];
 
     if (bytes == file->size)
-        return bytes; /* the hash will tell */
+        return bytes; /* the hash check will verify it */
     if (bytes != file->size + FOOTER_BYTES ||
         !ship_file_read(file, file->size, footer, sizeof footer) ||
         memcmp(footer, footer_magic, sizeof footer_magic) != 0 ||
@@ -111,14 +111,14 @@ bool ship_file_write(struct ship_file *file, uint64_t offset, const uint8_t *byt
         return false;
     if (!put(file, offset, bytes, size))
         return false;
-    /* The disk begins at once: much at a time would keep the log's syncs waiting. */
+    /* Start the write-back now, because one large flush would delay the log's syncs. */
     (void)sync_file_range(file->descriptor, (off_t)offset, size, SYNC_FILE_RANGE_WRITE);
     if (end - file->durable < SYNC_BYTES)
         return true;
     return fdatasync(file->descriptor) == 0 ? footer_write(file, end) : failed(file);
 }
 
-/* The name is durable when its folder is. */
+/* A rename is durable only once its directory has been synced. */
 static bool folder_sync(const char *path)
 {
     char folder[4096];
@@ -139,7 +139,7 @@ static bool folder_sync(const char *path)
 
 bool ship_file_keep(struct ship_file *file)
 {
-    /* The bytes first: a part without a footer counts as whole. */
+    /* Sync the data first, because a partial file without a footer counts as complete. */
     if (fdatasync(file->descriptor) != 0 || ftruncate(file->descriptor, (off_t)file->size) != 0 ||
         fsync(file->descriptor) != 0 || rename(file->part, file->path) != 0)
         return failed(file);
@@ -169,7 +169,7 @@ enum octo_err ship_file_open(struct ship_file *file, const char *path, int descr
 {
     struct stat status;
 
-    /* A pipe that nobody writes to must not hold up the caller. */
+    /* O_NONBLOCK keeps a pipe without a writer from blocking the caller. */
     *file = (struct ship_file){.descriptor = path != NULL
                                                  ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
                                                  : fcntl(descriptor, F_DUPFD_CLOEXEC, 3)};
@@ -199,7 +199,7 @@ static bool has_space(const struct ship_file *file, const struct stat *status)
     struct statvfs place;
 
     if (fstatvfs(file->descriptor, &place) != 0)
-        return true; /* writing will tell */
+        return true; /* a write will report any lack of space */
     const uint64_t there = (uint64_t)status->st_blocks * 512;
     return file->size <= there || file->size - there <= place.f_bavail * (uint64_t)place.f_frsize;
 }

@@ -1,12 +1,13 @@
-/* Files that are shipped, and files that are received: the part of one lies beside its path.
- * Private to shim/.
+/* Files that are sent or received in shipments. A file is received into a partial file next to its
+ * final path. Private to shim/.
  *
- *   PATH.part = the bytes that have come | nothing yet, up to the size | footer
+ *   PATH.part = received bytes | unwritten space, up to the size | footer
  *   footer    = "octpart" | version u8 = 1 | content u64 | size u64 | durable u64 | checksum u64
  *
- * `content` stands for name, size, version and tag of what was offered. So many bytes from the
- * beginning are `durable`: what a later shipment of the same may go on with. The footer is cut off
- * before the file gets its name: a part without one is whole, but its content is not known. */
+ * `content` is a hash of the offer's name, size, version and tag. The first `durable` bytes are
+ * durable, and a later shipment of the same content may resume after them. The footer is removed
+ * before the file is renamed, so a partial file without one is complete, but its content is
+ * unidentified. */
 #ifndef OCTO_SHIM_LIBRARY_SHIP_FILE_H
 #define OCTO_SHIM_LIBRARY_SHIP_FILE_H
 
@@ -14,34 +15,35 @@
 
 struct ship_file {
     int descriptor; /* -1: none */
-    int error;      /* errno of what failed first; 0: nothing */
+    int error;      /* errno of the first failure; 0: none */
     uint64_t size, version;
 
-    /* Of files that are received. */
+    /* Only for received files. */
     char *path, *part;
     uint64_t content, durable;
     bool kept;
 };
 
-/* ship_file_open opens what is to be shipped: a path, or else a descriptor, which is duplicated.
- * NOT_FOUND, IO; RANGE: no regular file. */
+/* ship_file_open opens a file to send, by its path or else by duplicating `descriptor`. The errors
+ * are NOT_FOUND, IO, and RANGE if it is not a regular file. */
 enum octo_err ship_file_open(struct ship_file *file, const char *path,
                              int descriptor) OCTO_MUST_USE;
 
-/* ship_file_make opens the part of the file at path, or makes it; its first file->durable bytes
- * count. Errors as octo_service_ship_accept; FULL: no memory. */
+/* ship_file_make opens or creates the partial file for `path`. Its first file->durable bytes are
+ * valid. The errors are those of octo_service_ship_accept, and FULL if there is no memory. */
 enum octo_err ship_file_make(struct ship_file *file, const char *path,
                              const struct octo_ship_offer *offer) OCTO_MUST_USE;
 
-/* These may wait for the disk. False: file->error says why. ship_file_read_source: of what is
- * shipped; it fails once that has changed. ship_file_write: in order, or from 0 again.
- * ship_file_keep makes the part durable, and gives it its name. */
+/* These functions may block on the disk. On failure they return false and set file->error.
+ * - ship_file_read_source reads a file that is being sent, and fails once that file has changed.
+ * - ship_file_write must write in order, or start again from 0.
+ * - ship_file_keep makes the partial file durable, and renames it to its final path. */
 bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *room, uint32_t size);
 bool ship_file_read_source(struct ship_file *file, uint64_t offset, uint8_t *room, uint32_t size);
 bool ship_file_write(struct ship_file *file, uint64_t offset, const uint8_t *bytes, uint32_t size);
 bool ship_file_keep(struct ship_file *file);
 
-/* ship_file_close closes it; what is left of a part goes, or stays for another time. */
+/* ship_file_close closes the file. It removes an unfinished partial file unless `stays` is true. */
 void ship_file_close(struct ship_file *file, bool stays);
 
 #endif

@@ -1,4 +1,5 @@
-/* What the program wants of shipments, from any thread: the loop finds it in its next turn. */
+/* The program's calls for shipments, from any thread. The loop acts on them in its next
+ * iteration. */
 #include "shim/library/ships_state.h"
 
 #include <stdlib.h>
@@ -13,7 +14,7 @@ static void order(struct octo_ships *ships)
 
 /* ---- Cargoes --------------------------------------------------------------------------------- */
 
-/* Under the lock; NULL: it has ended. */
+/* Returns NULL if the shipment has ended. The caller holds the lock. */
 static struct cargo *cargo_find(const struct octo_ships *ships, octo_shipment number)
 {
     struct cargo *cargo = ships->cargoes;
@@ -124,7 +125,7 @@ enum octo_err octo_service_ship(struct octo_service *service, const struct octo_
     return err;
 }
 
-/* Under the lock, but for the time that the file takes. */
+/* The caller holds the lock, which is released while the file is opened. */
 static enum octo_err target_open(struct octo_ships *ships, struct cargo *cargo, const char *path)
 {
     struct ship_file file;

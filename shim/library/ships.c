@@ -1,5 +1,5 @@
-/* Shipments within the loop: octo_ship between the lane, files, for which there are two threads,
- * and the program. */
+/* Shipments in the event loop. This connects octo_ship to the lane, to the program, and to two
+ * worker threads for files. */
 #include "shim/system/clock.h"
 #include "shim/system/log.h"
 #include "shim/library/ships_state.h"
@@ -13,14 +13,14 @@
 #define USUAL_MAX     8u
 #define USUAL_SILENCE 60000u
 #define LEAST_SILENCE 1000u
-#define PROBE_SHARE   100u                   /* of the silence that ends a shipment */
-#define TURN_NS       (300 * OCTO_MS / 1000) /* of the loop's, at a time */
+#define PROBE_SHARE   100u /* the probe interval is the silence timeout divided by this */
+#define TURN_NS       (300 * OCTO_MS / 1000) /* time budget per loop iteration */
 #define STOP_NS       (5 * OCTO_SECOND)
 
 enum task_kind { TASK_READ = 1, TASK_WRITE, TASK_KEEP, TASK_CLOSE };
 
 struct task {
-    struct octo_task task; /* first */
+    struct octo_task task; /* must be the first field */
     struct cargo *cargo;
     enum task_kind kind;
     bool good, stays;
@@ -39,7 +39,7 @@ static void wake(void *context)
 
 /* ---- Cargoes and their files ----------------------------------------------------------------- */
 
-/* The program hears of the end; then there is nothing left of it. */
+/* Reports the outcome to the program, and frees the cargo. */
 static void cargo_end(struct octo_ships *ships, struct cargo *cargo)
 {
     pthread_mutex_lock(&ships->lock);
@@ -92,7 +92,7 @@ static bool task_give(struct octo_ships *ships, struct cargo *cargo, const struc
     return true;
 }
 
-/* A part is of use when the same may come again. */
+/* A partial file is kept if the same shipment may come again. */
 static bool part_stays(enum octo_ship_end end)
 {
     return end == OCTO_SHIP_SILENT || end == OCTO_SHIP_COMPLETE;
@@ -224,11 +224,11 @@ static void begin(struct octo_ships *ships, octo_time_ns now, struct cargo *carg
         return;
     }
     const enum octo_err err = octo_ship_offer(ships->ship, now, &cargo->offer, &cargo->inner);
-    octo_assert(err == OCTO_ERR_OK); /* octo_service_ship has looked */
+    octo_assert(err == OCTO_ERR_OK); /* octo_service_ship has validated the offer */
     ships->places[octo_ship_place(cargo->inner)] = cargo;
 }
 
-/* Under the lock, which callbacks do not need: none comes from within. */
+/* This holds the lock, which is safe because no callback runs inside it. */
 static void orders_take(struct octo_ships *ships, octo_time_ns now)
 {
     pthread_mutex_lock(&ships->lock);
@@ -339,7 +339,7 @@ static bool ship_make(struct octo_ships *ships)
            octo_ship_init(ships->block, bytes, &options, octo_clock(), &ships->ship) == OCTO_ERR_OK;
 }
 
-/* What the workers did last counts no more. */
+/* Discards the tasks that a worker has finished. */
 static void tasks_forget(struct octo_worker *worker)
 {
     struct octo_task *next = worker == NULL ? NULL : octo_worker_back(worker);
@@ -351,7 +351,8 @@ static void tasks_forget(struct octo_worker *worker)
     }
 }
 
-/* Ends all shipments here, with their last callbacks; the other nodes wait for the next start. */
+/* Ends all local shipments and calls their final callbacks. The other nodes wait for this node's
+ * next start. */
 static void on_end(void *context)
 {
     struct octo_ships *ships = context;
