@@ -243,7 +243,7 @@ static void version_print(const void *values)
 
 /* ---- Flags that go together ------------------------------------------------------------------ */
 
-/* OCTO_SCENARIO_SEEDS, where neither --seeds nor --for is given. */
+/* Applies OCTO_SCENARIO_SEEDS, unless --seeds or --for is given. */
 static bool environment(struct farm_arguments *arguments)
 {
     char error[OCTO_SCENARIO_ERROR_BYTES];
@@ -286,8 +286,7 @@ static bool same_output(const char *one, const char *other)
            (strcmp(one, other) == 0 || command_same_file(one, other));
 }
 
-/* Whether an output would take the place of the database, or of a file that SQLite has beside it.
- */
+/* Whether an output would overwrite the database, or one of SQLite's auxiliary files. */
 static bool is_of_database(const char *output, const char *database)
 {
     static const char *const ends[] = {"", "-wal", "-shm", "-journal"};
@@ -310,8 +309,7 @@ static bool is_of_baseline(const struct farm_arguments *arguments, const char *p
     return false;
 }
 
-/* No two outputs into one file, and none into the database: one would take the place of the other.
- */
+/* Checks that no output would overwrite another output or the database. */
 static bool outputs_differ(const struct farm_arguments *arguments)
 {
     const bool reports = arguments->command == FARM_REPORT && arguments->file_count > 0;
@@ -431,7 +429,8 @@ bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **arg
         arguments->command = FARM_REPORT;
     else if (argc > 1 && strcmp(argv[1], "merge") == 0)
         arguments->command = FARM_MERGE;
-    if (arguments->command != FARM_RUN) { /* a line of its own, as if it were the program's name */
+    /* The subcommand takes the place of the program's name. */
+    if (arguments->command != FARM_RUN) {
         argc--;
         argv++;
     }

@@ -11,9 +11,9 @@
 #define FARM_SCENARIOS_MAX 256u
 #define FARM_BASELINES_MAX 1024u
 #define FARM_JOBS_MAX      1024u
-#define FARM_SEED_MAX      ((uint64_t)INT64_MAX) /* what the database's integers hold */
+#define FARM_SEED_MAX      ((uint64_t)INT64_MAX) /* the largest integer that the database holds */
 
-/* The files a report can be written to, beside the text. */
+/* The formats in which a report can be written, besides the text. */
 enum farm_form {
     FARM_NDJSON,
     FARM_JUNIT,
@@ -42,10 +42,10 @@ struct farm_arguments {
     uint64_t for_ns; /* 0: until all seeds have run */
     uint32_t shard, shards;
     uint32_t jobs;
-    bool mended; /* the database may be of another build */
+    bool mended; /* the database may come from another build */
     uint64_t budget_ns;
     uint64_t memory_bytes;
-    const char *db; /* NULL: results are forgotten */
+    const char *db; /* NULL: results are not stored */
     const char *baselines[FARM_BASELINES_MAX];
     uint32_t baseline_count;
     const char *known_path; /* NULL: none */
@@ -53,12 +53,12 @@ struct farm_arguments {
     const char *plans;      /* the folder; NULL: none */
     bool relative_paths;
     const char *outputs[FARM_FORM_COUNT]; /* NULL: none; "-": standard output */
-    bool pictures;                        /* beside the page */
-    const struct octo_machine *machine;   /* for them */
-    const char *simulator;                /* repeats a run, from any folder */
+    bool pictures;                        /* write plans and diagrams next to the page */
+    const struct octo_machine *machine;   /* used for the pictures */
+    const char *simulator;                /* the program that replays a run, from any folder */
     bool require_complete, list_scenarios, quiet;
     bool shown;   /* --help or --version has been answered: nothing is left to do. */
-    char **files; /* of report and merge */
+    char **files; /* the file arguments of `report` and `merge` */
     int file_count;
 };
 
@@ -67,8 +67,8 @@ struct farm_arguments {
 bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **argv,
                           const struct octo_machine *machine) OCTO_MUST_USE;
 
-/* farm_seeds_whole is how many seeds a scenario has in all shards together, 0 if only time will
- * tell. farm_seeds_share is how many of so many are a shard's. */
+/* farm_seeds_whole returns the number of seeds of a scenario in all shards together, or 0 with
+ * --for. farm_seeds_share returns how many of `whole` seeds belong to a shard. */
 uint64_t farm_seeds_whole(const struct farm_arguments *arguments, uint32_t scenario);
 uint64_t farm_seeds_share(uint64_t whole, uint32_t shard, uint32_t shards);
 

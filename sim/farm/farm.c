@@ -1,4 +1,4 @@
-/* octo_farm_main: the whole program octo-farm, for any machine. */
+/* octo_farm_main is the whole program octo-farm, for any state machine. */
 #include "sim/farm/farm.h"
 
 #include "sim/farm/database/baseline.h"
@@ -173,7 +173,7 @@ static enum sim_exit dispatch(const struct farm_arguments *arguments,
     octo_assert(false);
 }
 
-/* What repeats the runs of a machine that has a program of its own. */
+/* The program that replays runs. A state machine with a program of its own replaces this. */
 static const char *simulator = "octo-sim";
 
 static int farm_of_program(int argc, char **argv, const struct octo_machine *machine)

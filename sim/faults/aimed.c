@@ -5,7 +5,7 @@
 
 #define AIMED_PPM 500000u
 
-/* These are in the order of the words of `how=` in a plan. */
+/* The order matches the values of `how=` in a plan. */
 enum aim { POWER_LOSS, KILL, PAUSE, ISOLATE, CUT_LINK, SLOW_DISK, FULL_DISK, AIM_COUNT };
 
 static const struct {
@@ -73,7 +73,8 @@ bool aimed_decide(struct octo_world *world, const struct octo_key *key)
     return true;
 }
 
-/* A single link is cut from the target to the node of the moment, or else to the next node. */
+/* A single link is cut: from the target to the node that reported the moment or, if that is the
+ * target itself, to the next node. */
 static void links_set(const struct octo_world *world, const struct octo_aimed *aimed,
                       struct octo_plan_line *line)
 {

@@ -1,8 +1,6 @@
-/* This measures how long clients wait beside a sound majority.
- *
- * A wait lasts from a request to the next answer that its client gets. It may span several
- * attempts, so a client that gives up early, or is told that there is no leader, hides nothing.
- */
+/* Measures how long clients wait while a sound majority exists. A wait lasts from a request to the
+ * next answer that its client gets. It may span several attempts, so an outage is still detected if
+ * the client gives up early or is told that there is no leader. */
 #include "sim/faults/exempt.h"
 #include "sim/workload/clients.h"
 
@@ -34,7 +32,7 @@ octo_time_ns availability_since(const struct octo_world *world, octo_node_id nod
 
 /* ---- Waits ----------------------------------------------------------------------------------- */
 
-/* Returns since when the present attempt has had a node and a link without faults. */
+/* Returns the time since which the current attempt's node and link have been free of faults. */
 static octo_time_ns endpoints_since(const struct octo_world *world,
                                     const struct octo_waiter *waiter)
 {
@@ -67,8 +65,8 @@ static void violate(struct octo_world *world)
         world->over = true;
 }
 
-/* A scenario that does not require recovery from its faults does not require answers during them.
- * The permanent-fault phase follows the exemption for availability alone. */
+/* A scenario that does not require recovery from its faults does not require answers during them
+ * either. The permanent-fault phase is checked unless availability itself is exempt. */
 static bool judged(const struct octo_world *world)
 {
     const uint32_t unjudged = world->options.tuning.unjudged;
@@ -79,7 +77,7 @@ static bool judged(const struct octo_world *world)
            ((unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0 && finish_too_slow(world) == NULL);
 }
 
-/* Only a wait that is longer than all earlier ones can be news. */
+/* Checks a wait against the bound. Only a wait that is longer than all earlier ones matters. */
 static void wait_judge(struct octo_world *world, const struct octo_waiter *waiter)
 {
     struct octo_availability *const availability = &world->availability;
@@ -87,7 +85,7 @@ static void wait_judge(struct octo_world *world, const struct octo_waiter *waite
 
     if (waiter->asked == 0)
         return;
-    /* This bound spares most searches for a sound majority. */
+    /* This upper bound avoids most searches for a sound majority. */
     const octo_time_ns earliest = octo_min_u64(endpoints_since(world, waiter), world->now);
     if (waiter->waited + (world->now - earliest) <= availability->counts.longest_ns ||
         !judged(world))
@@ -136,8 +134,8 @@ void availability_excused(struct octo_world *world, uint32_t number)
     *waiter_of(world, number) = (struct octo_waiter){.asked = 0};
 }
 
-/* A request counts as judged if its node and its link were sound while it waited, beside a majority
- * that was sound at the last sample. */
+/* A request counts as judged if its node and its link were sound while it waited, and a sound
+ * majority existed at the last sample. */
 static void answer_count(struct octo_world *world, const struct octo_waiter *waiter)
 {
     const struct octo_health *const health = &world->availability.health;

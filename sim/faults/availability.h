@@ -1,17 +1,16 @@
-/* This checks the property `availability`, in every phase of every run. It is private to sim/.
+/* The check of the property `availability`, in every phase of every run. Private to sim/.
  *
  * A *sound majority* is a set of nodes that contains a majority of every configuration that may be
  * in force and a node that can lead, and whose nodes and links are all free of harm (exempt.h).
- * health.c finds such sets. availability.c measures how long each client waits beside one, and
- * compares that with the engine's bound. Both only observe, so they do not change a run.
- * docs/simulator.md has the definition for users.
- */
+ * health.c finds such sets. availability.c measures how long each client waits while one exists,
+ * and compares that with the engine's bound. Both only observe, so they do not change a run.
+ * docs/simulator.md has the definition for users. */
 #ifndef OCTO_SIM_FAULTS_AVAILABILITY_H
 #define OCTO_SIM_FAULTS_AVAILABILITY_H
 
 #include "sim/sim.h"
 
-/* The engine describes its membership with this. Each member is a set of nodes. */
+/* The membership as the engine describes it. Each field holds sets of nodes. */
 struct octo_quorums {
     uint16_t sets[OCTO_QUORUMS_MAX]; /* A majority of each set is needed. 0 ends the list. */
     uint16_t members;                /* Clients may use these nodes. */
@@ -19,7 +18,8 @@ struct octo_quorums {
 };
 
 struct octo_health {
-    /* A fault kept a leader from serving the endpoint, and others kept that leader in office. */
+    /* Until this time, a fault kept the endpoint from being served by a leader that other nodes
+     * kept in office. */
     octo_time_ns detached_until[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns quorums_since; /* Earlier configurations had no sound majority before this time. */
     struct octo_quorums quorums;
@@ -29,9 +29,9 @@ struct octo_health {
 #define OCTO_WAITER_OPERATOR 255u
 
 struct octo_waiter {
-    octo_time_ns asked;  /* The current attempt began then. It is 0 between attempts. */
-    octo_time_ns first;  /* The first attempt since the last answer began then, or this is 0. */
-    octo_time_ns waited; /* The earlier attempts took this long beside a sound majority. */
+    octo_time_ns asked;  /* start of the current attempt; 0 between attempts */
+    octo_time_ns first;  /* start of the first attempt since the last answer, or 0 */
+    octo_time_ns waited; /* time that earlier attempts spent while a sound majority existed */
     octo_node_id node;
 };
 
@@ -46,7 +46,8 @@ struct octo_availability {
 
 /* ---- Majorities (health.c) ------------------------------------------------------------------- */
 
-/* health_look records which nodes are hindered, and asks the engine for its membership. */
+/* health_look records which nodes cannot serve (HARM_HINDERED), and asks the engine for its
+ * membership. */
 void health_look(struct octo_world *world);
 
 /* health_detach extends `detached_until` of an endpoint. */
@@ -74,8 +75,8 @@ void availability_excused(struct octo_world *world, uint32_t number);
 /* availability_waits returns true while an attempt is open. */
 bool availability_waits(const struct octo_world *world, uint32_t number);
 
-/* availability_since returns the time since which a node has belonged to a sound majority or been
- * soundly connected to one, or OCTO_NEVER. availability_bound returns the time within which such a
+/* availability_since returns the time since which a node has belonged to a sound majority or had
+ * fault-free links to one, or OCTO_NEVER. availability_bound returns the time within which such a
  * node must answer. */
 octo_time_ns availability_since(const struct octo_world *world, octo_node_id node);
 octo_time_ns availability_bound(const struct octo_world *world);

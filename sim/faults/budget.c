@@ -9,7 +9,8 @@ static uint64_t budget_bits(struct octo_world *world, uint64_t identity)
     return world_decide(world, &key);
 }
 
-/* Nodes that may lose both copies of something, or all they have: never a majority. */
+/* Selects the nodes that may lose both copies of some data, or their whole disk. They are never a
+ * majority. */
 void budget_draw(struct octo_world *world)
 {
     const bool *const on = world->swarm.on;

@@ -1,5 +1,5 @@
-/* These are the checks that a fault can exempt or a run can leave out, and their counts. A *case*
- * is one occasion on which a check applies. This is private to sim/. */
+/* The checks that a fault can exempt or a run can omit, and their counts. A *case* is one occasion
+ * on which a check applies. Private to sim/. */
 #ifndef OCTO_SIM_FAULTS_CASES_H
 #define OCTO_SIM_FAULTS_CASES_H
 
@@ -33,9 +33,9 @@
     C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \
     C(PEER, "peer")                   /* A server takes no peer for silent, and dials in time. */ \
     C(ADMIN_TIME, "admin-time")       /* A command of the operator is answered in time. */        \
-    C(ADMIN_RESULT, "admin-result")   /* Without a cause, it does not fail either. */             \
+    C(ADMIN_RESULT, "admin-result")   /* It does not fail without a cause. */                     \
     C(APPLY_RETRY, "apply-retry")     /* The state is saved before a crash may recur. */          \
-    C(EXIT, "exit")                   /* A process does not exit for good. */                     \
+    C(EXIT, "exit")                   /* No process exits permanently. */                         \
     C(BACKUP, "backup")               /* A backup or a recovery succeeds. */                      \
     C(DIVERGENCE, "divergence")       /* A node whose state differs is stopped in time. */        \
     /* The steps of the strict phase, which no fault exempts */                                   \
@@ -56,11 +56,11 @@ enum counted_check {
 };
 
 struct case_counts {
-    /* These count the cases that were judged, that a fault exempted, and that the host or the size
-     * of the cluster did not allow to judge. */
+    /* The number of cases that were judged, that a fault exempted, and that could not be judged
+     * with this host or cluster size. */
     uint64_t judged[COUNTED_CHECK_COUNT], exempted[COUNTED_CHECK_COUNT],
         not_judged[COUNTED_CHECK_COUNT];
-    /* The run's options and features call for the checks of this set. */
+    /* The set of checks that the run's options and features require. */
     uint64_t relied_on;
     /* Writes resumed this long after the strict phase had killed the leader, in thousandths of the
      * election timeout. It is 0 if that step was not judged. */

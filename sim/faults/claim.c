@@ -16,7 +16,8 @@ bool claim_made(const struct octo_world *world)
     return world->engine->checks->permanent_phase_began == claim_permanent_phase_began;
 }
 
-/* The simulator cannot see whether a node has repaired a sector that rotted. */
+/* Returns the nodes that have ever had data corrupted. The simulator cannot see whether a node has
+ * repaired a corrupted sector. */
 static uint32_t damaged(const struct octo_world *world)
 {
     uint32_t nodes = 0;
@@ -26,7 +27,7 @@ static uint32_t damaged(const struct octo_world *world)
     return nodes;
 }
 
-/* A node that exits is excused only if a fault has recently given it a reason. */
+/* A node that exits is exempt only if a recent fault explains the exit. */
 static bool is_down_by_fault(const struct octo_world *world, octo_node_id id)
 {
     const uint32_t reasons = HARM_STOP | HARM_MEMORY | HARM_DISK_FULL | HARM_DISK_ERROR;

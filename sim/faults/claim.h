@@ -1,8 +1,8 @@
 /* A user's engine or programs may claim that each client gets an answer in time while a majority of
- * the nodes is sound. This has what those two engines share of that check. It is private to sim/.
+ * the nodes is sound. This is the part of that check that both engines share. Private to sim/.
  *
- * Their clients choose the nodes, so they wait as node 0 of sim/faults/availability.h.
- */
+ * Their clients choose the nodes themselves, so they wait at node 0 (see
+ * sim/faults/availability.h). */
 #ifndef OCTO_SIM_FAULTS_CLAIM_H
 #define OCTO_SIM_FAULTS_CLAIM_H
 
@@ -10,7 +10,7 @@
 
 /* With fewer nodes, no majority remains when one fails. */
 #define CLAIM_NODES_MIN 3u
-/* The world looks for faults every 20 ms, which is too coarse for a shorter time. */
+/* The world samples faults every 20 ms, which is too coarse for a shorter claim. */
 #define CLAIM_LEAST_NS  (100 * OCTO_MS)
 #define CLAIM_MOST_NS   (600 * OCTO_SECOND)
 
@@ -27,7 +27,7 @@ void claim_survey(struct octo_world *world, struct octo_quorums *quorums);
 /* claim_broken records that a client has waited too long, although `within` was claimed. */
 void claim_broken(struct octo_world *world, octo_time_ns waited, octo_time_ns within);
 
-/* claim_was_judged returns true if a request was answered beside a sound majority. */
+/* claim_was_judged returns true if a request was answered while a sound majority existed. */
 bool claim_was_judged(const struct octo_world *world);
 
 /* permanent_timed_end returns when the permanent-fault phase of timed clients ends

@@ -2,8 +2,8 @@
 #include "sim/faults/schedule.h"
 
 #define FORMAT_CRASH_PPM  500000u
-#define FORMAT_OPERATIONS 6u /* formatting takes about so long, in disk latencies */
-#define OUTLAST_ELECTIONS 8u /* time-outs: for so long the next epoch is waited for */
+#define FORMAT_OPERATIONS 6u /* approximate duration of formatting, in disk latencies */
+#define OUTLAST_ELECTIONS 8u /* longest wait for the next epoch, in election timeouts */
 #define OUTLAST_LOOK_NS   (20 * OCTO_MS)
 
 static bool power_chosen(const struct octo_world *world, uint64_t bits)
@@ -15,7 +15,7 @@ static bool power_chosen(const struct octo_world *world, uint64_t bits)
     return on[OCTO_FAULT_POWER_LOSS] && octo_strikes(bits, 600000);
 }
 
-/* Crashing a node that is not ready is a kind of its own. */
+/* Crashing a node that is not ready is a separate kind of fault. */
 static bool may_crash(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
@@ -66,7 +66,8 @@ void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uin
     crash(world, &line);
 }
 
-/* Of the nodes that may crash, the one that has done so least; 0 if all have often enough. */
+/* Returns the node with the fewest crashes among those that may crash, or 0 if all of them have
+ * reached `crash_cycles`. */
 static octo_node_id crash_due(const struct octo_world *world)
 {
     octo_node_id least = 0;
@@ -100,7 +101,7 @@ static bool all_ready(const struct octo_world *world)
     return true;
 }
 
-/* Whom a scenario wants to crash now; 0: nobody. */
+/* Returns the node that the scenario wants to crash now, or 0. */
 static octo_node_id crash_wanted(struct octo_world *world, uint64_t bits)
 {
     const enum octo_sim_target target = world->options.tuning.crash_target;
@@ -113,7 +114,8 @@ static octo_node_id crash_wanted(struct octo_world *world, uint64_t bits)
     return id != 0 && may_crash(world, id) ? id : 0;
 }
 
-/* The leader in half of the cases, else any node; the next one if that cannot crash. */
+/* Selects the leader in half of the cases, and otherwise a random node. If that node cannot crash,
+ * it selects the next one that can. */
 static octo_node_id crash_target(struct octo_world *world, uint64_t bits)
 {
     const uint32_t nodes = world->options.node_count;
@@ -136,7 +138,7 @@ static octo_node_id crash_target(struct octo_world *world, uint64_t bits)
     return 0;
 }
 
-/* Held nodes are no part of the cluster, so they count neither for a majority nor as crashed. */
+/* Held nodes are not part of the cluster, so they count neither for a majority nor as crashed. */
 static uint32_t nodes_in_service(const struct octo_world *world)
 {
     uint32_t count = 0;
@@ -145,7 +147,7 @@ static uint32_t nodes_in_service(const struct octo_world *world)
     return count;
 }
 
-/* These nodes are down, or have not been ready since they were. */
+/* Counts the nodes that are down, or have not become ready since their restart. */
 static uint32_t nodes_away(const struct octo_world *world)
 {
     uint32_t away = 0;
@@ -193,7 +195,7 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
         if (may_crash(world, id))
             crash_member(world, id, power_loss, bits);
     }
-    /* Some of them could not crash: they were starting. Others stand in. */
+    /* Some of the selected nodes were starting and could not crash. Crash others instead. */
     for (octo_node_id id = 1; id <= nodes && nodes_away(world) < majority; id++) {
         if (may_crash(world, id))
             crash_member(world, id, power_loss, bits);
@@ -202,8 +204,8 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
         crash_majority_count(world);
 }
 
-/* The second crash comes a moment after the boot: in half of the cases before any disk operation
- * can have come back, so that it surely finds the node recovering. */
+/* The second crash comes shortly after the boot. In half of the cases it comes before any disk
+ * operation can have completed, so the node is certain to be recovering. */
 static octo_time_ns again_delay(const struct octo_world *world, uint64_t bits)
 {
     const uint64_t again = schedule_part(bits, PART_AGAIN);
@@ -213,8 +215,8 @@ static octo_time_ns again_delay(const struct octo_world *world, uint64_t bits)
     return 1 + octo_range(octo_mix(again), most);
 }
 
-/* Some stay down until the next epoch has begun without them. Not where somebody has said how long
- * nodes are down, or how often they crash. */
+/* Some crashed nodes stay down until the next epoch has begun without them. This does not apply if
+ * the options set the downtime, the crash target or the number of crashes. */
 static void crash_outlast(struct octo_world *world, octo_node_id id, uint64_t epoch)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_CRASH,
@@ -312,8 +314,8 @@ void crash_again(struct octo_world *world, uint32_t window, uint64_t token)
         world_value(world, VALUE_DOWN, crash_down(world, schedule_part(bits, PART_AGAIN_DOWN))));
 }
 
-/* Directory entries are made once, and so are lost early or never: the power fails while some of
- * the nodes format. */
+/* Directory entries are created once, so they can only be lost early in a run. Some of the nodes
+ * therefore lose power while they format. */
 void crash_format_begin(struct octo_world *world)
 {
     if (!world->swarm.on[OCTO_FAULT_DISK_ENTRY_LOST])

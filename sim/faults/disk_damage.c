@@ -3,13 +3,14 @@
 #include "sim/faults/disk_damage.h"
 #include "sim/workload/clients.h"
 
-/* Windows in which a kind is forced, sooner or later. A node that came to life in the last ones had
- * too few of them. */
+/* The number of windows within which every missing kind of fault gets forced. A node that had data
+ * for fewer windows may have missed some kinds. */
 #define WINDOWS_ENOUGH 20u
 
 /* ---- Whom ------------------------------------------------------------------------------------ */
 
-/* Whom a scenario wants to suffer, else a drawn one; 0: nobody is that now. */
+/* Returns the scenario's target node, or a random node if the scenario sets no target. It returns 0
+ * if no node matches the target now. */
 static octo_node_id wanted(const struct octo_world *world, uint64_t bits)
 {
     const enum octo_sim_target target = world->options.tuning.disk_target;
@@ -36,7 +37,7 @@ octo_node_id damage_target(const struct octo_world *world, uint64_t bits, bool i
 /* ---- Whole disks ------------------------------------------------------------------------------
  */
 
-/* Its process ends as by a power loss; what it promised is void from here on. */
+/* The node's process ends as in a power loss, and its earlier promises no longer hold. */
 static void disk_lost(struct octo_world *world, octo_node_id id, enum octo_fault kind,
                       octo_time_ns down)
 {
@@ -54,7 +55,7 @@ static bool may_lose_disk(const struct octo_world *world, octo_node_id id)
            (world->budget.out & 1u << id) == 0 && world->hosts[id].formatted;
 }
 
-/* A wipe, or a swap with the line's target. */
+/* Wipes the disk, or swaps it with the disk of the line's target. */
 static void loss_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     const octo_node_id a = line->key.actor;
@@ -75,7 +76,7 @@ static void loss_inject(struct octo_world *world, const struct octo_plan_line *l
     world->hosts[b].disk = disk;
 }
 
-/* Impaired nodes that are not out yet. */
+/* Counts the nodes that may lose data and still have their own disks. */
 static uint32_t impaired_left(const struct octo_world *world)
 {
     uint32_t count = 0;
@@ -89,8 +90,9 @@ static bool still_to_come(const struct octo_world *world, enum octo_fault fault)
     return world->swarm.on[fault] && world->faults[fault] == 0;
 }
 
-/* With its spare nodes out for good a cluster stands still whenever another one fails: so that it
- * does something worth while, that comes late in a run, by its operations or by its time. */
+/* Once its spare nodes are permanently lost, a cluster stalls whenever another node fails. So that
+ * the run does useful work first, disks are lost only late in it, measured in operations or in
+ * time. */
 static bool too_early(const struct octo_world *world)
 {
     const uint32_t operations = clients_allowed(world);
@@ -98,9 +100,8 @@ static bool too_early(const struct octo_world *world)
            world->now < world->swarm.faults_end_ns;
 }
 
-/* Who loses its disk is out for good: what else the swarm configuration has for the impaired nodes
- * comes first.
- */
+/* A node that loses its disk is lost permanently. Any other faults that the swarm configuration has
+ * for the nodes that may lose data must therefore come first. */
 static void wipe_inject(struct octo_world *world, uint64_t bits)
 {
     const octo_node_id id = damage_target(world, bits, true);
@@ -132,7 +133,7 @@ static void swap_inject(struct octo_world *world, uint64_t bits)
     }
 }
 
-/* A window in which the disk is full, or slow. */
+/* Begins a period in which the disk is full or slow. */
 static void window_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     const octo_node_id id = line->key.actor;
@@ -175,7 +176,7 @@ void damage_inject(struct octo_world *world, const struct octo_plan_line *line)
         world->engine->storage->rot_inject(world, line);
 }
 
-/* A rollback uses the same budget as the loss of a disk, and may leave nothing of it. */
+/* A rollback uses the same fault budget as the loss of a disk, and may use it up. */
 bool damage_possible(const struct octo_world *world, enum octo_fault kind)
 {
     uint32_t any = 0;

@@ -1,4 +1,4 @@
-/* This records the harm that faults do, and answers which checks that exempts. */
+/* Records the harm that faults do, and determines which checks it exempts. */
 #include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 
@@ -6,7 +6,7 @@
 
 _Static_assert(COUNTED_CHECK_COUNT <= 64, "a set of checks is one word");
 
-/* These are the harms to nodes. harms_fault knows the faults of links. */
+/* The harms that each fault does to a node. harms_fault handles the faults of links. */
 static const uint16_t HARMS[OCTO_FAULT_COUNT] = {
     [OCTO_FAULT_KILL] = HARM_STOP,
     [OCTO_FAULT_TERMINATE] = HARM_STOP,
@@ -31,7 +31,7 @@ static const uint16_t HARMS[OCTO_FAULT_COUNT] = {
     [OCTO_FAULT_DISK_READ_ERROR] = HARM_DISK_ERROR,
     [OCTO_FAULT_DISK_WRITE_ERROR] = HARM_DISK_ERROR,
     [OCTO_FAULT_DISK_SYNC_ERROR] = HARM_DISK_ERROR,
-    [OCTO_FAULT_DISK_MISDIRECTED_READ] = HARM_DISK_ERROR | HARM_DAMAGE, /* The cache keeps it. */
+    [OCTO_FAULT_DISK_MISDIRECTED_READ] = HARM_DISK_ERROR | HARM_DAMAGE, /* cached */
     [OCTO_FAULT_DISK_DEAD] = HARM_DISK_ERROR,
     [OCTO_FAULT_DISK_LOST_WRITE] = HARM_DAMAGE,
     [OCTO_FAULT_DISK_MISDIRECTED_WRITE] = HARM_DAMAGE,
@@ -57,7 +57,7 @@ uint32_t harms_of(enum octo_fault fault)
     return HARMS[fault];
 }
 
-/* The time 0 would mean no harm. */
+/* Records at least time 1, because 0 means no harm. */
 static void extend(octo_time_ns *end, octo_time_ns until)
 {
     *end = octo_max_u64(*end, octo_max_u64(until, 1));
@@ -89,7 +89,7 @@ void harms_link(struct octo_world *world, octo_node_id a, octo_node_id b, octo_t
     extend(&world->harms->link_until[endpoint(b)][endpoint(a)], until);
 }
 
-/* Returns the harms that the world keeps doing to a node. */
+/* Returns the harms that are still in effect for a node. */
 static uint32_t lasting(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_fault_budget *const budget = &world->budget;
@@ -109,8 +109,8 @@ static uint32_t lasting(const struct octo_world *world, octo_node_id id)
     return harms | (steps_affect(world, id, OCTO_SIM_FAIL) ? HARM_DISK_ERROR : 0);
 }
 
-/* A partition counts by the links that it cuts, and a duplicated message does no harm. The next
- * look sees whether harm to a node lasts. */
+/* A partition is recorded through the links that it cuts, and a duplicated message does no harm.
+ * The next harms_look determines whether harm to a node continues. */
 void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
                  uint64_t detail)
 {
@@ -150,7 +150,7 @@ void harms_look(struct octo_world *world, octo_time_ns next)
     harms->next_look = next;
 }
 
-/* A link that has been faulty at the last look or since then stays so until the next one. */
+/* A link that was faulty at or after the last harms_look counts as faulty until the next one. */
 static octo_time_ns links_until(const struct octo_world *world, octo_node_id id, uint32_t others)
 {
     const struct harms *const harms = world->harms;

@@ -1,16 +1,15 @@
-/* An exemption is a recorded fault. This is private to sim/.
+/* Exemptions from checks, based on recorded faults. Private to sim/.
  *
  * Each injected fault does one or more kinds of *harm* to a node, until some time. A check that a
- * fault can excuse asks `exempt` about the nodes, the harms and the interval that matter to it.
- * Only code that injects a fault may record harm: what a node says about itself is no excuse.
- */
+ * fault can excuse calls `exempt` with the nodes, the harms and the interval that matter to it.
+ * Only code that injects a fault may record harm: a node's own reports never exempt it. */
 #ifndef OCTO_SIM_FAULTS_EXEMPT_H
 #define OCTO_SIM_FAULTS_EXEMPT_H
 
 #include "sim/faults/cases.h"
 #include "sim/world/world.h"
 
-/* These are the bits of a set. */
+/* Bit flags. */
 enum harm {
     HARM_STOP = 1u << 0,       /* The process is killed or asked to stop, or is down after that. */
     HARM_POWER = 1u << 1,      /* Unsynced data may be lost. */
@@ -25,28 +24,28 @@ enum harm {
     HARM_DISK_LOST = 1u << 10, /* The disk is wiped, swapped or rolled back. */
     HARM_STATE = 1u << 11,     /* The state machine crashes or diverges. */
     HARM_DATA_LOST = 1u << 12, /* The damage or the lost disk may have hit the node's only copy. */
-    /* Earlier harm, or an order of the operator, still keeps the node from serving. It is down,
-     * reads a damaged disk, or lacks what it has lost. HARM_ANY leaves this out. */
+    /* Earlier harm, or a command of the operator, still keeps the node from serving. It is down, is
+     * reading a damaged disk, or has not yet recovered lost data. HARM_ANY excludes this. */
     HARM_HINDERED = 1u << 13,
 };
 #define HARM_KINDS       14u
-/* A disk that is only slow does all that it is asked to. These harms go beyond that. */
+/* Disk harms other than slowness. A disk that is only slow still performs every operation. */
 #define HARM_DISK_FAULTY (HARM_DISK_FULL | HARM_DISK_ERROR | HARM_DAMAGE | HARM_DISK_LOST)
 #define HARM_ANY         (HARM_HINDERED - 1u)
 #define EVERY_NODE       (~1u)
 
 /* ---- The record ------------------------------------------------------------------------------ */
 
-/* Only exempt.c writes this. The times are virtual, and may lie in the future. What reaches up to
- * `looked` may still last. Endpoint 0 of a link stands for the clients. */
+/* Only exempt.c writes this. The times are virtual, and may lie in the future. A harm whose time is
+ * `looked` or later may still be in effect. Endpoint 0 of a link represents the clients. */
 struct harms {
     octo_time_ns until[OCTO_SIM_NODES_MAX + 1][HARM_KINDS];
-    octo_time_ns node_until[OCTO_SIM_NODES_MAX + 1]; /* This is the latest over all kinds. */
+    octo_time_ns node_until[OCTO_SIM_NODES_MAX + 1]; /* the latest over all kinds */
     octo_time_ns link_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     octo_time_ns looked, next_look;
     uint32_t stopped; /* These nodes have not started since a fault stopped them. */
-    uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* They had these incarnations. */
-    uint32_t slowed; /* The disks of these nodes have been slow since the last look. */
+    uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* their incarnations when they were stopped */
+    uint32_t slowed; /* nodes whose disks have been slow since the last harms_look */
     struct case_counts cases;
 };
 
@@ -62,14 +61,15 @@ void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a
                  uint64_t detail);
 void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_time_ns until);
 void harms_link(struct octo_world *world, octo_node_id a, octo_node_id b, octo_time_ns until);
-/* harms_look extends the harms that still last to the time of the next look. */
+/* harms_look extends the harms that are still in effect to `next`, the time of its next call. */
 void harms_look(struct octo_world *world, octo_time_ns next);
 
 /* harmed_until returns when the last of these harms to a set of nodes has ended or will end, or 0
  * if there was none. HARM_LINK means any link of a single node, and else the links within the set.
  */
 octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32_t harms);
-/* harmed is `exempt` without the count, for a check that asks several times about one case. */
+/* harmed is like `exempt` but counts no case. It is for a check that makes several queries about
+ * one case. */
 bool harmed(const struct octo_world *world, uint32_t nodes, uint32_t harms, octo_time_ns since);
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
@@ -79,9 +79,13 @@ bool harmed(const struct octo_world *world, uint32_t nodes, uint32_t harms, octo
 bool exempt(struct octo_world *world, enum counted_check check, uint32_t nodes, uint32_t harms,
             octo_time_ns since);
 
-/* case_judged counts a case that nothing can exempt, and case_not_judged one that the host or the
- * size of the cluster does not allow to judge. An engine's `create` calls check_relied_on for each
- * check of which runs like this one have cases. case_exempted follows a call of `harmed`. */
+/* These count one case each:
+ * - case_exempted: an exempt case, after a call of `harmed`
+ * - case_judged: a case that nothing can exempt
+ * - case_not_judged: a case that cannot be judged with this host or cluster size
+ *
+ * An engine's `create` calls check_relied_on for each check that is expected to have cases in runs
+ * like this one. */
 void case_exempted(struct octo_world *world, enum counted_check check);
 void case_judged(struct octo_world *world, enum counted_check check);
 void case_not_judged(struct octo_world *world, enum counted_check check);
@@ -89,9 +93,9 @@ void check_relied_on(struct octo_world *world, enum counted_check check);
 
 struct case_counts *cases_of(const struct octo_world *world);
 
-/* A node that begins at `since` to wait for `span` on its own clock acts between these virtual
- * times. If its clock has run away, `earliest` is `since`. If it has been paused, `latest` counts
- * from the end of the pause. Node 0 stands for any clock of the run's drift, without faults. */
+/* The range of virtual time in which a node acts if it begins at `since` to wait for `span` on its
+ * own clock. If its clock has run away, `earliest` is `since`. If it has been paused, `latest`
+ * counts from the end of the pause. Node 0 means any fault-free clock within the run's drift. */
 struct deadline {
     octo_time_ns earliest, latest;
 };

@@ -1,17 +1,14 @@
-/* The fault-free interval: half way faults pause.
+/* The fault-free interval, in the middle of a run. All faults are healed, the clients wait, and the
+ * cluster is checked once it is idle. Then faults resume as before.
  *
- *     faults come and go ──> the fault-free interval ─────────> faults come and go, as before
- *                            all is healed, clients wait; the
- *                            cluster comes to rest, and is judged
- *
- * What the end shows it shows of a cluster that then goes on: a state that is wrong and harms
- * nobody yet, or that later faults would have hidden.
- */
+ * This applies the final checks to a cluster that then continues. It finds state that is wrong but
+ * has done no harm yet, or that later faults would have hidden. */
 #include "sim/workload/clients.h"
 
-#define FAULT_FREE_PPM 125000u /* of the seeds that nobody has told anything */
+#define FAULT_FREE_PPM 125000u /* share of the runs with default settings */
 
-/* Runs in which all is judged, and nobody waits for what a scenario wants to happen. */
+/* Returns true for a run with default settings: every property is checked, and no scenario requires
+ * anything to happen. */
 static bool usual(const struct octo_world *world)
 {
     const struct octo_sim_options *options = &world->options;
@@ -56,7 +53,8 @@ void fault_free_begin(struct octo_world *world)
     world->fault_free.began = world->now;
     finish_faults_end(world);
     world->fault_free.operations =
-        world->clients->begun; /* fewer, if it is for the time that has passed */
+        /* This is lower than the drawn number if elapsed time triggered the interval. */
+        world->clients->begun;
     schedule_heal(world, UINT32_MAX);
     text_faults_end(world);
 }

@@ -1,5 +1,5 @@
-/* These are the parts that inject faults. A set of nodes has bit n set for node n, and bit 0 for
- * the clients. This is private to sim/. */
+/* The modules that inject faults. A set of nodes has bit n set for node n, and bit 0 for the
+ * clients. Private to sim/. */
 #ifndef OCTO_SIM_FAULTS_FAULTS_H
 #define OCTO_SIM_FAULTS_FAULTS_H
 
@@ -8,7 +8,7 @@
 
 /* ---- The schedule (schedule.c) --------------------------------------------------------------- */
 
-/* These count the opportunities for faults that have a rate. */
+/* Counts of the opportunities for faults that have a rate. */
 struct octo_chances {
     uint64_t messages, datagrams, reads, writes, syncs, sectors;
 };
@@ -21,28 +21,28 @@ struct octo_aimed {
 };
 
 struct octo_schedule {
-    struct octo_chances chances;      /* The intervals with faults that have ended had these. */
-    struct octo_chances chances_from; /* The run had had these when `spared` last changed. */
-    bool spared;                      /* No fault could occur at the last look. */
+    struct octo_chances chances;      /* totals over the completed intervals with faults */
+    struct octo_chances chances_from; /* the run's totals when `spared` last changed */
+    bool spared;                      /* No fault could occur at the last check. */
     struct octo_aimed aimed;
-    uint32_t window;                                 /* This numbers the current one, from 1. */
-    uint64_t crash, partition, pause, damage;        /* These are the bits of its decisions. */
-    uint8_t crash_kind, partition_kind, damage_kind; /* These are the faults that they chose. */
-    uint8_t injecting; /* This is the enum octo_decision of the fault being injected, or NONE. */
+    uint32_t window;                                 /* number of the current window, from 1 */
+    uint64_t crash, partition, pause, damage;        /* random bits of the window's decisions */
+    uint8_t crash_kind, partition_kind, damage_kind; /* the faults that those decisions chose */
+    uint8_t injecting; /* enum octo_decision of the fault being injected, or NONE */
     bool timed;        /* That fault comes from timed lines of the plan. */
     bool injected;     /* It has had an effect. */
 
-    uint64_t format[OCTO_SIM_NODES_MAX + 1]; /* This is the downtime after a crash in formatting. */
-    uint32_t lived[OCTO_SIM_NODES_MAX + 1];  /* The node had data in this many windows. */
-    uint32_t turn;                           /* This counts the crashes of OCTO_SIM_TARGET_TURN. */
-    octo_node_id leader;                     /* This is the last leader that was seen. */
+    uint64_t format[OCTO_SIM_NODES_MAX + 1]; /* downtime after a crash during formatting */
+    uint32_t lived[OCTO_SIM_NODES_MAX + 1];  /* number of windows in which the node had data */
+    uint32_t turn;                           /* number of crashes for OCTO_SIM_TARGET_TURN */
+    octo_node_id leader;                     /* the last leader that was seen */
 
     bool partition_active;
-    bool partition_cut;        /* This is false while a flapping partition is open. */
-    uint8_t partition_shape;   /* This is an enum octo_fault. */
+    bool partition_cut;        /* false while a flapping partition's links are restored */
+    uint8_t partition_shape;   /* enum octo_fault */
     uint32_t partition_window; /* The partition began in this window. */
     octo_time_ns partition_until, flap_ns, flap_at;
-    uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* links[a] is the set that does not hear a. */
+    uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* links[a]: the set that cannot receive from a */
 };
 
 /* schedule_begin queues the first window, and schedule_item handles OCTO_ITEM_SCHEDULE. */
@@ -113,10 +113,10 @@ struct octo_permanent_phase {
     bool drawn, begun;
     bool ragged; /* Some links of the failed nodes are cut as well. */
     enum octo_fault fault;
-    uint64_t bits;           /* These select the nodes and the number of operations. */
-    uint32_t kept;           /* This many operations are held back for the phase. */
-    uint32_t ended_before;   /* This many had ended when it began. */
-    uint32_t core, affected; /* These are the healthy majority and the failed nodes. */
+    uint64_t bits;           /* random bits that select the nodes and the number of operations */
+    uint32_t kept;           /* number of operations reserved for the phase */
+    uint32_t ended_before;   /* number of operations that had ended when it began */
+    uint32_t core, affected; /* the healthy majority; the failed nodes */
     octo_time_ns began;
     octo_time_ns sound_since; /* The core has been free of faults since then. */
 };
@@ -139,12 +139,12 @@ bool permanent_vacuous(const struct octo_world *world);
 
 struct octo_fault_free {
     bool drawn, on, over;
-    uint32_t operations; /* This many begin before the interval. */
+    uint32_t operations; /* number of operations that begin before the interval */
     octo_time_ns began, ended;
 };
 
-/* fault_free_draw follows permanent_draw. fault_free_begin is called once fault_free_due returns
- * true, and fault_free_end when the cluster has come to rest. */
+/* Call fault_free_draw after permanent_draw. fault_free_begin is called once fault_free_due returns
+ * true, and fault_free_end when the cluster has become idle. */
 void fault_free_draw(struct octo_world *world);
 bool fault_free_due(const struct octo_world *world);
 void fault_free_begin(struct octo_world *world);
@@ -153,11 +153,11 @@ void fault_free_end(struct octo_world *world);
 /* ---- The steps of a scenario (scripted.c) ---------------------------------------------------- */
 
 struct octo_steps {
-    uint32_t left;       /* This many have not begun, or have not ended. */
+    uint32_t left;       /* number of steps that have not begun or not ended */
     octo_time_ns missed; /* A step that was due at this time found no node. */
-    uint16_t whom[OCTO_SIM_STEPS_MAX], from[OCTO_SIM_STEPS_MAX]; /* These are 0 once it ends. */
+    uint16_t whom[OCTO_SIM_STEPS_MAX], from[OCTO_SIM_STEPS_MAX]; /* 0 once the step ends */
     uint16_t affected[OCTO_SIM_ACTION_COUNT]; /* Each action affects these nodes now. */
-    uint16_t cuts[OCTO_SIM_NODES_MAX + 1];    /* cuts[a] is the set that does not hear a. */
+    uint16_t cuts[OCTO_SIM_NODES_MAX + 1];    /* cuts[a]: the set that cannot receive from a */
 };
 
 bool steps_ok(const struct octo_sim_tuning *tuning);

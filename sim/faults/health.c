@@ -74,8 +74,9 @@ octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, oc
 
 /* ---- Looking --------------------------------------------------------------------------------- */
 
-/* The checks `halt` and `exit` demand a fault for one of Octo's nodes that goes down by itself.
- * claim_survey does so for the nodes of a user. */
+/* Returns true if the node cannot serve. If one of Octo's nodes goes down by itself, the checks
+ * `halt` and `exit` require a fault that explains it. claim_survey does the same for a user's
+ * nodes. */
 static bool hindered(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
@@ -97,8 +98,8 @@ void health_detach(struct octo_world *world, octo_node_id id, octo_time_ns until
     *end = octo_max_u64(*end, until);
 }
 
-/* A leader stays in office while a majority hears it, even if it belongs to no sound majority. A
- * node or client with a faulty link to that leader cannot be served. */
+/* A leader stays in office while it can reach a majority, even if it belongs to no sound majority.
+ * A node or client with a faulty link to that leader cannot be served. */
 static void detached_look(struct octo_world *world)
 {
     const octo_node_id leader = host_leader(world);
@@ -125,7 +126,7 @@ void health_look(struct octo_world *world)
     }
     world->engine->checks->survey(world, &quorums);
     if (world->swarm.crash_elected_ppm >= CERTAIN_PPM && !world_faults_off(world))
-        quorums.candidates = 0; /* A fault that hits every new leader spares no majority. */
+        quorums.candidates = 0; /* If a fault hits every new leader, no majority is sound. */
     if (memcmp(&quorums, &health->quorums, sizeof quorums) != 0) {
         health->quorums_since = octo_min_u64(health_since(world, 0, 0), world->now);
         health->quorums = quorums;

@@ -1,5 +1,5 @@
-/* The shapes of partitions: which directed links each one cuts. Endpoint 0 stands for all clients,
- * who are on every side unless a shape says otherwise. */
+/* The shapes of partitions: which directed links each one cuts. Endpoint 0 represents all clients.
+ * They can reach every side unless the shape says otherwise. */
 #include "sim/world/world.h"
 
 #define COMPANY_PPM 400000u
@@ -15,7 +15,7 @@ static uint64_t part(uint64_t bits, uint32_t number)
     return octo_mix(bits + number * 0x9e3779b97f4a7c15ull);
 }
 
-/* `count` nodes, every choice equally likely. */
+/* Returns a uniformly random set of `count` nodes. */
 static uint16_t some_nodes(const struct octo_world *world, uint64_t bits, uint32_t count)
 {
     const uint32_t nodes = world->options.node_count;
@@ -32,7 +32,7 @@ static uint16_t some_nodes(const struct octo_world *world, uint64_t bits, uint32
     return chosen;
 }
 
-/* One side of a partition: `count` nodes, or the one that is to be alone. */
+/* Returns one side of a partition: the node `alone` if that is not 0, or else `count` nodes. */
 static uint16_t side_of(const struct octo_world *world, uint64_t bits, uint32_t count,
                         octo_node_id alone)
 {
@@ -63,19 +63,20 @@ static void split_one_way(const struct octo_world *world, uint64_t bits, octo_no
         side_of(world, bits, 1 + (uint32_t)octo_range(part(bits, 20), nodes - 1), alone);
     const uint16_t other = (uint16_t)(all & ~side);
 
-    /* In a quarter of the cases one single link. */
+    /* In a quarter of the cases, cut only a single link. */
     if (octo_strikes(part(bits, 21), 250000))
         cut_all((uint16_t)(side & -side), (uint16_t)(other & -other), links);
     else
         cut_all(side, other, links);
 }
 
-/* The leader is cut off by itself or, where that leaves a majority, together with followers, who go
- * on to follow it; the clients still reach it, or do not. */
+/* Isolates the leader, either alone or, if a majority still remains, with some followers, which
+ * continue to follow it. The clients may or may not reach it. */
 static void isolate(const struct octo_world *world, uint64_t bits, octo_node_id leader,
                     uint16_t *links)
 {
-    const uint32_t spared = (world->options.node_count - 1) / 2; /* by a majority */
+    /* nodes that a majority can do without */
+    const uint32_t spared = (world->options.node_count - 1) / 2;
     const uint16_t clients = octo_strikes(part(bits, 22), 300000) ? 1 : 0;
     uint16_t side = (uint16_t)(1u << leader);
 
@@ -84,14 +85,15 @@ static void isolate(const struct octo_world *world, uint64_t bits, octo_node_id 
     cut_both(side, (uint16_t)((set_of_nodes(world) & ~side) | clients), links);
 }
 
-/* Two halves that meet in one node; or, from five nodes on, a ring in which every node hears its
- * own neighbours only, each a different majority. */
+/* Forms two halves that share one node. With five or more nodes it may form a ring instead, in
+ * which each node reaches only its neighbours, and so sees a different majority. */
 static void bridge(const struct octo_world *world, uint64_t bits, uint16_t *links)
 {
     const uint32_t nodes = world->options.node_count;
     const uint16_t all = set_of_nodes(world);
     const uint32_t middle = 1 + (uint32_t)octo_range(part(bits, 23), nodes);
-    const uint32_t reach = (nodes / 2 + 1) / 2; /* on either side: with itself a majority */
+    /* Neighbours on each side. With the node itself, they form a majority. */
+    const uint32_t reach = (nodes / 2 + 1) / 2;
 
     if (nodes >= 5 && octo_strikes(part(bits, 24), 500000)) {
         for (uint32_t a = 0; a < nodes; a++) {
@@ -110,7 +112,8 @@ static void bridge(const struct octo_world *world, uint64_t bits, uint16_t *link
     cut_both(left, (uint16_t)(all & ~left & ~(1u << middle)), links);
 }
 
-/* The clients lose some of the nodes, or all; both ways, or they are not answered, or not heard. */
+/* Cuts the clients off from some or all nodes: in both directions, only for replies, or only for
+ * requests. */
 static void cut_clients(const struct octo_world *world, uint64_t bits, octo_node_id alone,
                         uint16_t *links)
 {

@@ -1,36 +1,34 @@
-/* The permanent-fault phase: one thing breaks for good, beside a majority of nodes that nothing
- * ails.
+/* The permanent-fault phase: a minority fails permanently while a majority stays healthy.
  *
- *     faults come and go ──> the permanent fault ────────────> the quiet tail
- *                            its core is restarted and healed;  all is healed
- *                            outside of it something breaks
+ * The phase lies between the transient faults and the healing phase. When it begins, the *core* is
+ * restarted and healed, and one kind of fault is injected outside the core. The core is a majority
+ * that contains no node that may lose data. It usually excludes the leader, because the leader's
+ * failure affects clients most.
  *
- * Some of the operations are kept for it. Each has to be answered within the engine's
- * bound: clients do not give up meanwhile. The core is a majority without impaired nodes; the
- * leader is left out of it more often than not, as it is what clients would miss.
- */
+ * Some of the operations are reserved for the phase. Each has to be answered within the engine's
+ * bound, and clients do not give up meanwhile. */
 #include "sim/faults/claim.h"
 #include "sim/workload/clients.h"
 #include "sim/world/network.h"
 
-#define PERMANENT_PPM 200000u /* of the seeds that nobody has told anything */
-#define CLAIM_PPM     500000u /* of the runs of a user's system that have such a kind on */
+#define PERMANENT_PPM 200000u /* share of the runs with default settings */
+#define CLAIM_PPM     500000u /* share of the runs of a user's system that have such a kind on */
 #define LEADER_PPM    800000u
-#define ALL_PPM       500000u /* all outside the core break, not one of them */
-#define RAGGED_PPM    400000u /* and some of their links to the core are cut as well */
+#define ALL_PPM       500000u /* all nodes outside the core fail, not just one */
+#define RAGGED_PPM    400000u /* some of their links to the core are cut as well */
 
-/* A permanent-fault phase in which clients wait ends after this many bounds of availability, so
- * that a wait which is judged only in part can still reach the bound. */
+/* If clients keep waiting, the phase ends after this multiple of the availability bound, so that a
+ * wait of which only a part counts can still reach the bound. */
 #define STALL_BOUNDS 3u
 
 #define LATE_LEAST_NS    (50 * OCTO_MS)
 #define LATE_DOUBLINGS   8u
-#define CRAWL_NS         (100 * OCTO_MS) /* and up to seven times as much more */
-/* A user's engine has these delays if this is its timeout, and else in proportion. */
+#define CRAWL_NS         (100 * OCTO_MS) /* The delay is 1 to 8 times this. */
+/* For a user's engine, the delays above apply at this timeout and scale with its actual one. */
 #define USUAL_TIMEOUT_MS 200u
 
-/* The phase of timed clients lasts so many bounds: a wait that begins in the first can exceed it.
- */
+/* With timed clients, the phase lasts this multiple of the availability bound, so that a wait that
+ * begins early in the phase can exceed the bound. */
 #define TIMED_BOUNDS 2u
 
 enum {
@@ -71,7 +69,7 @@ bool fault_is_permanent(enum octo_fault fault)
 /* ---- Whether there is one ----------------------------------------------------------------------
  */
 
-/* A scenario has turned one of its faults on. */
+/* Returns true if the scenario has turned on a permanent fault. */
 static bool permanent_wanted(const struct octo_world *world)
 {
     for (uint32_t i = 0; i < FAULTS; i++) {
@@ -81,7 +79,7 @@ static bool permanent_wanted(const struct octo_world *world)
     return false;
 }
 
-/* Runs that were asked for by their seed alone. */
+/* Returns true for a run with default settings. */
 static bool permanent_usual(const struct octo_world *world)
 {
     const struct octo_sim_options *options = &world->options;
@@ -91,7 +89,8 @@ static bool permanent_usual(const struct octo_world *world)
            options->crash_cycles == 0;
 }
 
-/* One of the faults that are on, those first that a scenario wants; COUNT: none is. */
+/* Picks a permanent fault that is on, preferring those that the scenario requires. Returns COUNT if
+ * none is on. */
 static enum octo_fault fault_pick(const struct octo_world *world, uint64_t bits)
 {
     const bool wanted = permanent_wanted(world);
@@ -143,7 +142,7 @@ void permanent_draw(struct octo_world *world)
 /* ---- It begins ---------------------------------------------------------------------------------
  */
 
-/* The nodes that are left out of the core, as bits. */
+/* Returns the set of nodes outside the core. */
 static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader)
 {
     const uint32_t nodes = world->options.node_count;
@@ -168,7 +167,8 @@ static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader
     return outside;
 }
 
-/* The plan may name the nodes outside the core: a minority that includes all impaired nodes. */
+/* The plan may name the nodes outside the core. They must be a minority that includes all nodes
+ * that may lose data. */
 static uint32_t outside_decide(struct octo_world *world, octo_node_id leader)
 {
     const uint32_t nodes = world->options.node_count;
@@ -181,7 +181,8 @@ static uint32_t outside_decide(struct octo_world *world, octo_node_id leader)
     return (uint32_t)plan_value_refused(world, VALUE_OUTSIDE, drawn);
 }
 
-/* The nodes that break: all outside the core, or the first of them from the leader on. */
+/* Returns the nodes that fail: all nodes outside the core, or only the first of them, counting from
+ * the leader. */
 static uint32_t broken_decide(struct octo_world *world, octo_node_id leader, uint32_t outside)
 {
     octo_node_id first = leader;
@@ -207,8 +208,8 @@ static void cut(struct octo_world *world, octo_node_id id, bool hears, bool hear
     }
 }
 
-/* Some links between the node and the core are cut, in both ways or in one: others may still follow
- * it, and be a majority with it. */
+/* Cuts some links between the node and the core, in one or both directions. Other nodes may still
+ * follow it, and form a majority with it. */
 static void cut_ragged(struct octo_world *world, octo_node_id id)
 {
     for (octo_node_id other = 1; other <= world->options.node_count; other++) {
@@ -254,7 +255,7 @@ static void inject(struct octo_world *world, octo_node_id id)
         cut(world, id, false, false, true);
 }
 
-/* Disk operations that have stalled, and what was put off in a pause, are not waited for. */
+/* The core counts as sound only after its stalled disk operations and its pauses have ended. */
 static octo_time_ns sound_since(const struct octo_world *world)
 {
     octo_time_ns since = world->now;
@@ -327,7 +328,7 @@ octo_time_ns permanent_timed_end(const struct octo_world *world)
     return world->permanent.sound_since + TIMED_BOUNDS * availability_bound(world);
 }
 
-/* Where availability is judged, its verdict comes first, although only part of a wait may count. */
+/* If availability is checked, its verdict must come first, even if only part of a wait counts. */
 bool permanent_overdue(const struct octo_world *world)
 {
     const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0 ||
@@ -336,7 +337,7 @@ bool permanent_overdue(const struct octo_world *world)
 
     if (world->swarm.timed_clients)
         return world->now >= permanent_timed_end(world);
-    /* Clients that were never answered may keep their last operations for the quiet tail. */
+    /* Clients that were never answered may keep their last operations for the healing phase. */
     if (asked == OCTO_NEVER && world->clients->acked == 0)
         return world->now > world->permanent.sound_since + STALL_BOUNDS * availability_bound(world);
     return asked != OCTO_NEVER &&

@@ -1,19 +1,18 @@
 /* The schedule of crashes (crashes.c), partitions and pauses.
  *
- * Virtual time is cut into windows. At the start of each, one decision per family (crash,
- * partition, pause) says whether it occurs, whom, how, when in the window and for how long; a crash
- * and its restart, a cut and its heal are one decision. A kind that is on and has not occurred yet
- * is forced, in every second window or in each, so that no run ends before each has occurred
- * (finish.c waits for it).
+ * Virtual time is divided into windows. At the start of each, one decision per family (crash,
+ * partition, pause) determines whether a fault occurs, its target and kind, its time within the
+ * window and its duration. A crash and its restart are one decision, and so are a partition and its
+ * healing. A kind that is on and has not occurred yet is forced, in every window or every second
+ * one, so that no run ends before each kind has occurred (finish.c waits for that).
  *
  * A drawn fault is first described as a timed line of a plan, and then injected from that line. The
- * timed lines of a plan are injected by the same functions, so a recording replays exactly.
- */
+ * timed lines of a plan are injected by the same functions, so a recording replays exactly. */
 #include "sim/world/network.h"
 #include "sim/plan/table.h"
 #include "sim/faults/schedule.h"
 
-#define FLAPS 6u /* of a flapping partition, about */
+#define FLAPS 6u /* approximate number of state changes of a flapping partition */
 
 static const uint8_t crash_kinds[] = {
     OCTO_FAULT_POWER_LOSS,
@@ -38,7 +37,7 @@ struct family {
     enum schedule_what what;
     const uint8_t *kinds;
     uint32_t kind_count;
-    uint32_t force_windows; /* forced in windows whose number modulo 2 is this bit */
+    uint32_t force_windows; /* bit n: force missing kinds if the window number modulo 2 is n */
 };
 
 static const struct family families[] = {
@@ -50,7 +49,7 @@ static const struct family families[] = {
 
 #define FAMILIES (sizeof families / sizeof families[0])
 
-/* In the end what had nobody to strike is not missed. */
+/* In the healing phase, a kind that had no suitable node does not count as missing. */
 static bool kind_missing(const struct octo_world *world, uint8_t kind)
 {
     return world->swarm.on[kind] &&
@@ -120,8 +119,8 @@ bool schedule_disk_spared(const struct octo_world *world, octo_node_id id)
 /* ---- Windows -----------------------------------------------------------------------------------
  */
 
-/* Picks one of the family's kinds that are on (only missing ones, if asked); COUNT if there is
- * none. */
+/* Picks one of the family's kinds that are on. If `missing` is set, it picks only among those that
+ * have not occurred often enough. Returns COUNT if there is none. */
 static uint8_t kind_pick(const struct octo_world *world, const struct family *family, bool missing,
                          uint64_t bits)
 {
@@ -148,13 +147,13 @@ static uint32_t family_ppm(const struct octo_world *world, const struct family *
                                                     : world->swarm.pause_ppm;
 }
 
-/* No other one begins before the time when faults end. */
+/* Returns true if no further window begins before the faults end. */
 static bool window_is_last(const struct octo_world *world)
 {
     return world->swarm.faults_to_ns - world->now <= world->swarm.window_ns;
 }
 
-/* Decides for one family; true if it occurs in this window. */
+/* Makes the decision for one family. Returns true if its fault occurs in this window. */
 static bool family_decide(struct octo_world *world, const struct family *family, uint64_t *bits,
                           uint8_t *kind)
 {
@@ -208,7 +207,7 @@ static void window_begin(struct octo_world *world)
         const uint64_t part_bits = schedule_part(*bits[i], PART_OFFSET);
         const octo_time_ns left = world->swarm.faults_to_ns - world->now;
         octo_time_ns offset = octo_range(part_bits, world->swarm.window_ns);
-        if (offset >= left) /* it would come too late to strike */
+        if (offset >= left) /* The fault would come after the faults have ended. */
             offset = octo_range(octo_mix(part_bits), left);
         world_at(world, world->now + offset, OCTO_ITEM_SCHEDULE, schedule->window,
                  families[i].what);
@@ -248,7 +247,7 @@ static void flap_later(struct octo_world *world, uint32_t window)
     world_at(world, world->schedule.flap_at, OCTO_ITEM_SCHEDULE, window, WHAT_FLAP);
 }
 
-/* One partition at a time: a new one ends the one before. */
+/* Only one partition is active at a time: a new one ends the previous one. */
 static void partition_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     struct octo_schedule *schedule = &world->schedule;
@@ -343,7 +342,8 @@ static void inject_pause(struct octo_world *world)
 
 /* ---- The timed lines of a plan --------------------------------------------------------------- */
 
-/* Windows begin half a window from the start; but one has to begin between `from` and `to`. */
+/* The first window begins half a window after the start, unless no window would then begin between
+ * `faults_from_ns` and `faults_to_ns`. */
 static octo_time_ns first_window(const struct octo_world *world)
 {
     const struct octo_swarm *swarm = &world->swarm;
@@ -459,7 +459,7 @@ void schedule_begin(struct octo_world *world)
     }
 }
 
-/* The family whose fault in a window this is; NONE: it is something else. */
+/* Returns the family whose fault this token injects, or NONE for other tokens. */
 static enum octo_decision inject_family(enum schedule_what what)
 {
     for (uint32_t i = 0; i < FAMILIES; i++) {

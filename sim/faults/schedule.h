@@ -1,10 +1,10 @@
-/* What the schedule's files share. Private to them. */
+/* Declarations shared by the files of the fault schedule, and private to them. */
 #ifndef OCTO_SIM_FAULTS_SCHEDULE_H
 #define OCTO_SIM_FAULTS_SCHEDULE_H
 
 #include "sim/world/world.h"
 
-/* Tokens of OCTO_ITEM_SCHEDULE: what, and for AGAIN also the node and its incarnation. */
+/* Tokens of OCTO_ITEM_SCHEDULE. A token for WHAT_AGAIN also holds the node and its incarnation. */
 enum schedule_what {
     WHAT_WINDOW = 1,
     WHAT_CRASH = 2,
@@ -18,7 +18,7 @@ enum schedule_what {
     WHAT_AIMED = 10,
 };
 
-/* Independent 64-bit words out of one decision. */
+/* Derives independent 64-bit words from one decision. */
 static inline uint64_t schedule_part(uint64_t bits, uint32_t number)
 {
     return octo_mix(bits ^ octo_mix(number));
@@ -39,22 +39,22 @@ enum {
     PART_MEMBER_DOWN = 300, /* + node */
 };
 
-/* schedule_leader is the leader; while there is none, the last one; 0 if there never was one. */
+/* schedule_leader returns the current leader, or else the last one, or 0 if there never was one. */
 octo_node_id schedule_leader(struct octo_world *world);
 
 /* schedule_inject injects the fault of a timed line now. aimed_inject handles WHAT_AIMED. */
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);
 void aimed_inject(struct octo_world *world);
 
-/* crashes.c: what becomes of WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin draws which
- * nodes lose power while they format. */
+/* These functions of crashes.c handle WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin
+ * draws which nodes lose power while they format. */
 void crash_inject_drawn(struct octo_world *world);
 void crash_again(struct octo_world *world, uint32_t window, uint64_t token);
 void crash_format_begin(struct octo_world *world);
 void crash_format_inject(struct octo_world *world, uint64_t token);
 
-/* crash_inject injects the crash of a timed line, if its node is up. crash_majority_count follows
- * the crashes of a majority, and counts the fault if a majority is down or recovering. */
+/* crash_inject injects the crash of a timed line, if its node is up. crash_majority_count is called
+ * after the crashes of a majority, and counts the fault if a majority is down or recovering. */
 void crash_inject(struct octo_world *world, const struct octo_plan_line *line);
 void crash_majority_count(struct octo_world *world);
 

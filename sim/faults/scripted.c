@@ -1,12 +1,12 @@
-/* Steps: what a scenario does to nodes at times that it names, beside what is drawn.
+/* Steps: the actions that a scenario applies to nodes at fixed times, in addition to the drawn
+ * faults. Each step is one decision, so that a plan has a line for it.
  *
- * Each is one decision, so that a plan has a line for it. Who "the leader" is shows when the time
- * has come, by what the nodes declare; while there is none the step waits for one. What lasts, as a
- * cut, is what all steps together have begun and not ended: several may cut one link.
- */
+ * "The leader" is resolved when the step is due, from what the nodes declare. If there is no
+ * leader, the step waits for one. Lasting effects, such as cut links, are the union over all active
+ * steps, so several steps may cut the same link. */
 #include "sim/world/network.h"
 
-#define LOOK_NS    (10 * OCTO_MS) /* until a leader is looked for again */
+#define LOOK_NS    (10 * OCTO_MS) /* interval between attempts to find a leader */
 #define WAIT_NS    (10 * OCTO_SECOND)
 #define RESTART_NS (100 * OCTO_MS)
 
@@ -38,7 +38,7 @@ octo_time_ns steps_end_ns(const struct octo_sim_tuning *tuning)
     return end;
 }
 
-/* Steps of one instant come in the order of the file, before all else. */
+/* Steps that are due at the same instant run in the order of the file, before all other items. */
 static void due(struct octo_world *world, octo_time_ns time, uint32_t number, uint64_t token)
 {
     const struct octo_item item = {
@@ -91,7 +91,8 @@ static octo_node_id follower_of(const struct octo_world *world, octo_node_id lea
     return first;
 }
 
-/* Those who are meant, as bits; false: one of them is not to be found now. */
+/* Resolves the step's targets to a set of nodes. Returns false if one of them does not exist
+ * now. */
 static bool resolve(const struct octo_world *world, uint32_t meant, uint16_t *found)
 {
     const uint16_t all = all_nodes(world);
@@ -126,7 +127,7 @@ void steps_cut(struct octo_world *world)
     }
 }
 
-/* The schedule's partition cuts the link now. */
+/* Returns true if the schedule's partition cuts the link now. */
 static bool partition_cuts(const struct octo_world *world, octo_node_id from, octo_node_id to)
 {
     const struct octo_schedule *schedule = &world->schedule;
@@ -145,7 +146,7 @@ static void links_add(struct octo_steps *steps, uint32_t number, bool both)
     }
 }
 
-/* Sums up what the steps that last do; opens and cuts links accordingly. */
+/* Recomputes the combined effect of the active steps, and restores and cuts links accordingly. */
 static void look(struct octo_world *world)
 {
     struct octo_steps *steps = &world->steps;
@@ -176,7 +177,7 @@ static bool stops(uint8_t action)
     return action == OCTO_SIM_STOP || action == OCTO_SIM_POWER_LOSS;
 }
 
-/* What steps have cut, or stopped, is over for these nodes. */
+/* Removes these nodes from the active steps that cut links or, if `cuts` is false, stop nodes. */
 static void release(struct octo_world *world, bool cuts, uint16_t nodes)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
@@ -204,7 +205,7 @@ void steps_heal(struct octo_world *world, uint32_t nodes)
 /* ---- They take place ---------------------------------------------------------------------------
  */
 
-/* To one node; what it comes to lasts until the step ends, or is over at once. */
+/* Applies a step to one node. The effect is either instantaneous or lasts until the step ends. */
 static void inject(struct octo_world *world, const struct octo_sim_step *step, octo_node_id id)
 {
     struct octo_host_node *host = &world->hosts[id];
@@ -338,7 +339,8 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
     if ((step->from & OCTO_SIM_OTHERS) != 0)
         from |= all_nodes(world);
     from &= (uint16_t)~whom;
-    const bool itself = step->from != 0 && from == 0; /* the leader is n3, and cut from n3 */
+    /* For example, the step cuts the leader from n3, and n3 is the leader. */
+    const bool itself = step->from != 0 && from == 0;
     if (!found)
         world->steps.missed = octo_max_u64(step->at - world->swarm.origin_ns, 1);
     if (found && !itself && world_chance(world, &key, 0, true, &bits))

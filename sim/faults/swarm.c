@@ -11,13 +11,14 @@
 #define THINK_MAX_NS OCTO_SECOND
 #define BURST_MAX_NS (3 * OCTO_SECOND)
 
-#define DELAY_MOST_NS (4 * OCTO_SECOND) /* the answer comes some elections later */
+/* long enough for an answer to arrive several elections later */
+#define DELAY_MOST_NS (4 * OCTO_SECOND)
 #define OUTLAST_PPM   250000u
 
-#define STEPS_AFTER_NS (2 * OCTO_SECOND) /* clients go on after the last step */
+#define STEPS_AFTER_NS (2 * OCTO_SECOND) /* how long clients continue after the last step */
 
-/* What a DRAWING decision is about: its detail. The numbers are part of every plan. Those
- * that are missing belong to the engines. */
+/* The `detail` of a DRAWING decision. These numbers are part of every plan. The missing ones belong
+ * to the engines. */
 enum swarm_item {
     ITEM_FAULTLESS = 1,
     ITEM_KIND = 2, /* identity: enum octo_fault */
@@ -119,7 +120,7 @@ static bool kind_possible(uint32_t fault, uint32_t nodes)
     case OCTO_FAULT_PARTITION_FLAPPING:
     case OCTO_FAULT_LOOK_UP_FAILED:
     case OCTO_FAULT_INTRUDER:
-    case OCTO_FAULT_MESSAGE_CORRUPTED: /* clients speak through a checked connection */
+    case OCTO_FAULT_MESSAGE_CORRUPTED: /* clients use a connection with integrity checks */
         return nodes >= 2;
     case OCTO_FAULT_PARTITION_MINORITY:
     case OCTO_FAULT_PARTITION_BRIDGE:
@@ -145,7 +146,8 @@ static bool kind_possible(uint32_t fault, uint32_t nodes)
     }
 }
 
-/* What only impaired nodes suffer is for as many as are a minority of the founders. */
+/* Faults that lose data are limited to a minority of the founders, so only the founders count for
+ * them. */
 static uint32_t nodes_for(const struct octo_world *world, enum octo_fault fault)
 {
     const bool impairs = fault == OCTO_FAULT_DISK_ROT_DOUBLE || fault == OCTO_FAULT_DISK_WIPE ||
@@ -154,8 +156,9 @@ static uint32_t nodes_for(const struct octo_world *world, enum octo_fault fault)
     return impairs ? world->swarm.founders : world->options.node_count;
 }
 
-/* A majority crash and a crash in recovery need a way to crash; sectors and directory entries are
- * only lost with the power, entries only at a certain moment. */
+/* Turns on the faults that other faults depend on. A majority crash and a crash in recovery need a
+ * kind of crash. Sectors and directory entries are lost only in a power loss, and entries only at a
+ * specific moment. */
 static void kinds_complete(bool on[OCTO_FAULT_COUNT], uint32_t nodes)
 {
     const bool crash = on[OCTO_FAULT_CRASH_IN_RECOVERY] || on[OCTO_FAULT_MAJORITY_CRASH];
@@ -166,13 +169,13 @@ static void kinds_complete(bool on[OCTO_FAULT_COUNT], uint32_t nodes)
         on[OCTO_FAULT_POWER_LOSS] = true;
     if (crash && !on[OCTO_FAULT_KILL])
         on[OCTO_FAULT_POWER_LOSS] = true;
-    if (on[OCTO_FAULT_DISK_SWAP] && (nodes - 1) / 2 < 3) /* it takes two of the nodes there are */
+    if (on[OCTO_FAULT_DISK_SWAP] && (nodes - 1) / 2 < 3) /* a swap uses two nodes of the budget */
         on[OCTO_FAULT_DISK_WIPE] = false;
     if (on[OCTO_FAULT_DISK_ROT] || on[OCTO_FAULT_DISK_ROT_DOUBLE] || on[OCTO_FAULT_DISK_UNREADABLE])
         on[OCTO_FAULT_KILL] = on[OCTO_FAULT_KILL] || !on[OCTO_FAULT_POWER_LOSS];
 }
 
-/* What a disk does, and the crashes that show it. */
+/* Returns true for disk faults, and for the crashes that expose them. */
 static bool kind_of_disk(uint32_t fault)
 {
     return fault == OCTO_FAULT_POWER_LOSS || fault == OCTO_FAULT_KILL ||
@@ -181,7 +184,7 @@ static bool kind_of_disk(uint32_t fault)
            (fault >= OCTO_FAULT_DISK_READ_ERROR && fault <= OCTO_FAULT_DISK_SWAP);
 }
 
-/* Whether this run has the fault, by the mix that was asked for. */
+/* Decides whether this run has the fault, according to the requested fault mix. */
 static bool kind_drawn(struct octo_world *world, uint32_t fault)
 {
     const enum octo_sim_faults faults = world->options.faults;
@@ -210,7 +213,7 @@ static void kinds_draw(struct octo_world *world)
     }
 }
 
-/* What a scenario says of kinds. */
+/* Applies the kinds that the scenario turns on or off. */
 static void kinds_tune(struct octo_world *world)
 {
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
@@ -222,7 +225,7 @@ static void kinds_tune(struct octo_world *world)
     }
 }
 
-/* What was asked for by name is on whatever the mix. */
+/* A fault that was requested by name is on regardless of the fault mix. */
 static void draw_kinds(struct octo_world *world)
 {
     bool *const on = world->swarm.on;
@@ -312,8 +315,8 @@ static void draw_clients(struct octo_world *world)
 {
     struct octo_swarm *swarm = &world->swarm;
 
-    /* Few clients make small groups, and so many disk operations: an eighth of the seeds suffices.
-     */
+    /* Few clients give small batches, and therefore many disk operations. An eighth of the seeds is
+     * enough for that. */
     swarm->client_count = swarm_chance(world, ITEM_FEW_CLIENTS, 125000)
                               ? (uint32_t)swarm_between(world, ITEM_CLIENTS, 2, 8)
                               : (uint32_t)swarm_between(world, ITEM_CLIENTS, 10, 24);
@@ -333,7 +336,8 @@ static void draw_clients(struct octo_world *world)
                            : 0;
 }
 
-/* The reference run: every kind at a moderate rate, a usual network and disk, a busy cluster. */
+/* The reference run has every kind at a moderate rate, a typical network and disk, and a busy
+ * cluster. */
 static void reference_rates(struct octo_swarm *swarm)
 {
     swarm->latency_base_ns = 500 * US;
@@ -376,7 +380,8 @@ static void reference_rates(struct octo_swarm *swarm)
     swarm->calls_ppm = 500000;
 }
 
-/* How long the run should take, and so how long clients sleep. A quarter of the seeds is slow. */
+/* Draws the intended duration of the run, and derives the clients' think time from it. A quarter of
+ * the seeds are slow. */
 static void draw_pace(struct octo_world *world)
 {
     struct octo_swarm *swarm = &world->swarm;
@@ -400,7 +405,8 @@ static void draw_pace(struct octo_world *world)
         octo_min_u64(1 + duration_ns * swarm->client_count / operations, THINK_MAX_NS);
     swarm->burst_ns = octo_min_u64(swarm->think_ns * swarm->burst_operations, BURST_MAX_NS);
     swarm->faults_end_ns = 2 * duration_ns + 4 * OCTO_SECOND;
-    /* The tail is measured from the last progress: elections, recoveries and a client's retries. */
+    /* The healing phase's limit counts from the last progress. It allows for elections, recoveries
+     * and a client's retries. */
     swarm->heal_ns = 10 * OCTO_SECOND + 100 * (swarm->latency_base_ns + swarm->disk_latency_ns) +
                      10 * (swarm->timeout_ns + swarm->delay_ns + swarm->disk_stall_ns) +
                      2 * (swarm->think_ns + swarm->burst_ns);

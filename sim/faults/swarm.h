@@ -14,7 +14,7 @@ struct octo_swarm {
     octo_time_ns latency_base_ns, latency_jitter_ns; /* The jitter is uniform from 0 to this. */
     uint32_t loss_ppm, duplicate_ppm, delay_ppm, corrupt_ppm;
     octo_time_ns delay_ns;    /* This is the longest extra delay of a message. */
-    uint64_t bandwidth_bytes; /* A link between nodes carries this much a second. 0 is no limit. */
+    uint64_t bandwidth_bytes; /* bytes per second on a link between nodes; 0: unlimited */
 
     uint32_t disk_ppm[OCTO_CHANCE_COUNT];
     uint32_t disk_stall_ppm;
@@ -23,18 +23,18 @@ struct octo_swarm {
 
     /* An engine that survives these faults draws their rates and injects them. */
     uint32_t reset_ppm, allocation_ppm, look_up_ppm, open_ppm, terminate_ppm;
-    bool nearly_full;   /* A full disk stays so for long, but space that is freed can be used. */
+    bool nearly_full;   /* A disk stays full for a long time, but freed space can be used. */
     bool fill_together; /* All disks are full at once, as happens when they hold the same data. */
 
     /* The schedule makes one decision per family of faults and window. */
     octo_time_ns window_ns;
     uint32_t crash_ppm, partition_ppm, pause_ppm, damage_ppm;
-    octo_time_ns down_ns, cut_ns, pause_ns, damage_ns; /* These are the longest durations. */
-    uint32_t crash_count;         /* A scheduled crash hits this many nodes at once. */
-    uint32_t outlast_ppm;         /* A crashed node stays down until the next epoch has begun. */
-    uint32_t crash_elected_ppm;   /* A new leader loses power within a few milliseconds. */
-    uint32_t crash_truncated_ppm; /* So does a node that overwrites data. */
-    octo_node_id victim;          /* This is the node of OCTO_SIM_TARGET_SAME, or 0. */
+    octo_time_ns down_ns, cut_ns, pause_ns, damage_ns; /* the longest durations */
+    uint32_t crash_count;       /* A scheduled crash hits this many nodes at once. */
+    uint32_t outlast_ppm;       /* A crashed node stays down until the next epoch has begun. */
+    uint32_t crash_elected_ppm; /* probability that a new leader loses power within milliseconds */
+    uint32_t crash_truncated_ppm; /* the same for a node that overwrites data */
+    octo_node_id victim;          /* the node of OCTO_SIM_TARGET_SAME, or 0 */
 
     octo_time_ns clock_offset_ns;
     uint32_t clock_drift_ppm;
@@ -62,7 +62,7 @@ struct octo_swarm {
     octo_time_ns election_ns; /* Nodes replace a silent leader after about this long. */
     bool ordered;             /* No datagram overtakes another on its link. */
     bool timed_clients;       /* Clients work until faults_end_ns, and the engine ends them. */
-    bool whole_pauses;        /* No pause ends early, so nothing overtakes what it has put off. */
+    bool whole_pauses; /* No pause ends early, so nothing overtakes the items that it deferred. */
     /* The times of steps count from here. An engine that sets OCTO_NEVER later sets the time, moves
      * the times of faults, and calls steps_begin. */
     octo_time_ns origin_ns;

@@ -1,4 +1,4 @@
-/* A tuning: its limits, and how it goes over what was drawn. */
+/* A scenario's settings: their limits, and how they override the drawn values. */
 #include "sim/plan/vocabulary.h"
 #include "sim/world/world.h"
 
@@ -41,7 +41,7 @@ bool tuning_ok(const struct octo_sim_tuning *tuning)
         if (tuning->kinds[i] > OCTO_SIM_KIND_OFF || tuning->rates_ppm[i] > 1000000)
             return false;
     }
-    /* A clock that runs backwards is none. */
+    /* A greater drift could make a clock run backwards. */
     if (tuning->rates_ppm[OCTO_FAULT_CLOCK_DRIFT] > OCTO_SIM_DRIFT_MAX_PPM)
         return false;
     if ((uint32_t)tuning->crash_target > OCTO_SIM_TARGET_TURN ||
@@ -86,7 +86,7 @@ const char *tuning_idle(const struct octo_sim_options *options, const bool on[OC
     const struct {
         enum octo_tune tune;
         const char *key;
-        uint64_t kinds; /* any of them gives the key a meaning */
+        uint64_t kinds; /* The key has an effect if any of these is on. */
     } keys[] = {
         {OCTO_TUNE_CRASH_RATE, "crash-rate", crashes},
         {OCTO_TUNE_CRASH_COUNT, "crash-count", crashes},
@@ -104,7 +104,7 @@ const char *tuning_idle(const struct octo_sim_options *options, const bool on[OC
 #undef KIND
     uint64_t kinds = 0;
 
-    if (options->faults != OCTO_SIM_FAULTS_NONE) /* each seed draws what is on */
+    if (options->faults != OCTO_SIM_FAULTS_NONE) /* each seed draws its own kinds */
         return NULL;
     for (uint32_t i = 0; i < 64; i++) /* No key concerns a later kind. */
         kinds |= (uint64_t)on[i] << i;
@@ -136,7 +136,7 @@ struct rate {
     uint32_t *ppm;
 };
 
-/* The rates of kinds that have one of their own; returns how many. */
+/* Lists the kinds that have a rate of their own, with their rates, and returns their number. */
 static uint32_t rates_of(struct octo_swarm *swarm, struct rate rates[OCTO_FAULT_COUNT])
 {
     const struct rate all[] = {
@@ -265,7 +265,7 @@ void tuning_apply(struct octo_world *world)
     tune_rates(&world->swarm, tuning);
     tune_times(&world->swarm, tuning);
     tune_workload(&world->swarm.workload, tuning);
-    for (uint32_t i = 0; i < tuning->step_count; i++) { /* there is a wall clock to be set */
+    for (uint32_t i = 0; i < tuning->step_count; i++) { /* a clock step needs a wall clock */
         if (tuning->steps[i].action == OCTO_SIM_CLOCK)
             world->swarm.clockless = false;
     }

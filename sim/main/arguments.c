@@ -21,7 +21,7 @@
 #define COMPILER "unknown compiler"
 #endif
 
-/* The user's word, fit for one line of a message. */
+/* A user's argument, quoted so that it fits on one line of a message. */
 struct quoted {
     char text[QUOTED_BYTES];
 };
@@ -33,7 +33,7 @@ static struct quoted quote(const char *word)
     return quoted;
 }
 
-/* The look-up of the scenario explains every bad name, also an empty one. */
+/* Accepts any name. Loading the scenario reports a bad one, including an empty one. */
 static bool scenario_take(void *name, const char *value)
 {
     *(const char **)name = value;
@@ -169,7 +169,8 @@ static void version_print(const void *values)
            program->machine->name, program->machine->version, COMPILER);
 }
 
-/* Applies every flag over the present options. False: the line was refused. */
+/* Applies every flag on top of the current options. Returns false if the command line is
+ * invalid. */
 static bool take_all(struct sim_program *program, int argc, char **argv, uint32_t *groups)
 {
     char about[ABOUT_BYTES];
@@ -202,7 +203,7 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
 
 /* ---- Flags that go together ------------------------------------------------------------------ */
 
-/* What is written must not take the place of what is read or written, too. */
+/* An output file must not overwrite an input or another output. */
 static bool files_differ(const struct sim_program *program)
 {
     const struct sim_arguments *arguments = &program->arguments;
@@ -305,8 +306,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     return true;
 }
 
-/* The scenario that the flags name; then the flags once more, over its options, so that their order
- * is of no account. */
+/* Loads the scenario that the flags name, and then applies the flags again on top of its options,
+ * so that their order does not matter. */
 static bool take_scenario(struct sim_program *program, int argc, char **argv, uint32_t *given)
 {
     struct sim_arguments *arguments = &program->arguments;

@@ -31,23 +31,23 @@ struct sim_arguments {
     bool shown; /* --help or --version has been answered: nothing is left to do. */
 };
 
-/* What every part of the program needs to know. */
+/* The state that all parts of the program share. */
 struct sim_program {
     const char *path; /* argv[0] */
-    const char *name; /* its last part, for messages */
+    const char *name; /* its last component, for messages */
     char **argv;
     const struct octo_machine *machine;
     struct sim_arguments arguments;
     FILE *out;   /* where the report goes */
-    bool colour; /* on out */
+    bool colour; /* use colour on `out` */
 };
 
 /* sim_arguments_parse fills program->arguments from argv. On bad usage it prints one line on
  * standard error that says what was expected, and returns false (exit status 2). */
 bool sim_arguments_parse(struct sim_program *program, int argc, char **argv) OCTO_MUST_USE;
 
-/* sim_inspection_fits checks the flags that only programs have, once the host is known, and makes
- * the folder of --keep. It complains like sim_arguments_parse. */
+/* sim_inspection_fits checks the flags that apply only to programs, once the host is known, and
+ * creates the folder of --keep. It reports errors like sim_arguments_parse. */
 bool sim_inspection_fits(const struct sim_program *program) OCTO_MUST_USE;
 
 #define sim_complain(program, ...) octo_complain_as((program)->name, __VA_ARGS__)

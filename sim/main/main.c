@@ -1,4 +1,4 @@
-/* octo_sim_main: the whole program octo-sim, for any machine. */
+/* octo_sim_main is the whole program octo-sim, for any state machine. */
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/main/isolation/supervisor.h"
@@ -63,8 +63,8 @@ void octo_sim_farm_use(int (*farm)(int argc, char **argv, const struct octo_mach
     farm_main = farm;
 }
 
-/* `PROGRAM min ...`, `PROGRAM farm ...`: the tools for the same machine. They are told the
- * program's name, for the lines that repeat a run. */
+/* Runs `PROGRAM min ...` or `PROGRAM farm ...` for the same state machine. The tools get the
+ * program's name, for the commands that replay a run. */
 static bool tool_run(struct sim_program *program, int argc, char **argv, int *status)
 {
     const bool min = argc > 1 && strcmp(argv[1], "min") == 0;

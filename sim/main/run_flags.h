@@ -1,4 +1,4 @@
-/* The flags that say which run it is, for the simulator, the minimizer and the farm. */
+/* The flags that select a run, shared by the simulator, the minimizer and the farm. */
 #ifndef OCTO_SIM_MAIN_RUN_FLAGS_H
 #define OCTO_SIM_MAIN_RUN_FLAGS_H
 

@@ -56,7 +56,7 @@ static _Noreturn void refuse(const char *format, const char *word)
     exit(EXIT_USAGE);
 }
 
-/* Applies every flag over the present options. Returns whether one says which run it is. */
+/* Applies every flag on top of the current options. Returns whether any flag selects the run. */
 static uint32_t take_all(struct arguments *arguments, int argc, char **argv)
 {
     const struct command command = {

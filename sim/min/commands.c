@@ -1,12 +1,13 @@
-/* Fewer commands: where a machine does wrong by itself, neither faults nor nodes matter, but what
- * it is asked. The words of which clients made the commands that were applied are given to a run of
- * fewer operations, in the same order; then some are left out, as long as it breaks alike. */
+/* Reduces the number of commands. If a state machine fails by itself, only its commands matter, not
+ * the faults or the nodes. The random bits from which the clients generated the applied commands
+ * are given, in the same order, to a run with fewer operations. Commands are then removed as long
+ * as the run fails in the same way. */
 #include "sim/min/min.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CLIENTS 1000u /* sessions of one client are so far apart: sim/workload/clients.h */
+#define CLIENTS 1000u /* spacing of one client's session IDs; see sim/workload/clients.h */
 
 struct command {
     struct octo_key key; /* of the decision */
@@ -14,23 +15,24 @@ struct command {
     bool read; /* answered without a log entry */
 };
 
-/* In the order in which they were answered. */
+/* Commands in the order in which they were answered. */
 struct commands {
     const struct octo_plan *plan;
     struct command *items;
     uint32_t count, capacity;
     bool full;
     struct {
-        uint64_t session, opened; /* as the client calls it, and as the cluster does */
+        uint64_t session, opened; /* the session's ID at the client, and in the cluster */
         uint64_t sequence;
     } clients[CLIENTS];
 };
 
-/* Those of the plan without `size` of them, which are given to the operations of `slots`. */
+/* A list of candidates. Each omits `size` of the plan's commands, and assigns the rest to the
+ * operations of `slots`. */
 struct fewer {
     const struct octo_plan *best;
     const struct commands *commands;
-    struct commands slots; /* of a run of so many operations */
+    struct commands slots; /* the operations of a run of the reduced length */
     uint32_t from, size;
 };
 
@@ -40,7 +42,7 @@ static uint64_t bits_of(const struct octo_plan *plan, const struct octo_key *key
         if (octo_key_hash(0, &plan->lines[i].key) == octo_key_hash(0, key))
             return plan->lines[i].bits;
     }
-    return octo_base_seeded(0, key); /* of the calm base: sim/plan/decide.c */
+    return octo_base_seeded(0, key); /* as in the calm base: sim/plan/decide.c */
 }
 
 static void command_add(struct commands *commands, uint32_t client, uint64_t sequence, bool read)
@@ -95,7 +97,8 @@ static void take_line(void *context, uint64_t event, const char *text)
     }
 }
 
-/* What is answered in a replay; false: no memory, or more than there is room for. */
+/* Lists the commands that are answered in a replay. Returns false if memory or the list's capacity
+ * is exhausted. */
 static bool commands_make(struct commands *commands, const struct min_search *search,
                           const struct octo_plan *plan)
 {
@@ -108,7 +111,7 @@ static bool commands_make(struct commands *commands, const struct min_search *se
            !commands->full;
 }
 
-/* Without those from `from + number * size` on. */
+/* Builds the candidate that omits `size` commands, starting at `from + number * size`. */
 static bool without_some(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct fewer *fewer = context;
@@ -137,7 +140,8 @@ static bool without_some(void *context, uint32_t number, struct octo_plan *plan)
     return true;
 }
 
-/* Whether leaving out `size` of them somewhere breaks alike: then that is the best. */
+/* Tries to omit `size` consecutive commands. If a candidate fails in the same way, it becomes the
+ * best plan, and the function returns true. */
 static bool take_fewer(struct min_search *search, struct commands *commands, uint32_t size,
                        uint32_t *from)
 {

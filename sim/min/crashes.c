@@ -1,5 +1,5 @@
-/* Removes crashes on which later lines depend only by their numbers, and moves the remaining ones
- * to earlier operations. */
+/* Removes crashes on which later lines depend only through their incarnation and operation numbers,
+ * and moves the remaining crashes to earlier operations. */
 #include "sim/files/words.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/min/min.h"
@@ -30,7 +30,7 @@ static bool counts_operations(const struct octo_plan_line *line)
             !is_outcome(line));
 }
 
-/* Whether such a key has a path, or else one of the files of Octo's own disks. */
+/* Whether such a key names a path, rather than one of the files of Octo's own disks. */
 static bool has_path(const struct octo_key *key)
 {
     return (key->identity[0] & FS_TAG_BIT) != 0 ||
@@ -59,10 +59,11 @@ struct merge {
     uint32_t line; /* of the crash */
     uint32_t node, life;
     octo_time_ns time;      /* of the crash; if `life` is 0, it is the incarnation at this time */
-    octo_time_ns starts[2]; /* of that incarnation, and of the next one */
+    octo_time_ns starts[2]; /* start times of that incarnation and the next one */
     uint32_t watched;       /* The trace has reached this incarnation. */
-    uint32_t next;          /* the next one's last fault at an operation, or UINT32_MAX */
-    uint64_t *counts; /* For each line of the next one, the operations like its own in `life`. */
+    uint32_t next; /* line of the next incarnation's last fault at an operation, or UINT32_MAX */
+    /* For each line of the next incarnation, the number of matching operations in `life`. */
+    uint64_t *counts;
 };
 
 static bool in_next_life(const struct merge *merge, const struct octo_plan_line *line)
@@ -91,8 +92,8 @@ static bool is_like(const struct octo_key *key, const char *op, const char *path
            (key->detail == FS_DETAIL_RECORD || simfs_tag(path) == key->identity[0]);
 }
 
-/* Follows the lines of the trace (docs/formats.md) for starts and file operations. An asynchronous
- * operation counts when it takes effect. The counts are only where the search begins. */
+/* Scans the trace (docs/formats.md) for starts and file operations. An asynchronous operation
+ * counts when it takes effect. The counts are only a starting point for the search. */
 static void merge_watch(void *context, uint64_t event, const char *text)
 {
     struct merge *const merge = context;
@@ -130,8 +131,8 @@ static bool merge_survey(struct merge *merge)
                    &watch, &result);
 }
 
-/* Without a recovery in between, the next crash belongs a little earlier or later. Or else any
- * early operation of its kind will do. */
+/* Without the recovery in between, the next crash may have to come slightly earlier or later.
+ * Failing that, any early operation of its kind may work. */
 static uint64_t nth_try(uint64_t expected, uint32_t number)
 {
     const uint64_t distance = (number + 1) / 2;
@@ -141,7 +142,7 @@ static uint64_t nth_try(uint64_t expected, uint32_t number)
     return number % 2 == 0 || distance >= expected ? expected + distance : expected - distance;
 }
 
-/* A later fault that has a time keeps it, or comes sooner by the time that the node was down, or by
+/* A later timed fault keeps its time, or moves earlier by the node's downtime or by the length of
  * the whole incarnation. */
 static bool merged(void *context, uint32_t number, struct octo_plan *plan)
 {
@@ -231,7 +232,7 @@ static bool counts_incarnations(const struct octo_plan *plan)
     return false;
 }
 
-/* Drops the last crash before line `end` that it can, and returns its line, or else UINT32_MAX. */
+/* Drops the last removable crash before line `end`, and returns its line, or else UINT32_MAX. */
 static uint32_t last_crash_drop(struct min_search *search, uint32_t end)
 {
     for (uint32_t i = (uint32_t)octo_min_u64(end, search->best.count); i-- > 0 && !min_stop;) {

@@ -13,9 +13,10 @@
 #define DRAW_RUN_OPS       96u
 #define DRAW_SURVIVED      8u /* operations that a run must have passed after a replacement */
 #define DRAW_TEXT_BYTES    24u
-#define KINDS_MAX          6u   /* of commands, whose simplest are tried */
-#define RANDOM_TRIES       400u /* in a row without success, times the square of the operations */
-#define RANDOM_EVENTS      2000000u /* but with no more events than this */
+#define KINDS_MAX          6u /* most kinds of command whose simplest member is tried */
+/* consecutive failed tries, per square of the number of operations */
+#define RANDOM_TRIES       400u
+#define RANDOM_EVENTS      2000000u /* limit on the total events of those tries */
 #define CULPRIT_OPERATIONS 6u       /* the failing command is replaced only in a longer plan */
 #define NEARNESS           2u /* each step towards a command divides the number of choices by 4 */
 #define SUSPECTS_MAX       8u /* plans that are rejected because they may show another bug */
@@ -39,7 +40,7 @@ struct fewer {
     /* The parameters of the present list of candidates. */
     uint32_t from, size, tries;
     uint64_t salt;
-    uint32_t *places; /* among the draws, of the command of each operation */
+    uint32_t *places; /* for each operation, the position of its command among the draws */
 };
 
 static uint32_t operations_of(const struct fewer *fewer)
@@ -253,7 +254,7 @@ static void draws_make(struct fewer *fewer)
     memcpy(fewer->simplest, simplest, sizeof fewer->simplest);
 }
 
-/* Finds where the command of each operation would stand among the draws. */
+/* Finds the position that each operation's command would have among the sorted draws. */
 static bool places_find(struct fewer *fewer)
 {
     struct octo_plan now;
@@ -324,7 +325,8 @@ static bool random_edit(void *context, uint32_t number, struct octo_plan *plan)
         const struct draw *draw = random_draw(fewer, min_random_below(&state, last + 1), &state);
         operation_replace(operation_at(plan, min_random_below(&state, count - 1)), draw);
     }
-    /* A client's commands may depend on its earlier ones: a known or a new client takes over. */
+    /* A client's commands may depend on its earlier ones, so this assigns one operation to an
+     * existing or a new client. */
     if (replaced == 0 && min_random_below(&state, 2) == 0) {
         const uint32_t other = min_random_below(&state, 2 * count);
         const uint8_t actor = other < count ? operation_at(plan, other)->key.actor
@@ -368,7 +370,8 @@ static bool is_suspect(const struct fewer *fewer, const struct octo_plan *old)
     return !ran || result.verdict.property != OCTO_PROPERTY_NONE;
 }
 
-/* Some commands need a long history, such as one that removes the 40th element. */
+/* Tries to replace the failing command. Some commands need a long history, such as one that removes
+ * the 40th element. */
 static bool culprit_replace(struct fewer *fewer)
 {
     struct min_search *search = fewer->search;
@@ -388,7 +391,7 @@ static bool culprit_replace(struct fewer *fewer)
     return false;
 }
 
-/* Each kind of step is repeated while it succeeds, because finding out that it does not is slow. */
+/* Each kind of step is repeated while it succeeds, because a step that fails takes long. */
 static void random_search(struct fewer *fewer)
 {
     for (bool replaced = true; replaced && !min_stop;) {
@@ -450,7 +453,7 @@ static bool simpler_command(void *context, uint32_t number, struct octo_plan *pl
     return true;
 }
 
-/* Tries the whole range, and else its halves. `now` lists the commands that they have. */
+/* Tries to simplify the whole range, and otherwise its halves. `now` lists the current commands. */
 static void commands_simplify(struct fewer *fewer, const struct octo_plan *now, uint32_t from,
                               uint32_t size)
 {

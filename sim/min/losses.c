@@ -1,4 +1,5 @@
-/* Power losses of nodes with files: each loses only the changes that matter. */
+/* Minimizes the power losses of nodes with files, so that each loses only the changes that
+ * matter. */
 #include "sim/engine/registry.h"
 #include "sim/files/words.h"
 #include "sim/min/min.h"
@@ -64,7 +65,8 @@ static void losses_delete(struct min_search *search)
     }
 }
 
-/* The lines of the survivors stay. They say nothing new, but the story names those changes. */
+/* The lines for the surviving changes are kept. They do not affect the run, but the story names
+ * those changes. */
 void min_fewer_losses(struct min_search *search)
 {
     simfs_record_losses = true;

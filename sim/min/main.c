@@ -1,5 +1,5 @@
-/* octo_min_main: the shortest plan that still breaks the same property in the same way, for any
- * machine. */
+/* octo_min_main finds the shortest plan that still violates the same property in the same way, for
+ * any state machine. */
 #include "sim/engine/registry.h"
 #include "sim/main/run/confirm.h"
 #include "sim/min/program.h"
@@ -21,12 +21,12 @@ enum {
     LOSSES_PERCENT = 95,
 };
 
-/* The given run is minimized with this many replayed events before other runs are considered, and
- * to the end if that leaves few lines. */
+/* The given run is minimized for this many replayed events before other runs are considered. If few
+ * lines remain by then, it is minimized to completion. */
 #define GIVEN_RUN_EVENTS 2000000u
 #define PROMISING_LINES  100u
 
-#define VACUOUS "non-vacuous:" /* what breaks is the run itself: it showed too little */
+#define VACUOUS "non-vacuous:" /* the run fails only because it exercised too little */
 
 static uint64_t clock_ns(clockid_t clock)
 {
@@ -45,10 +45,10 @@ static uint64_t clock_ms(void)
 struct program {
     const struct arguments *arguments;
     uint64_t began_ms;
-    bool terminal; /* standard error is one: progress goes there */
+    bool terminal; /* standard error is a terminal, so progress is shown there */
 };
 
-static volatile sig_atomic_t interrupted; /* by somebody, not by the clock */
+static volatile sig_atomic_t interrupted; /* by a signal other than the timer's */
 
 static void stop(int signal)
 {
@@ -66,7 +66,7 @@ static void stop_after(const struct program *program, uint32_t percent)
     const struct itimerval timer = {.it_value = {.tv_sec = (time_t)(left_ms / 1000),
                                                  .tv_usec = (suseconds_t)(left_ms % 1000 * 1000)}};
 
-    (void)alarm(0); /* what has not rung yet must not end what follows */
+    (void)alarm(0); /* a pending alarm must not stop the next phase */
     min_stop = 0;
     if (limit_ms > 0)
         (void)setitimer(ITIMER_REAL, &timer, NULL);
@@ -100,8 +100,8 @@ static bool plan_load(const struct arguments *arguments, const struct octo_machi
 
 /* ---- The program ----------------------------------------------------------------------------- */
 
-/* An unchanged recording is minimized from its seed. The search then has more freedom: it can have
- * commands generated again, and faults drawn again. */
+/* An unchanged recording is minimized from its seed. The search then has more freedom: it can
+ * regenerate commands and redraw faults. */
 static void seed_prefer(struct octo_plan *given, const struct octo_machine *machine)
 {
     const struct octo_plan seeded = {.options = given->options, .base = OCTO_BASE_SEEDED};
@@ -118,8 +118,8 @@ static void seed_prefer(struct octo_plan *given, const struct octo_machine *mach
     given->luck = 0;
 }
 
-/* The run that was given, as a plan on the calm base in search->best; EXIT_OK, or what is wrong
- * with it. */
+/* Records the given run in search->best, as a plan on the calm base. Returns EXIT_OK, or the exit
+ * status for the error. */
 static int take_run(const struct arguments *arguments, struct min_search *search,
                     struct min_replay *before)
 {
@@ -194,8 +194,8 @@ static bool is_much_shorter(const struct octo_plan *plan, const struct octo_plan
             lines <= 2 * (uint64_t)min_lines(than) + 2);
 }
 
-/* Whether the plan is so short that no other run could be much shorter in a way that matters, or
- * shows a failure of the state machine that depends on nothing but its commands. */
+/* Whether the plan is so short that no other run could be meaningfully shorter, or shows a failure
+ * of the state machine that depends only on its commands. */
 static bool is_short(const struct min_search *search)
 {
     const uint32_t lines = min_lines(&search->best);
@@ -277,7 +277,7 @@ static int search_run(struct program *program, struct min_search *search, uint64
     return EXIT_HARNESS;
 }
 
-/* Gives the plan its final form, and the mark of its point of no return. */
+/* Gives the plan its final form, and records its point of no return. */
 static void plan_finish(const struct program *program, struct min_search *search,
                         struct summary *summary)
 {
@@ -305,7 +305,7 @@ static int minimize(const struct arguments *arguments, const struct octo_machine
     summary.seed = search.best.options.seed;
     summary.lines = min_lines(&search.best);
     summary.operations = min_operations(&search.best);
-    /* Before the search, which must not be in vain. */
+    /* Open the outputs before the search, so that a bad path does not waste it. */
     if (status == EXIT_OK && !min_output_open(&output, arguments->output))
         status = min_cannot_write(&output);
     else if (status == EXIT_OK && !min_output_open(&page, arguments->html))

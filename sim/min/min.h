@@ -30,7 +30,7 @@
 
 struct min_cost {
     uint64_t events, deliveries;
-    octo_time_ns ns; /* when the run ended; this is no part of a bound */
+    octo_time_ns ns; /* when the run ended; ignored in a bound */
 };
 
 struct min_replay {
@@ -40,29 +40,29 @@ struct min_replay {
 };
 
 #define MIN_TRACE_WHAT 37u        /* the column of a trace line that says what happens */
-#define MIN_LINES_MAX  (1u << 22) /* of a plan */
-#define MIN_DATA_MAX   (1u << 26) /* bytes of its commands */
+#define MIN_LINES_MAX  (1u << 22) /* most lines in a plan */
+#define MIN_DATA_MAX   (1u << 26) /* most bytes of a plan's commands */
 
 /* ---- Pool ------------------------------------------------------------------------------------ */
 
-struct min_pool; /* processes that replay */
+struct min_pool; /* worker processes that replay plans */
 
-/* min_pool_create forks `jobs` processes for worlds of up to these options' size. `usual_ns` is
- * what the recording took of a core: a replay that takes many times as much counts as one that does
- * not break. NULL: errno. */
+/* min_pool_create forks `jobs` processes for worlds no larger than `largest`. `usual_ns` is the CPU
+ * time that the recording took; a replay that takes many times as long counts as not failing. On an
+ * error it returns NULL and sets errno. */
 struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *largest,
                                  const struct octo_machine *machine, uint64_t usual_ns);
 void min_pool_destroy(struct min_pool *pool);
 
-/* What candidate `number` of a list is; false if there is none. It may be called ahead of, and more
- * often than, what is needed. *plan is the callee's to fill (lines and all) and the pool's to free.
- */
+/* Builds candidate `number` of a list, or returns false if there is none. It may be called
+ * speculatively, and more often than needed. The callee fills *plan, including its lines, and the
+ * pool frees it. */
 typedef bool (*min_candidate)(void *context, uint32_t number, struct octo_plan *plan);
 
-/* min_pool_first replays candidates 0, 1, 2 ... until one breaks with `signature`, in no more
- * events and deliveries than `bound`, and returns its number (UINT32_MAX: none did); *plan and
- * *replay are then that candidate, its plan the caller's to free. Stops early, with UINT32_MAX and
- * without the replays that are under way, when min_stop is set. */
+/* min_pool_first replays candidates 0, 1, 2 ... until one fails with `signature` within the events
+ * and deliveries of `bound`. It returns that candidate's number, or UINT32_MAX if there is none. On
+ * success *plan and *replay describe the candidate, and the caller frees the plan. If min_stop is
+ * set, it abandons the replays in progress and returns UINT32_MAX. */
 uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min_cost bound,
                         min_candidate candidate, void *context, struct octo_plan *plan,
                         struct min_replay *replay);
@@ -75,22 +75,22 @@ void min_pool_require(struct min_pool *pool, uint64_t symptom, uint64_t culprit)
  * time limit, that gives the same result on every host. */
 void min_pool_budget(struct min_pool *pool, uint64_t events);
 
-uint64_t min_pool_replays(const struct min_pool *pool); /* so far, cached verdicts left out */
+uint64_t min_pool_replays(const struct min_pool *pool); /* excludes cached verdicts */
 uint64_t min_pool_cached(const struct min_pool *pool);
 
-extern volatile sig_atomic_t min_stop; /* set by a signal, or when time is over */
+extern volatile sig_atomic_t min_stop; /* set by a signal, or when a limit is reached */
 
-/* The program that replays, for what people are told. */
+/* The name of the program that replays plans, for use in messages. */
 extern const char *min_simulator;
 
-/* min_record replays `from` in this process and records it, on the calm base, into *plan. False: no
- * memory. */
+/* min_record replays `from` in this process and records it, on the calm base, into *plan. It
+ * returns false if memory is exhausted. */
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
                 struct octo_plan *plan, struct min_replay *replay);
 
-/* min_normalize replays plan in this process and leaves in it the lines that were asked for and
- * differ from the calm base, each with when it took effect. *replay is what that came to. False: no
- * memory. */
+/* min_normalize replays the plan in this process. It keeps only the lines that the run used and
+ * that differ from the calm base, each with the time at which it took effect. *replay receives the
+ * result. It returns false if memory is exhausted. */
 bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
                    struct min_replay *replay);
 
@@ -98,8 +98,8 @@ bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, u
  * CPU time, not only the search's short one. It returns true for every other failure. */
 bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machine);
 
-/* min_run replays in this process, with a watcher if there is one (NULL: none). False: no memory.
- */
+/* min_run replays a plan in this process. `watch` may be NULL. It returns false if memory is
+ * exhausted. */
 bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
              const struct octo_watch *watch, struct octo_sim_result *result);
 
@@ -127,8 +127,8 @@ uint32_t min_lines(const struct octo_plan *plan);
 uint32_t min_operations(const struct octo_plan *plan);
 void min_plan_header(struct octo_plan *plan, const struct octo_plan *from);
 
-/* min_machine_fails: the failure is one of the state machine. min_alike: the replay has the same
- * failure. min_bound returns the cost that a candidate may usually have. */
+/* min_machine_fails returns true if the failure is in the state machine. min_alike returns true if
+ * the replay has the same failure. min_bound returns the usual limit on a candidate's cost. */
 bool min_machine_fails(const struct min_search *search);
 bool min_alike(const struct min_search *search, const struct min_replay *replay);
 struct min_cost min_bound(const struct min_search *search);
@@ -147,9 +147,10 @@ static inline uint32_t min_random_below(uint64_t *state, uint32_t bound)
     return (uint32_t)octo_range(octo_mix(*state), bound);
 }
 
-/* min_copy makes an independent copy of a search, whose plan the caller frees. False: no memory.
- * min_keep_if_fewer ends an experiment that began with such a copy: it keeps the search only if its
- * plan has fewer operations now, returns whether it has, and frees the other plan. */
+/* min_copy makes an independent copy of a search, whose plan the caller frees. It returns false if
+ * memory is exhausted. min_keep_if_fewer ends an experiment that began with such a copy: it keeps
+ * the search only if its plan now has fewer operations, returns whether it does, and frees the
+ * other plan. */
 bool min_copy(struct min_search *copy, const struct min_search *search) OCTO_MUST_USE;
 void min_exchange(struct min_search *a, struct min_search *b);
 bool min_keep_if_fewer(struct min_search *search, struct min_search *before);
@@ -169,7 +170,8 @@ bool min_fewer_operations(struct min_search *search, bool thorough);
  * every `step`th. */
 void min_operations_remove(struct octo_plan *plan, uint32_t from, uint32_t count, uint32_t step);
 
-/* min_operations_timed records best with the start time of every operation. False: no memory. */
+/* min_operations_timed records best with the start time of every operation. It returns false if
+ * memory is exhausted. */
 bool min_operations_timed(const struct min_search *search, struct octo_plan *script);
 
 /* min_wait replaces operations that only pass time by waiting. min_smaller_settings lowers the
@@ -193,14 +195,14 @@ bool min_setting_set(struct octo_plan *plan, uint8_t detail, uint64_t value) OCT
 bool min_make_readable(struct min_search *search);
 void min_round_times(struct min_search *search);
 
-/* min_profile_fix replaces the profile `any` by what the plan's seed draws, because the search
- * tries other seeds. */
+/* min_profile_fix replaces the profile `any` by the one that the plan's seed draws, because the
+ * search tries other seeds. */
 void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine);
 
-/* min_fewer_crashes removes crashes that later lines depend on only by their
- * numbers, moves the others to earlier operations, and returns whether it did anything.
- * min_fewer_losses is the last step: the power losses then keep every unsynced change that the
- * failure does not need to lose. */
+/* min_fewer_crashes removes crashes on which later lines depend only through their incarnation and
+ * operation numbers, moves the others to earlier operations, and returns whether it changed
+ * anything. min_fewer_losses is the last step: the power losses then keep every unsynced change
+ * that the failure does not need to lose. */
 bool min_fewer_crashes(struct min_search *search);
 void min_fewer_losses(struct min_search *search);
 
@@ -216,13 +218,13 @@ octo_time_ns min_workload_guess(struct min_search *search);
 void min_workload_sooner(struct min_search *search, octo_time_ns serves_ns);
 void min_workload_shrink(struct min_search *search);
 
-/* min_fewer_commands leaves out commands where a machine does wrong on a single node, without any
+/* min_fewer_commands removes commands if a state machine fails on a single node, without any
  * fault. */
 void min_fewer_commands(struct min_search *search);
 
-/* min_reseed looks for a smaller run with the same failure: with other schedule seed under the same
- * swarm configuration, and under other seeds. If it finds one, that becomes best, and it returns
- * true. */
+/* min_reseed looks for a smaller run with the same failure: with other schedule seeds under the
+ * same swarm configuration, and with other seeds. If it finds one, that becomes best, and it
+ * returns true. */
 bool min_reseed(struct min_search *search);
 
 /* ---- The point of no return ------------------------------------------------------------------ */
@@ -238,8 +240,8 @@ struct min_no_return min_no_return_find(const struct min_search *search);
 
 /* ---- Story ----------------------------------------------------------------------------------- */
 
-/* min_story tells the events of a replay that matter, in words, and what breaks in the end: lines,
- * the caller's to free. NULL: no memory. */
+/* min_story returns lines of text that describe the relevant events of a replay and the final
+ * violation. The caller frees the text. It returns NULL if memory is exhausted. */
 char *min_story(const struct octo_plan *plan, const struct octo_machine *machine);
 
 /* ---- Output ---------------------------------------------------------------------------------- */
@@ -248,21 +250,22 @@ struct min_output {
     const char *path; /* NULL: standard output */
     char place[PATH_MAX], beside[PATH_MAX + 8];
     bool moves;
-    FILE *file; /* to write to */
+    FILE *file; /* the stream to write to */
 };
 
-/* min_output_open begins a file; what stands at `path` stays. False: errno. */
+/* min_output_open begins a new file, without changing any existing file at `path`. On an error it
+ * returns false and sets errno. */
 bool min_output_open(struct min_output *output, const char *path) OCTO_MUST_USE;
 
-/* min_output_drop forgets it. min_output_close puts it in its place if it was written well. False:
- * errno, and what stood there is there still. */
+/* min_output_drop discards the new file. min_output_close moves it into place if it was written
+ * successfully. On an error it returns false, sets errno, and leaves the old file unchanged. */
 void min_output_drop(struct min_output *output);
 bool min_output_close(struct min_output *output, bool wrote) OCTO_MUST_USE;
 
 /* ---- Picture --------------------------------------------------------------------------------- */
 
-/* min_picture writes a replay as a page, and closes it. path: where the plan is; NULL: nowhere.
- * False: errno. */
+/* min_picture writes a replay as a page, and closes the page. `path` is the plan's file, or NULL if
+ * it has none. On an error it returns false and sets errno. */
 bool min_picture(const struct octo_plan *plan, const struct octo_machine *machine, const char *path,
                  struct min_output *page) OCTO_MUST_USE;
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #define GAP_NS        1000u /* keeps the order of timed operations */
-#define EVENTS_PER_OP 40u   /* when operations run one after another, for each node */
+#define EVENTS_PER_OP 40u   /* allowance per node for each sequential operation */
 
 bool min_operations_timed(const struct min_search *search, struct octo_plan *script)
 {
@@ -47,12 +47,12 @@ bool min_list_operations(struct min_search *search)
 /* The operations of a run, in the order in which the state machine first saw them. */
 struct sequence {
     struct octo_plan script;
-    uint32_t first; /* of the script's `op` lines */
+    uint32_t first; /* index of the script's first `op` line */
     struct octo_plan_line *order;
     uint32_t count;
     uint64_t last_event;
     bool *taken;   /* by line of the script */
-    uint32_t open; /* no line before this one is left to take */
+    uint32_t open; /* all lines before this one have been taken */
 };
 
 /* Takes the operation of a client that has this sequence number or, with 0, its latest read. */
@@ -78,7 +78,7 @@ static void sequence_take(struct sequence *sequence, uint64_t client, uint64_t n
     next->at_ns = sequence->count == 1 ? time : octo_max_u64(time, next[-1].at_ns + GAP_NS);
 }
 
-/* Follows the lines of the trace (docs/formats.md) that apply an entry or answer a read. */
+/* Scans the trace (docs/formats.md) for lines that apply an entry or answer a read. */
 static void sequence_watch(void *context, uint64_t event, const char *text)
 {
     struct sequence *sequence = context;
@@ -87,7 +87,8 @@ static void sequence_watch(void *context, uint64_t event, const char *text)
 
     if (sscanf(what, " trace apply index=%*u term=%*u client=%llu sequence=%llu", &client,
                &number) == 2) {
-        /* A refused entry has no state. Nor has one at which the state machine failed. */
+        /* A refused entry has no `state=`. Neither does the entry at which the state machine
+         * failed. */
         if (number == 0 || (strstr(what, " state=") == NULL && event != sequence->last_event))
             return;
     } else if (sscanf(what, " answer client=%llu", &client) != 1) {
@@ -123,7 +124,7 @@ static bool sequence_make(const struct min_search *search, struct sequence *sequ
     if (sequence->order == NULL || sequence->taken == NULL ||
         !min_run(&search->best, search->machine, UINT64_MAX, &watch, &result))
         return false;
-    /* A read that failed has no answer in the trace: it is among those that are left. */
+    /* A read that failed has no answer in the trace, so it is among the lines not yet taken. */
     for (uint32_t i = script->count; i-- > sequence->first;) {
         if (sequence->taken[i] || !plan_line_has(&script->lines[i], VALUE_READ))
             continue;
@@ -134,7 +135,8 @@ static bool sequence_make(const struct min_search *search, struct sequence *sequ
     return sequence->count > 0;
 }
 
-/* The sequence without any fault: on one node and then on all, first without its times. */
+/* The candidates run the sequence without faults: on one node and then on all, each first without
+ * start times and then with them. */
 static bool in_sequence(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct sequence *sequence = context;

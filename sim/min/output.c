@@ -1,6 +1,6 @@
-/* Where the plan goes. A file is written beside its place and moved there when it is whole: the
- * plan that was there, which may be the one that was minimized, is never lost. What is no file (a
- * pipe) is written to. */
+/* Output files. A file is written under a temporary name, and renamed when it is complete. The
+ * existing file, which may be the plan that was minimized, is therefore never lost. Anything other
+ * than a regular file, such as a pipe, is written directly. */
 #include "sim/min/min.h"
 
 #include <errno.h>

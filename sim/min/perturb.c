@@ -1,13 +1,12 @@
-/* Removes operations from a short plan in which no single one can go.
- *
- * Operations often remain because of how they are batched, or because a threshold has to be reached
- * by a certain one. Each candidate here removes some, and also changes when the others start, or a
- * setting. The commands stay as they are. */
+/* Removes operations from a short plan in which no single one can be removed. Operations often
+ * remain because of how they are batched, or because a particular one has to reach a threshold.
+ * Each candidate here removes some, and also changes the start times of the others, or a setting.
+ * The commands do not change. */
 #include "sim/min/min.h"
 
 #define OPERATIONS_MAX 32u
-#define TRIES          400u    /* in a row without success */
-#define TRIES_EVENTS   400000u /* but with no more events than this */
+#define TRIES          400u    /* consecutive failed tries */
+#define TRIES_EVENTS   400000u /* limit on the total events of those tries */
 #define NEAR_LEAST     4u      /* A changed setting has one of this many values. */
 #define FIRST_NS       (200 * OCTO_MS)
 

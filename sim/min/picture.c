@@ -1,4 +1,4 @@
-/* The shortest plan's run as a page: all of it in sight. */
+/* Writes the minimized plan's run as a page that initially shows the whole run. */
 #include "sim/min/min.h"
 
 #include "sim/view/view.h"
@@ -8,7 +8,7 @@
 static void take_line(void *context, uint64_t event, const char *text)
 {
     (void)event;
-    (void)view_line(context, text, strlen(text)); /* view_page tells if it had no room */
+    (void)view_line(context, text, strlen(text)); /* view_page reports any failure */
 }
 
 bool min_picture(const struct octo_plan *plan, const struct octo_machine *machine, const char *path,

@@ -1,8 +1,9 @@
 /* Processes that replay plans. Each worker shares memory with the parent, which puts a candidate's
- * lines there, and has a socket for orders and answers. A worker that dies in a user's callback is
- * replaced, and the candidate is replayed with a trap that gives it a verdict (sim/world/trap.h).
- * Any other death counts as a candidate that does not fail alike. So does a replay that takes far
- * more CPU time than the original run; the load on the host decides nothing. */
+ * lines there, and has a socket for requests and replies. A worker that dies in a user's callback
+ * is replaced, and the candidate is replayed with a trap that gives it a verdict
+ * (sim/world/trap.h). Any other death counts as a candidate that does not have the same failure. So
+ * does a replay that takes far more CPU time than the original run. The load on the computer does
+ * not affect the result. */
 #include "sim/min/min.h"
 
 #include "sim/main/isolation/isolate.h"
@@ -16,14 +17,15 @@
 
 #define JOBS_MAX    64u
 #define CACHE_SLOTS (1u << 16)
-#define LOOK_MS     100 /* how soon a stop is seen while a replay is waited for */
-#define TRIAL_S     20u /* a replay may take so long, */
-#define TRIAL_TIMES 10u /* or so many times what the recording took */
+#define LOOK_MS     100 /* interval at which min_stop is checked while waiting for a replay */
+#define TRIAL_S     20u /* a replay's CPU limit is this many seconds, */
+#define TRIAL_TIMES 10u /* plus this multiple of the recording's CPU time */
 
 #define CREATE_EVENTS 300u /* Creating a world takes about as long as this many events. */
 
-/* Most candidates for an endless loop loop too, so the search cannot wait for the full limit on a
- * callback's CPU time. It waits this long, plus so many times the longest call that returned. */
+/* If the failure is an endless loop, most candidates loop too, so the search cannot wait for the
+ * full limit on a callback's CPU time. It waits LOOP_NS, plus LOOP_TIMES times the longest call
+ * that returned. */
 #define LOOP_NS    (20 * OCTO_MS)
 #define LOOP_TIMES 10u
 #define EXIT_USAGE 2
@@ -40,7 +42,7 @@ struct order {
 };
 
 struct cached {
-    uint64_t name; /* of the plan and the bound; 0: free */
+    uint64_t name; /* hash of the plan and the bound; 0: free */
     struct min_replay replay;
 };
 
@@ -50,7 +52,7 @@ struct min_pool {
     struct order *orders[JOBS_MAX];
     const struct octo_machine *machine;
     size_t block_bytes;
-    uint32_t trial_s; /* of a core: the most that a replay may take */
+    uint32_t trial_s; /* limit on a replay's CPU time, in seconds */
     bool failed;      /* no process can be started any more */
     uint64_t symptom, culprit;
     struct cached *cache;
@@ -61,8 +63,8 @@ struct min_pool {
 static struct {
     bool known;
     struct sim_isolation settings;
-    uint64_t limit_ns; /* of a callback during the search */
-    uint64_t original; /* name of the recording of the original run; 0: not yet known */
+    uint64_t limit_ns; /* limit on a callback's CPU time during the search */
+    uint64_t original; /* hash of the recording of the original run; 0: not yet known */
 } isolation;
 
 static uint64_t plan_name(const struct octo_plan *plan, uint64_t events);
@@ -114,7 +116,7 @@ struct probe {
     bool watched;
     void *block;
     size_t bytes;
-    struct octo_plan *recording; /* A recording makes calls of `text` of its own. */
+    struct octo_plan *recording; /* Recording makes additional calls of `text`. */
 };
 
 static void line_ignore(void *context, uint64_t event, const char *text)
@@ -238,7 +240,7 @@ bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machin
 
 /* ---- Workers --------------------------------------------------------------------------------- */
 
-/* The process dies when it has computed for so long from now on; 0: it does not. */
+/* Makes the process die after this much more CPU time. 0 removes the limit. */
 static void trial_limit(uint32_t seconds)
 {
     const struct itimerval limit = {.it_value = {.tv_sec = (time_t)seconds}};
@@ -360,7 +362,7 @@ static uint64_t plan_name(const struct octo_plan *plan, uint64_t events)
     uint64_t name = 0;
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-        name = octo_mix(name ^ words[i]); /* each by itself: two words xored may equal two others */
+        name = octo_mix(name ^ words[i]); /* mix each word separately, since XORs can collide */
     name = octo_hash(options->tuning.engine_values, sizeof options->tuning.engine_values, name);
     return octo_mix(name ^ plan_hash(plan)) | 1;
 }
@@ -390,7 +392,7 @@ static void order_send(struct min_pool *pool, uint32_t job, const struct octo_pl
     sim_worker_send(pool->workers.sockets[job], "g", 1);
 }
 
-/* The worker is gone or has to go: its successor. */
+/* Replaces a worker that has died or has to be stopped. */
 static void worker_replace(struct min_pool *pool, uint32_t job)
 {
     (void)sim_worker_end(&pool->workers, job);
@@ -401,7 +403,8 @@ static void worker_replace(struct min_pool *pool, uint32_t job)
     pool->failed = true;
 }
 
-/* Waits for an answer; false, and the replay is ended, when the search is stopped before. */
+/* Waits for a worker's result. If the search is stopped first, it aborts the replay and returns
+ * false. */
 static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *replay)
 {
     struct order *order = pool->orders[job];
@@ -428,7 +431,7 @@ static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *
 struct trial {
     struct octo_plan plan;
     struct min_replay replay;
-    uint32_t worker; /* UINT32_MAX: the replay is here */
+    uint32_t worker; /* UINT32_MAX: `replay` already holds the result */
     bool exists;
 };
 
@@ -468,7 +471,7 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
     struct trial trials[JOBS_MAX];
     uint32_t found = UINT32_MAX;
 
-    /* Candidate i runs on process i modulo jobs; all that are under way are ended in order. */
+    /* Candidate i runs on process i modulo jobs. The results are collected in order. */
     for (uint32_t i = 0; i < pool->jobs; i++)
         trial_begin(pool, &trials[i], i, bound.events, candidate, context, i);
     for (uint32_t number = 0; found == UINT32_MAX && !min_stop; number++) {

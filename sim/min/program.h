@@ -9,7 +9,7 @@ enum { EXIT_OK = 0, EXIT_HELD = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
 
 struct arguments {
     struct octo_sim_options options;
-    const char *plan;     /* to begin with; NULL: the options' seed */
+    const char *plan;     /* the plan to start from; NULL: use the options' seed */
     const char *scenario; /* NULL: none */
     const char *output;   /* NULL: standard output */
     const char *html;     /* a diagram of the shortest plan; NULL: none */
@@ -26,7 +26,7 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
 extern const char *min_called; /* how the program was started: "octo-min", or "PROGRAM min" */
 #define min_complain(...) octo_complain_as(min_called, __VA_ARGS__)
 
-/* The run that was given, and what the search adds to the shortest plan. */
+/* Figures about the given run, and results of the search other than the plan. */
 struct summary {
     struct min_replay replay;
     uint64_t seed;

@@ -1,5 +1,5 @@
 /* The search for a plan of unmodified programs. A replay takes seconds, so it tries few candidates.
- * Any change shifts the order of threads, so each is tried with several values of schedule seed. */
+ * Any change shifts the order of threads, so each is tried with several schedule seeds. */
 #include "sim/scenario/programs.h"
 #include "sim/min/min.h"
 
@@ -10,7 +10,7 @@
 struct change {
     const struct min_search *search;
     bool (*apply)(const struct change *change,
-                  struct octo_plan *plan); /* False: it changes nothing. */
+                  struct octo_plan *plan); /* Returns false if it changes nothing. */
     uint32_t from, to;
     uint64_t value;
 };
@@ -108,7 +108,7 @@ static bool healing_at(const struct change *change, struct octo_plan *plan)
     return true;
 }
 
-/* This bisects, because every later replay gains from it. */
+/* Bisects the length of the run, because a shorter run speeds up every later replay. */
 static void time_shorten(struct min_search *search)
 {
     for (octo_time_ns passes = 0; !min_stop && search->best.quiet_ns - passes > 2 * OCTO_SECOND;) {

@@ -1,8 +1,9 @@
 /* The last step: the plan gets named values instead of bits, and its times are rounded. */
 #include "sim/min/min.h"
 
-#define LINES_ROUNDED_MAX 400u /* one by one; nobody reads a longer plan line by line */
-#define PLACES            (OCTO_PLAN_LINE_VALUES + 1) /* of a line: its values, and then its time */
+#define LINES_ROUNDED_MAX 400u /* longest plan whose times are rounded individually */
+/* slots in a line: its values, and then its time */
+#define PLACES            (OCTO_PLAN_LINE_VALUES + 1)
 
 static const octo_time_ns grains[] = {100 * OCTO_MS, 10 * OCTO_MS, OCTO_MS, OCTO_MS / 10, 1000};
 #define GRAINS (sizeof grains / sizeof grains[0])

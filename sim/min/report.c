@@ -10,7 +10,7 @@
 #define NOTE_BYTES 256u
 #define PRINTED_NS 1000u /* Times are printed with this precision. */
 
-/* Returns false if the plan is one of the given run. */
+/* Describes a move to another run. Returns false if the plan still belongs to the given run. */
 static bool move_describe(const struct min_search *search, const struct summary *summary,
                           char note[NOTE_BYTES])
 {
@@ -150,7 +150,7 @@ int min_result_write(const struct arguments *arguments, struct min_output *outpu
         story_write(story, "", stdout);
     }
     const int status = min_output_close(output, wrote) ? EXIT_OK : min_cannot_write(output);
-    if (status != EXIT_OK && output->path != NULL) { /* what took a minute to find is not lost */
+    if (status != EXIT_OK && output->path != NULL) { /* do not lose the search's result */
         min_complain("the plan goes to standard output instead");
         if (!octo_plan_write(&search->best, stdout, build))
             min_complain("that cannot be written, either: %s", strerror(errno));

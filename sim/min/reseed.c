@@ -1,13 +1,13 @@
-/* Looks for a smaller run with the same failure. It has other schedule seed under the given seed,
- * which keeps the swarm configuration, or else another seed. */
+/* Looks for a smaller run with the same failure. That run has either the given seed with another
+ * schedule seed, which keeps the swarm configuration, or another seed. */
 #include "sim/min/min.h"
 
 #define RESEED_EVENTS 200000u
 #define RESEED_SLACK  20000u
 #define NEAR_LEAST    4u /* A lowered setting has one of this many values. */
 
-/* Some break in one seed of a thousand: where a few seeds of every size did not, more of the small
- * ones are tried, of which each takes a few milliseconds. */
+/* Some bugs appear in one seed of a thousand. If a few seeds of every size do not fail, more seeds
+ * of the small sizes are tried, each of which takes a few milliseconds. */
 static const uint32_t round_tries[] = {32, 256, 2048};
 #define RESEED_ROUNDS (sizeof round_tries / sizeof round_tries[0])
 
@@ -17,9 +17,9 @@ struct size {
     uint32_t rounds;
 };
 
-/* A steady world first: what breaks it needs no schedule seed with delays, and so fewer lines. One
- * node before two, two before three: fewer messages. The given size comes last, because a run with
- * hundreds of operations is the hardest to shrink. */
+/* The steady base comes first: a failure there does not depend on random delays, so it needs fewer
+ * lines. Smaller clusters come before larger ones, because they have fewer messages. The given size
+ * comes last, because a run with hundreds of operations is the hardest to shrink. */
 static const struct size sizes[] = {
     {OCTO_BASE_STEADY, 1, 8, 2},   {OCTO_BASE_STEADY, 1, 40, 2},  {OCTO_BASE_STEADY, 1, 200, 1},
     {OCTO_BASE_STEADY, 2, 8, 2},   {OCTO_BASE_STEADY, 2, 40, 2},  {OCTO_BASE_STEADY, 3, 8, 3},
@@ -34,7 +34,7 @@ struct reseed {
     struct plan_settings settings;
     const struct size *size;
     bool other_seed;
-    uint32_t from, end; /* of the tries */
+    uint32_t from, end; /* range of the tries */
     struct min_cost bound;
     struct octo_plan found;
 };
@@ -76,7 +76,7 @@ static bool other_run(void *context, uint32_t number, struct octo_plan *plan)
     return settings_lower(reseed, try, plan);
 }
 
-/* Finds the try of a round that fails soonest, and lowers the bound to what that took. */
+/* Finds the try of a round that fails soonest, and lowers the bound to its cost. */
 static bool round_run(struct reseed *reseed, uint32_t round)
 {
     const struct min_search *search = reseed->search;
@@ -107,7 +107,7 @@ static bool run_find(struct reseed *reseed)
         for (const struct size *size = sizes; size < sizes + SIZES && !min_stop; size++) {
             reseed->size = size;
             if (round < size->rounds && round_run(reseed, round)) {
-                /* More of that size, which end where this one did: some break much sooner. */
+                /* Try more runs of that size, bounded by this one's cost. Some fail much sooner. */
                 for (uint32_t more = round + 1; more < size->rounds && !min_stop; more++)
                     (void)round_run(reseed, more);
                 return true;

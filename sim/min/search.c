@@ -1,4 +1,5 @@
-/* What all steps of the search share: the best plan so far, and how a candidate replaces it. */
+/* The state that all steps of the search share: the best plan so far, and how a candidate replaces
+ * it. */
 #include "sim/min/min.h"
 #include "sim/scenario/programs.h"
 

@@ -56,8 +56,8 @@ static bool lower_value(void *context, uint32_t number, struct octo_plan *plan)
            lowered_to(lowering, lowering->setting.least + above, plan);
 }
 
-/* If a threshold has to be reached at a certain moment, the operations before that moment must go
- * together with it. Their number is halved after every PLACES candidates. */
+/* If a threshold has to be reached at a certain moment, the operations before that moment must be
+ * removed as the threshold is lowered. Their number is halved after every PLACES candidates. */
 static bool lower_with_operations(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct lowering *lowering = context;

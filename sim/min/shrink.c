@@ -1,6 +1,6 @@
-/* What is tried, and in which order: first what deletes much, then what deletes little, then what
- * makes numbers simpler; again, until nothing helps. (Delta debugging: Zeller and Hildebrandt 2002,
- * with the steps of a list's sizes adapted; the lists are taken greedily.) */
+/* The order of the search: large deletions, then small deletions, then simpler numbers, repeated
+ * until nothing helps. This is delta debugging (Zeller and Hildebrandt 2002), with adapted chunk
+ * sizes and a greedy choice from each list. */
 #include "sim/min/min.h"
 
 #include <stdlib.h>
@@ -18,12 +18,12 @@
 /* Every list of candidates is made from the best plan so far. */
 struct list {
     const struct min_search *search;
-    uint32_t size; /* of a chunk, or what else the list needs */
+    uint32_t size; /* size of a chunk, or another parameter of the list */
     uint32_t from;
     uint32_t line;
 };
 
-/* The first candidate that breaks alike within `bound` becomes the best; its number, or
+/* Adopts the first candidate that has the same failure within `bound`. Returns its number, or
  * UINT32_MAX. */
 static uint32_t take_first(struct min_search *search, min_candidate candidate, struct list *list,
                            struct min_cost bound)
@@ -45,7 +45,7 @@ static void lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
     plan->count -= to - from;
 }
 
-/* Without the lines of one purpose; number 0: of all that are no faults. */
+/* Candidate n omits the lines of purpose n. Candidate 0 omits all lines that are not faults. */
 static bool without_purpose(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct octo_plan *best = &((struct list *)context)->search->best;
@@ -75,7 +75,8 @@ static bool without_chunk(void *context, uint32_t number, struct octo_plan *plan
     return true;
 }
 
-/* Deletes chunks of one size wherever that helps; true if it did anywhere. */
+/* Deletes every chunk of this size that the failure does not need. Returns true if it deleted
+ * any. */
 static bool delete_chunks(struct min_search *search, uint32_t size)
 {
     struct list list = {.size = size};
@@ -86,7 +87,7 @@ static bool delete_chunks(struct min_search *search, uint32_t size)
         if (number == UINT32_MAX)
             return any;
         any = true;
-        list.from += number * size; /* what stood behind the chunk stands here now */
+        list.from += number * size; /* the following lines have moved up to here */
         min_progress(search, "deleting");
     }
     return any;
@@ -223,8 +224,8 @@ static bool sooner_quiet(void *context, uint32_t number, struct octo_plan *plan)
 
 /* ---- Simpler numbers ------------------------------------------------------------------------- */
 
-/* Every window's fault comes as much earlier as makes the first one come in window `number` + 1.
- */
+/* Moves the faults of all windows earlier by the same amount, so that the first is in window
+ * `number` + 1. */
 static bool sooner_windows(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct octo_plan *best = &((struct list *)context)->search->best;
@@ -243,7 +244,7 @@ static bool sooner_windows(void *context, uint32_t number, struct octo_plan *pla
     return true;
 }
 
-/* One window's fault comes in window `number` + 1. */
+/* Moves the fault of one window to window `number` + 1. */
 static bool sooner_window(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct list *list = context;
@@ -256,7 +257,7 @@ static bool sooner_window(void *context, uint32_t number, struct octo_plan *plan
     return true;
 }
 
-/* Every timed fault comes earlier by the time of the first one, then by half of it, and so on. */
+/* Moves every timed fault earlier by the time of the first one, then by half of that, and so on. */
 static bool sooner_faults(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct octo_plan *best = &((struct list *)context)->search->best;
@@ -281,7 +282,7 @@ static uint64_t simple_bits(uint32_t number)
     return number == 0 ? 0 : number == 1 ? 1ull << 63 : UINT64_MAX;
 }
 
-/* Bits in the order of simplicity, up to those that stand there. */
+/* Tries bits in the order of simplicity, and stops at the line's current bits. */
 static bool simpler_bits(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct list *list = context;
@@ -306,7 +307,7 @@ static bool simplify_lines(struct min_search *search)
     return any;
 }
 
-/* Another place, moment or length of a fault, for which fewer messages have to pass. */
+/* Tries another place, time or duration for a fault, so that the run needs fewer messages. */
 static bool other_bits(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct list *list = context;
@@ -361,7 +362,7 @@ static void rounds_run(struct min_search *search)
         min_progress(search, "round over");
         if (!any || min_stop)
             break;
-        /* Without lines that nothing asks for any more. */
+        /* Drop the lines that the run no longer uses. */
         (void)min_normalize(&search->best, search->machine, min_bound(search).events, &replay);
     }
 }
@@ -385,7 +386,7 @@ void min_shrink(struct min_search *search)
 {
     struct min_search original;
 
-    /* A plan that gives its commands loses nothing by listing them at once. */
+    /* If a plan already gives its commands, nothing is lost by listing its operations at once. */
     if (min_lines(&search->best) < search->best.count)
         (void)min_list_operations(search);
     if (!min_copy(&original, search))

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define TAIL_EVENTS 200000u /* of a run that has too many lines for a view */
+#define TAIL_EVENTS 200000u /* events kept if a run has too many lines for a view */
 
 struct reader {
     struct view *view;
@@ -22,7 +22,7 @@ static void take_line(void *context, uint64_t event, const char *text)
         reader->failed = !view_line(reader->view, text, strlen(text));
 }
 
-/* False: the replay had no memory. If only the view had none, reader->failed is set. */
+/* Returns false if the replay ran out of memory. If only the view did, it sets reader->failed. */
 static bool replay_read(const struct octo_plan *plan, const struct octo_machine *machine,
                         struct reader *reader, struct octo_sim_result *result)
 {

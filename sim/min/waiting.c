@@ -15,7 +15,7 @@ struct waiting {
     uint32_t line;
 };
 
-/* Candidate 0 also puts off the healing phase until after the failure. */
+/* Candidate 0 also delays the healing phase until after the failure. */
 static bool with_times(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct waiting *waiting = context;

@@ -1,7 +1,6 @@
-/* Branches: a run follows its plan up to a virtual time, and another seed afterwards.
- *
- * The swarm configuration, the phases of a calm plan and the start times of `op` lines stay. So
- * does whatever was decided before the branch, even if it takes effect after it. */
+/* Branches: a run follows its plan up to a virtual time, and another seed afterwards. A branch does
+ * not change the swarm configuration, the phases of a calm plan or the start times of `op` lines.
+ * Nor does it change any decision made before it, even one that takes effect after it. */
 #include "sim/plan/table.h"
 
 #define BRANCH_SALT 0x6272616e63686564ull /* "branched" */
@@ -102,7 +101,8 @@ uint64_t plan_branch_seed(const struct octo_world *world, uint64_t seed)
     return other;
 }
 
-/* The first lines of a trace name the engine, so the mark never precedes the events at time 0. */
+/* The first lines of a trace name the engine, so the `noreturn` line never precedes the events at
+ * time 0. */
 void plan_time_reached(struct octo_world *world)
 {
     octo_time_ns *const no_return = &world->plan->branches.no_return;

@@ -3,13 +3,13 @@
 #include "sim/machine/guard.h"
 #include "sim/plan/table.h"
 
-/* A run that broke before its quiet tail: a replay that does not break goes on for so long. */
+/* If a run failed before its healing phase, a replay that does not fail continues for this long. */
 #define AFTER_BREAK_NS (2 * OCTO_SECOND)
 
 static _Thread_local struct octo_plan *recorder;
 static _Thread_local struct plan_settings *settings;
 
-/* The latest decision, whose values world_value is asked for. */
+/* The latest decision. world_value returns its values. */
 static _Thread_local struct {
     const struct plan_entry *entry; /* NULL: the plan gives no values */
     uint32_t recorded;              /* index in the recording, or PLAN_NO_LINE */
@@ -40,9 +40,9 @@ static const struct plan_slot *plan_asked(struct octo_world *world, const struct
 
 /* ---- The calm base --------------------------------------------------------------------------- */
 
-/* What is usual, of decisions that are no faults: the first of a choice, the shortest delay, and
- * for what has to differ from node to node or from operation to operation, a constant of its key.
- */
+/* The default bits for decisions that are not faults: the first alternative of a choice, or the
+ * shortest delay. Values that must differ between nodes or operations are a constant derived from
+ * the key. */
 static uint64_t calm_bits(const struct octo_key *key)
 {
     switch (key->purpose) {
@@ -53,7 +53,7 @@ static uint64_t calm_bits(const struct octo_key *key)
     case OCTO_DECIDE_CLOCK:
         return 1ull << 63; /* half of the largest offset; no drift */
     case OCTO_DECIDE_DISK:
-        return 1; /* nothing but the usual latency; at a power loss, what was not synced is lost */
+        return 1; /* only the usual latency; a power loss loses all unsynced data */
     default:
         return 0;
     }
@@ -86,7 +86,7 @@ static bool base_is_calm(const struct octo_world *world, const struct octo_key *
     return world->plan->base == OCTO_BASE_CALM || !octo_key_strikes(key);
 }
 
-/* What the seed says. Its swarm configuration stays whatever the schedule seed is. */
+/* The bits that the seed gives. The schedule seed does not affect the swarm configuration. */
 static uint64_t seeded_bits(const struct octo_world *world, const struct octo_key *key)
 {
     const bool other = world->plan != NULL && key->purpose != OCTO_DECIDE_DRAWING;
@@ -95,7 +95,7 @@ static uint64_t seeded_bits(const struct octo_world *world, const struct octo_ke
     return octo_base_seeded(is_branched(world, key) ? plan_branch_seed(world, seed) : seed, key);
 }
 
-/* Whether a fault needs a line. */
+/* Whether a fault occurs only if the plan has a line for it. */
 static bool needs_line(const struct octo_world *world, const struct octo_key *key)
 {
     return plan_calm(world) && !is_branched(world, key);
@@ -134,7 +134,7 @@ static void record(const struct octo_world *world, const struct octo_key *key, u
         line = current.entry->line;
     }
     if (fault == 0)
-        line.at_ns = world->now; /* what a window has in store comes later: plan_note_affected */
+        line.at_ns = world->now; /* a window's fault comes later: see plan_note_affected */
     current.recorded = plan_record_line(&line);
 }
 
@@ -156,7 +156,8 @@ __attribute__((noinline)) static uint64_t decide_planned(struct octo_world *worl
         bits = calm_bits(key);
     else
         bits = seeded_bits(world, key);
-    /* A swarm configuration is the seed's, but for the lines about it. */
+    /* The swarm configuration comes from the seed, so only the lines that override it are
+     * recorded. */
     if (recorder != NULL &&
         (swarm ? line != NULL : current.entry != NULL || bits != calm_bits(key)))
         record(world, key, bits, 0);
@@ -356,7 +357,7 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
     /* A permanent-fault phase that had not begun never does. */
     plan->stage_ns = world->permanent.begun ? world->permanent.began : plan->quiet_ns;
     if (verdict.property == OCTO_PROPERTY_NON_VACUOUS)
-        plan->expect[0] = '\0'; /* that a run shows too little is no failure of a plan */
+        plan->expect[0] = '\0'; /* a vacuous run is not a failure that a plan can expect */
     else
         octo_sim_signature(&verdict, plan->expect);
     workload_record_end(plan, world, verdict.property);

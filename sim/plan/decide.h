@@ -48,7 +48,7 @@ void plan_note_affected(const struct octo_world *world, octo_node_id id);
 bool plan_calm(const struct octo_world *world);
 octo_time_ns plan_quiet_ns(const struct octo_world *world);
 octo_time_ns plan_permanent_ns(const struct octo_world *world);
-/* This starts the sentence of each verdict that is ABOUT_PLAN. */
+/* The start of the sentence of each verdict that is ABOUT_PLAN. */
 #define PLAN_STALE "the plan is stale: "
 
 /* plan_wants returns true if the plan is stale unless the run reaches the coverage probe. */

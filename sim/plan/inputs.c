@@ -1,4 +1,5 @@
-/* The headers of a plan for programs: their number of clients, and what their run depends on. */
+/* The headers of a plan for programs: the number of clients, and the inputs that the run depends
+ * on. */
 #include "sim/plan/parse.h"
 #include "sim/scenario/programs.h"
 

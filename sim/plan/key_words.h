@@ -4,8 +4,8 @@
 
 #include "sim/decision.h"
 
-/* These are the details of CLOCK decisions, and that of the DAMAGE decisions which select the nodes
- * that may lose data. */
+/* The details of CLOCK decisions, and the detail of the DAMAGE decisions that select the nodes that
+ * may lose data. */
 enum { CLOCK_OFFSET = 1, CLOCK_DRIFT = 2, CLOCK_STEP = 3 };
 enum { DAMAGE_BUDGET = 1 };
 

@@ -6,7 +6,7 @@
 #include "sim/world/world.h"
 #include "vfs/vfs.h"
 
-#define TEXT_BYTES  512u /* of a line */
+#define TEXT_BYTES  512u /* most bytes in a line */
 #define DETAILS_MAX 128u
 
 static bool actor_parse(const char *word, uint8_t *actor)
@@ -51,8 +51,8 @@ static bool op_parse(const char *word, uint8_t *op)
     return number;
 }
 
-/* What a decision's detail is: a word of that decision, or a number. Whether nodes are among
- * themselves is known when `by` and `to` stand before. */
+/* Parses a decision's detail: one of that decision's words, or a number. The words depend on
+ * whether both endpoints are nodes, so `by` and `to` must come first. */
 static bool detail_parse(char *word, struct octo_key *key)
 {
     char *copy = strstr(word, "+copy");
@@ -114,8 +114,8 @@ static bool identity_parse(const char *name, const char *text, struct octo_key *
     return false;
 }
 
-/* What a line has besides its key. Named values are parsed last, because the key decides which of
- * them are accepted. */
+/* The fields of a line other than its key. Named values are parsed last, because the key decides
+ * which of them are accepted. */
 struct fields {
     const char *values[VALUE_COUNT]; /* NULL: not given */
     bool bits;
@@ -180,8 +180,8 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
     return true;
 }
 
-/* The faults of windows, and the permanent-fault phase, say which fault it is, and the other
- * decisions do not. */
+/* The line of a window or of the permanent-fault phase must name a suitable fault. Other decisions
+ * name none. */
 static bool fault_fits(const struct octo_plan_line *line)
 {
     const bool window = plan_key_is_window(&line->key);

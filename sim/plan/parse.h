@@ -1,4 +1,4 @@
-/* What the files share that read and write plans. Private to them. */
+/* Declarations shared by the files that read and write plans, and private to them. */
 #ifndef OCTO_SIM_PLAN_PARSE_H
 #define OCTO_SIM_PLAN_PARSE_H
 
@@ -72,8 +72,9 @@ static inline bool plan_number(const char *word, int base, uint64_t most, uint64
 }
 
 /* inputs.c. These do nothing unless the plan is for programs. plan_programs_locate looks for their
- * scenario in the plan's folder. plan_programs_header returns 1 if it has taken a line, 0 if that
- * is none of their headers, and -1 for an error. plan_programs_lost returns an error or NULL. */
+ * scenario in the plan's folder. plan_programs_header returns 1 if it has consumed the line, 0 if
+ * the line is not one of their headers, and -1 for an error. plan_programs_lost returns an error or
+ * NULL. */
 void plan_programs_write(const struct octo_sim_options *options, FILE *file);
 void plan_programs_locate(const struct octo_plan *plan, const char *folder);
 int plan_programs_header(const char *text, struct octo_plan *plan,

@@ -8,7 +8,7 @@
 
 #define SETTLE_NS OCTO_SECOND /* from the last timed line to the default healing phase */
 
-#define MACHINE_LEAST 65536u /* bytes: as --machine-memory */
+#define MACHINE_LEAST 65536u /* in bytes, as for --machine-memory */
 #define MACHINE_MOST  268435456u
 
 /* ---- Headers --------------------------------------------------------------------------------- */
@@ -36,11 +36,11 @@ static bool base_parse(const char *value, struct octo_plan *plan)
     return false;
 }
 
-/* The scenario that the plan names, and the lines of it that the plan holds. */
+/* The scenario that the plan names, and the lines of that scenario that the plan embeds. */
 struct named {
-    bool waits;         /* until the last of these lines has come */
-    uint32_t line;      /* where it is named */
-    const char *folder; /* of the plan, with its '/'; "": unknown, or here */
+    bool waits;         /* more embedded lines may follow */
+    uint32_t line;      /* the line of the `scenario` header */
+    const char *folder; /* the plan's folder, with its '/'; "": unknown or current */
     char *text;
     size_t size;
 };
@@ -63,7 +63,8 @@ static bool named_add(struct named *named, const char *line, char error[OCTO_PLA
     return true;
 }
 
-/* From its lines, from the file that it names, or from the one beside the plan. */
+/* Loads the scenario from its embedded lines, or else from the named file, or else from a file of
+ * that name in the plan's folder. */
 static bool named_load(const struct named *named, const char *name, struct octo_scenario *scenario,
                        char why[OCTO_SCENARIO_ERROR_BYTES])
 {
@@ -87,7 +88,7 @@ static bool named_load(const struct named *named, const char *name, struct octo_
     return false;
 }
 
-/* The headers that follow say what is different from the scenario's options. */
+/* Applies the scenario's options. The headers that follow override them. */
 static bool named_take(struct named *named, struct octo_plan *plan,
                        char error[OCTO_PLAN_ERROR_BYTES])
 {
@@ -131,13 +132,14 @@ static bool is_header(const char *text, const char *name)
     return strcspn(text, " ") == length && strncmp(text, name, length) == 0;
 }
 
-/* A header whose value is a text. */
+/* Copies the value of a text header. Returns false if it does not fit. */
 static bool text_take(const char *value, char *to, size_t size)
 {
     return (size_t)snprintf(to, size, "%s", value) < size;
 }
 
-/* A header's line: 1 taken, 0 not a header, -1 refused. */
+/* Parses a header line. Returns 1 on success, 0 if the line is not a header, and -1 for an
+ * error. */
 static int header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no_return,
                         char error[OCTO_PLAN_ERROR_BYTES])
 {
@@ -228,7 +230,7 @@ static int header_parse(const char *text, struct octo_plan *plan, octo_time_ns *
     return plan_programs_header(text, plan, error);
 }
 
-/* Whether a line that is none of the plan's would be a header above them. */
+/* Whether a line that is not a valid decision would be a valid header at the top of the plan. */
 static bool is_late_header(const char *text)
 {
     struct octo_plan other = {.base = OCTO_BASE_SEEDED};
@@ -238,7 +240,8 @@ static bool is_late_header(const char *text)
     return header_parse(text, &other, &no_return, reason) != 0;
 }
 
-/* Cuts the comment and the blanks at the end; `expect` and the lines of a scenario have none. */
+/* Removes the comment and trailing blanks. `expect` and the lines of a scenario have no
+ * comments. */
 static void line_trim(char *text)
 {
     char *comment = text[0] == '|' || is_header(text, "expect") ? NULL : strchr(text, '#');
@@ -251,13 +254,14 @@ static void line_trim(char *text)
         text[--length] = '\0';
 }
 
-/* A file as editors and shells save it: UTF-16, too, and lines that end in a carriage return. */
+/* Reads a file as editors and shells may save it, including UTF-16 and lines that end in a carriage
+ * return. */
 struct source {
     FILE *file;
     enum { SOURCE_NEW = 0, SOURCE_BYTES, SOURCE_LITTLE, SOURCE_BIG } kind;
     char decoded[6]; /* the current character of UTF-16, as UTF-8 */
     size_t decoded_at, decoded_size;
-    bool returned; /* the last one was a carriage return: a newline behind it is its own */
+    bool returned; /* the last line ended in CR, so a following LF is skipped */
 };
 
 static int wide_read(struct source *source)
@@ -285,12 +289,12 @@ static int byte_read(struct source *source)
         return byte;
     }
     source->kind = byte == 0xff ? SOURCE_LITTLE : SOURCE_BIG;
-    (void)getc_unlocked(source->file); /* the mark's other half */
+    (void)getc_unlocked(source->file); /* second byte of the byte order mark */
     return wide_read(source);
 }
 
-/* The next line, without its end; false: there is none. `why` says what makes it no line of a plan.
- */
+/* Reads the next line, without its terminator. Returns false at the end of the file. If the line is
+ * not valid text for a plan, `why` receives the reason. */
 static bool line_read(struct source *source, char text[TEXT_BYTES], char *why, size_t why_bytes)
 {
     size_t size = 0;
@@ -383,14 +387,15 @@ static bool line_add(struct octo_plan *plan, struct octo_plan_line *line, uint32
     return repeat == 0;
 }
 
-/* What the reader keeps from line to line. */
+/* The reader's state between lines. */
 struct reading {
     struct named named;
     uint32_t operations;
     octo_time_ns no_return; /* This header becomes the last line of the plan. */
 };
 
-/* Line number `*number`, trimmed and not empty. False: that is the line that is wrong. */
+/* Handles line `*number`, which is trimmed and not empty. On an error it returns false, and *number
+ * is the faulty line. */
 static bool line_take(char *text, uint32_t *number, struct reading *reading, struct octo_plan *plan,
                       char reason[OCTO_PLAN_ERROR_BYTES])
 {

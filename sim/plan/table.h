@@ -29,7 +29,7 @@ struct plan_branches {
     struct octo_plan_line *lines; /* those that change the seed */
     uint32_t count;
     octo_time_ns lines_until; /* After this time the other lines of the plan are ignored. */
-    octo_time_ns no_return;   /* OCTO_NEVER: there is no such mark, or the trace has it */
+    octo_time_ns no_return;   /* OCTO_NEVER: there is none, or it is already in the trace */
 };
 
 struct octo_world_plan {
@@ -37,7 +37,7 @@ struct octo_world_plan {
     uint64_t schedule_seed;
     octo_time_ns quiet_ns, stage_ns;
     uint32_t mask;
-    bool probes[OCTO_MARK_COUNT]; /* that must be hit */
+    bool probes[OCTO_MARK_COUNT]; /* coverage probes that the run must reach */
     struct plan_slot *slots;
     uint8_t *data;
     struct plan_entry *faults; /* the timed ones, by time and then by line */
@@ -46,7 +46,7 @@ struct octo_world_plan {
     uint32_t operation_count;
     bool has_commands;
     struct plan_branches branches;
-    uint32_t stale_line; /* the first that did not do what it says, or PLAN_NO_LINE */
+    uint32_t stale_line; /* the first line that was not followed, or PLAN_NO_LINE */
     char stale_why[OCTO_PLAN_ERROR_BYTES];
 };
 
@@ -67,8 +67,8 @@ __attribute__((format(printf, 3, 4))) void plan_stale(struct octo_world *world,
                                                       const struct plan_entry *entry,
                                                       const char *format, ...);
 
-/* branches_install returns false if the arena is full. branches_record adds to a recording of
- * programs the branches of what it does not record. The world must have a plan. */
+/* branches_install returns false if the arena is full. branches_record adds the plan's branches to
+ * a recording of programs, for the choices that no line records. The world must have a plan. */
 bool branches_install(struct octo_world *world, const struct octo_plan *plan) OCTO_MUST_USE;
 void branches_record(struct octo_plan *plan, const struct octo_world *world);
 

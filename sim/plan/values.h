@@ -9,10 +9,11 @@
 #define PLAN_CLOCK_MAX      (2 * 86400 * OCTO_SECOND)
 #define PLAN_TIME_MAX       (365 * 86400 * OCTO_SECOND)
 #define PLAN_TIME_MAX_TEXT  "31536000s (365 days)"
-#define PLAN_COMMAND_BYTES  4096u               /* command_bytes_max of a simulated node */
-#define PLAN_TEXT_BYTES     8192u               /* of the text of a command */
-#define PLAN_RESULT_BYTES   64u                 /* Longer results are not recorded. */
-#define PLAN_IDLE_NS        (600 * OCTO_SECOND) /* that the healing phase waits for a timed operation */
+#define PLAN_COMMAND_BYTES  4096u /* command_bytes_max of a simulated node */
+#define PLAN_TEXT_BYTES     8192u /* limit on the text of a command */
+#define PLAN_RESULT_BYTES   64u   /* Longer results are not recorded. */
+/* longest wait of the healing phase for a timed operation */
+#define PLAN_IDLE_NS        (600 * OCTO_SECOND)
 #define PLAN_OPERATIONS_MAX 100000u
 #define PLAN_CLIENTS_MAX    200u
 
@@ -81,7 +82,7 @@ enum plan_value {
         VALUE_COUNT,
 };
 
-#define VALUE_ABSENT UINT64_MAX /* what plan_line_value returns for a value that is not there */
+#define VALUE_ABSENT UINT64_MAX /* plan_line_value returns this for a missing value */
 
 struct plan_value_info {
     const char *name;
@@ -167,7 +168,8 @@ uint64_t plan_hash(const struct octo_plan *plan);
 
 /* ---- Settings and branches ------------------------------------------------------------------- */
 
-/* A `setting` line replaces a size that the seed or the scenario chose. These are its details. */
+/* A `setting` line replaces a size that the seed or the scenario chose. These are the values of its
+ * `detail`. */
 enum plan_setting_detail {
     PLAN_SETTING_BUILT_IN = 1, /* and the following: the sizes of Octo's own nodes */
     PLAN_SETTING_TUNABLE = 32, /* plus the number of a tunable of a user's engine */
@@ -187,16 +189,16 @@ struct plan_settings {
  * NULL ends that. */
 void plan_settings_list(struct plan_settings *list);
 
-/* These are the details of a `branch` line. Each concerns the virtual time after its `from=`. */
+/* The values of a `branch` line's `detail`. Each concerns the virtual time after its `from=`. */
 enum plan_branch_detail {
     PLAN_BRANCH_ALL = 0,           /* The line's seed decides, and the other lines are ignored. */
     PLAN_BRANCH_SCHEDULE_SEED = 1, /* Its seed decides only what no line can record: see `luck`. */
     PLAN_BRANCH_NO_RETURN = 2,     /* The trace marks this time. As text, the line is a header. */
 };
 
-/* plan_branch makes the plan follow `seed` after the virtual time `from_ns`. The plan then expects
- * nothing of its run. plan_no_return_set adds the mark of the point of no return. Both return false
- * if memory is exhausted. plan_no_return returns the time of that mark, or OCTO_NEVER. */
+/* plan_branch makes the plan follow `seed` after the virtual time `from_ns`, and clears the plan's
+ * expectations. plan_no_return_set records the point of no return. Both return false if memory is
+ * exhausted. plan_no_return returns the time of that point, or OCTO_NEVER. */
 bool plan_branch(struct octo_plan *plan, octo_time_ns from_ns, uint64_t seed) OCTO_MUST_USE;
 bool plan_no_return_set(struct octo_plan *plan, octo_time_ns at_ns) OCTO_MUST_USE;
 octo_time_ns plan_no_return(const struct octo_plan *plan);

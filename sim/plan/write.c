@@ -15,7 +15,8 @@ static void probes_write(const struct octo_plan *plan, FILE *file)
         fputc('\n', file);
 }
 
-/* When it took effect, and on whom, stands behind it as a comment. */
+/* Writes a line, followed by a comment with the time at which it took effect and the nodes that it
+ * affected. */
 static void line_write(const struct octo_plan *plan, const struct octo_plan_line *line, FILE *file)
 {
     char text[PLAN_TEXT_LINE_BYTES];
@@ -81,7 +82,7 @@ static bool has_permanent_phase(const struct octo_plan *plan)
     return false;
 }
 
-/* What a file of the user's says goes along: the plan replays wherever it is. */
+/* Embeds the text of a user's scenario file, so that the plan can be replayed anywhere. */
 static void scenario_write(const char *name, FILE *file)
 {
     char *text = octo_scenario_source(name);
@@ -95,7 +96,8 @@ static void scenario_write(const char *name, FILE *file)
     free(text);
 }
 
-/* Earlier releases know no such header, so a kernel's plan has it only to override its scenario. */
+/* Earlier releases do not know the `host` header, so a kernel's plan has it only to override its
+ * scenario. */
 static bool names_host(const struct octo_plan *plan)
 {
     struct octo_scenario scenario;

@@ -1,6 +1,6 @@
-/* What clients want: from when a node got it first to the first good answer that a node gave and
- * that did not get lost. The trace sees nodes only, so what a request took on its way is no part of
- * it. */
+/* Client operations. An operation lasts from when a node first received it to the first successful
+ * reply that was not lost. The trace covers only nodes, so the request's time in the network is not
+ * included. */
 #include "sim/view/model.h"
 
 #include <stdlib.h>
@@ -13,7 +13,8 @@ static struct operation_row *operation_at(const struct view *view, uint32_t row)
     return (struct operation_row *)view->operations.rows + row;
 }
 
-/* Client and sequence, or client and the number of a read; 0: the line has none. */
+/* Returns an operation's key, made of its client and its sequence or read number, or 0 if the line
+ * has none. */
 static uint64_t name_of(const struct parts *parts, bool read, double *client)
 {
     uint64_t id, number;
@@ -49,7 +50,7 @@ bool clients_asked(struct view *view, const struct parts *parts, uint32_t line)
     uint32_t *const row = map_at(&view->by_operation, name);
     if (row == NULL)
         return false;
-    /* Reads have no numbers of their own for ever. */
+    /* Read numbers may be reused. */
     if (*row != VIEW_NONE && !(read && operation_at(view, *row)->status != UNANSWERED))
         return attempt_add(view, *row, ATTEMPT_ASKED, UNANSWERED, 0, line);
     struct operation_row *const operation = table_add(&view->operations);

@@ -1,7 +1,6 @@
-/* Faults that last, as bands: partitions with the links that they cut, pauses, disks that are full,
- * slow or do not answer, and what a permanent-fault phase breaks for good. A trace says when they
- * begin and mostly how long they last; that a link is open again shows when something comes
- * through. */
+/* Lasting faults, shown as bands: partitions with the links that they cut, pauses, disks that are
+ * full, slow or hung, and permanent faults. A trace says when they begin and usually how long they
+ * last. A link is known to be restored when a message gets through. */
 #include "sim/view/model.h"
 
 #include <string.h>
@@ -13,7 +12,7 @@ static struct band_row *band_at(const struct view *view, uint32_t band)
     return (struct band_row *)view->bands.rows + band;
 }
 
-/* 0: until it shows that it is over. */
+/* If `to` is 0, the band stays open until the trace shows that the fault has ended. */
 static uint32_t band_add(struct view *view, struct text kind, uint8_t node, double from, double to,
                          uint32_t line)
 {
@@ -32,7 +31,7 @@ static uint32_t band_add(struct view *view, struct text kind, uint8_t node, doub
 
 /* ---- Links ----------------------------------------------------------------------------------- */
 
-/* Nobody of `to` hears anybody of `from`. */
+/* Cuts every link from a node of `from` to a node of `to`. */
 static void cut(struct band_row *band, uint32_t from, uint32_t to)
 {
     for (uint32_t id = 0; id < VIEW_NODES; id++) {
@@ -41,7 +40,7 @@ static void cut(struct band_row *band, uint32_t from, uint32_t to)
     }
 }
 
-/* "clients+n1+n3", as bits; what follows is left in text. */
+/* Parses a set such as "clients+n1+n3" into bits, and advances `text` past it. */
 static uint32_t set_parse(struct text *text)
 {
     uint32_t set = 0;
@@ -60,7 +59,7 @@ static uint32_t set_parse(struct text *text)
     return set;
 }
 
-/* "n1|n2+n3", "n1>n2", or a list of those. */
+/* Parses "n1|n2+n3", "n1>n2", or a list of those. */
 static void cut_parse(struct band_row *band, struct text list)
 {
     while (list.size > 0) {
@@ -97,7 +96,7 @@ static bool cuts(const struct band_row *band, uint8_t from, uint8_t to)
     return (band->cuts[from] >> to & 1) != 0;
 }
 
-/* Bands that cut links and are not over: what comes through ends them. */
+/* Tracks an open band that cuts links. A message that gets through ends the band. */
 static void watch(struct view *view, uint32_t band)
 {
     if (view->cutting_count == CUTTING_MAX)
@@ -111,14 +110,14 @@ static bool partition(struct view *view, struct text kind, const struct parts *p
 {
     struct text list;
     if (view->partition != VIEW_NONE && band_at(view, view->partition)->to > parts->time)
-        band_at(view, view->partition)->to = parts->time; /* one at a time */
+        band_at(view, view->partition)->to = parts->time; /* only one is active at a time */
     const double length = (double)text_detail(parts->detail) / 1000;
     view->partition = band_add(view, kind, 0, parts->time, parts->time + length, line);
     if (view->partition == VIEW_NONE)
         return false;
     if (find_cut(parts->detail, &list))
         cut_parse(band_at(view, view->partition), list);
-    if (!text_is(kind, "partition-flapping")) /* whose links are open half of the time */
+    if (!text_is(kind, "partition-flapping")) /* its links are up half of the time */
         watch(view, view->partition);
     return true;
 }
@@ -206,7 +205,7 @@ void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent)
     }
 }
 
-/* Whether the message set out, or would have arrived, while its link was cut. */
+/* Returns true if the message's link was cut at any time while it was in flight. */
 bool faults_cut(const struct view *view, const struct message_row *message)
 {
     for (uint32_t i = 0; i < view->bands.count; i++) {

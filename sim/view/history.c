@@ -1,4 +1,4 @@
-/* Recorded histories of clients: a line an operation. */
+/* Recorded client histories, with one line for each operation. */
 #include "sim/view/model.h"
 
 #include <string.h>

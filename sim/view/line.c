@@ -1,4 +1,4 @@
-/* A line of a trace, or of an episode in tests/golden/, taken apart. */
+/* Parses a line of a trace, or of an episode in tests/golden/. */
 #include "sim/view/model.h"
 
 #include <string.h>
@@ -160,7 +160,8 @@ static bool run_line(struct text line, struct parts *parts)
 
 /* ---- Lines of an episode --------------------------------------------------------------------- */
 
-/* "c1": in capitals, as a run has it; a leader and a halted node are 'L' and 'h'. */
+/* Parses a role and a term such as "c1", and converts the role to the capital letter that a run's
+ * trace uses. In an episode, a leader is 'L' and a halted node is 'h'. */
 static bool episode_role(struct text word, struct parts *parts)
 {
     static const char roles[] = "sfpcLh", capitals[] = "SFPCLH";

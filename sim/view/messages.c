@@ -1,15 +1,13 @@
-/* Messages: what arrives is brought together with what was sent.
- *
- * A trace says of each arrival, and of each fault of a message, which event sent it and as which of
- * its messages ("sent=804.2"). Older traces do not, nor do runs over a real transport: there the
- * oldest message of the same words between the same nodes is meant that did not arrive yet.
- */
+/* Matches each arrival of a message with its send. For each arrival and each message fault, a trace
+ * names the sending event and the message's number within that event ("sent=804.2"). Older traces
+ * and runs over a real transport do not. There, the match is the oldest message with the same text
+ * between the same nodes that has not arrived yet. */
 #include "sim/view/model.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define SAME_MAX 64u /* messages of the same words that are looked at */
+#define SAME_MAX 64u /* most messages with the same text that a search examines */
 
 const char *view_fate_text(enum fate fate)
 {
@@ -26,7 +24,7 @@ static struct message_row *message_at(const struct view *view, uint32_t row)
     return (struct message_row *)view->messages.rows + row;
 }
 
-/* Whose words these are: without what names the sending. */
+/* Hashes a message's endpoints and text, without the `sent=` field. */
 static uint64_t words_hash(uint8_t from, uint8_t to, struct text words)
 {
     uint64_t hash = 0xcbf29ce484222325u + from * 16u + to;
@@ -38,7 +36,7 @@ static uint64_t words_hash(uint8_t from, uint8_t to, struct text words)
     return hash ^ hash >> 29;
 }
 
-/* The other node, which the detail begins with; of an episode both: "n1 -> n2". */
+/* Returns the other node, with which the detail begins. An episode names both nodes: "n1 -> n2". */
 static uint8_t other_node(const struct parts *parts, struct text *words)
 {
     *words = parts->detail;
@@ -91,7 +89,7 @@ static uint32_t event_of(const struct view *view, uint32_t row)
     return view_line_at(view, message_at(view, row)->sent_line)->event;
 }
 
-/* " sent=804.2" at the end of the words; false: the trace does not say. */
+/* Parses " sent=804.2" at the end of the text. Returns false if the field is absent. */
 static bool name_of(struct text words, uint64_t *event, uint32_t *number)
 {
     size_t at = words.size;
@@ -127,7 +125,7 @@ static uint32_t find_by_name(const struct view *view, uint64_t event, uint32_t n
     return (uint32_t)row;
 }
 
-/* The oldest that is on its way; if there is none, the newest that arrived. */
+/* Returns the oldest matching message that is in flight, or else the newest one that arrived. */
 static uint32_t find_by_words(struct view *view, uint8_t from, uint8_t to, struct text words)
 {
     const uint32_t *const newest = map_at(&view->by_words, words_hash(from, to, words));
@@ -190,7 +188,7 @@ bool messages_arrived(struct view *view, const struct parts *parts, uint32_t lin
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
-/* The first message of the last event to that node that nothing has occurred yet. */
+/* Returns the last event's first message to that node that no fault has affected yet. */
 static uint32_t find_affected(const struct view *view, uint8_t from, uint8_t to)
 {
     for (uint32_t row = view->send_line; row < view->messages.count; row++) {
@@ -227,7 +225,7 @@ static bool down_between(const struct view *view, const struct message_row *mess
 {
     const struct state_row *const states = view->states.rows;
     uint32_t first = 0, end = view->states.count;
-    while (first < end) { /* states are sorted by when they begin */
+    while (first < end) { /* states are sorted by start time */
         const uint32_t middle = first + (end - first) / 2;
         if (states[middle].from <= message->arrived)
             first = middle + 1;
@@ -238,7 +236,7 @@ static bool down_between(const struct view *view, const struct message_row *mess
         if (states[first].node == message->to)
             return states[first].role == '-' || states[first].from > message->sent;
     }
-    return true; /* it never was there */
+    return true; /* the node had not started yet */
 }
 
 static int by_time(const void *a, const void *b)

@@ -1,4 +1,4 @@
-/* The model: each line of the trace goes to whom it concerns. */
+/* Builds the model, by dispatching each line of the trace to its handler. */
 #include "sim/view/model.h"
 #include "sim/view/no_return.h"
 
@@ -97,7 +97,7 @@ static bool state_set(struct view *view, uint8_t id, char role, uint64_t term, d
     return true;
 }
 
-/* A fault is said of a node before it takes effect: a crash of one that is up still. */
+/* A fault's line precedes its effect: the line of a crash still shows the node as up. */
 static bool state_take(struct view *view, const struct parts *parts, uint32_t line)
 {
     struct node *const node = &view->nodes[parts->node];
@@ -132,7 +132,7 @@ static bool crashed(struct view *view, const struct parts *parts, uint32_t line)
            state_set(view, parts->node, '-', 0, parts->time, line);
 }
 
-/* False: no memory. */
+/* Returns false if memory is exhausted. */
 static bool log_take(struct view *view, const struct parts *parts, uint32_t line)
 {
     static const struct {
@@ -168,8 +168,8 @@ static bool log_take(struct view *view, const struct parts *parts, uint32_t line
     return true;
 }
 
-/* What a node's disk says of its term and vote: told where it votes, and where it changes its mind
- * or has forgotten, which it never may. */
+/* Tracks the term and vote on a node's disk. It adds a mark when the node votes, and when it
+ * changes or forgets its vote or returns to an older term, which it must never do. */
 static bool vote_take(struct view *view, const struct parts *parts, uint32_t line)
 {
     struct node *const node = &view->nodes[parts->node];
@@ -191,7 +191,7 @@ static bool vote_take(struct view *view, const struct parts *parts, uint32_t lin
     return mark_add(view, name, parts->node, parts->time, line);
 }
 
-/* What a node's records tell of its log, with the entries that they are about. */
+/* Adds marks for the trace records about a node's log, with the entries that they concern. */
 static bool log_mark(struct view *view, const struct parts *parts, uint32_t line)
 {
     static const struct {
@@ -327,7 +327,7 @@ static bool is_effect(enum view_what what)
     return what >= WHAT_SEND && what <= WHAT_OTHER_DONE;
 }
 
-/* A line that is none of the trace's stands at the time of the line before it. */
+/* A line that cannot be parsed gets the time of the previous line. */
 static bool take(struct view *view, struct text text)
 {
     struct parts parts;
@@ -344,9 +344,9 @@ static bool take(struct view *view, struct text text)
             before == NULL ? 0 : before->event + (view->untimed && !is_effect(parts.what));
     }
     if (before != NULL && parts.time < before->time)
-        parts.time = before->time; /* no trace goes back */
+        parts.time = before->time; /* time never decreases */
     const bool effect = known && is_effect(parts.what);
-    /* A step that broke off has effects, but no line for its event. */
+    /* A step that was aborted has effects, but no line for its event. */
     const bool caused = effect && view->event_line != VIEW_NONE &&
                         view_line_at(view, view->event_line)->event == (uint32_t)parts.event;
     *row = (struct line_row){.time = parts.time,
@@ -382,8 +382,8 @@ static void states_end(struct view *view, double time)
     }
 }
 
-/* Where the property broke: at the node that took the event. A step that broke off has no line for
- * its event, but for what it had done. */
+/* Marks the violation at the node that handled the event. A step that was aborted has no line for
+ * its event, only lines for its effects. */
 static bool mark_verdict(struct view *view)
 {
     for (uint32_t line = view->verdict_line; line-- > 0;) {

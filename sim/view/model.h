@@ -1,15 +1,14 @@
-/* What a trace comes to: tables, a row for each thing that a page shows. Private to sim/view/.
+/* The model of a trace: tables with one row for each item that a page shows. Private to sim/view/.
  *
- * line.c takes a line apart, model.c deals it out: to messages.c, faults.c, clients.c; text.c keeps
- * the lines themselves. Times are microseconds of virtual time.
- */
+ * line.c parses a line, and model.c dispatches it to messages.c, faults.c and clients.c. packed.c
+ * stores the text of the lines. Times are microseconds of virtual time. */
 #ifndef OCTO_SIM_VIEW_MODEL_H
 #define OCTO_SIM_VIEW_MODEL_H
 
 #include "sim/view/view.h"
 
 #define VIEW_NONE  UINT32_MAX
-#define VIEW_NODES 16u /* 0: clients, or nobody */
+#define VIEW_NODES 16u /* index 0 means the clients, or no node */
 
 /* ---- Tables ---------------------------------------------------------------------------------- */
 
@@ -19,10 +18,11 @@ struct table {
     uint32_t row_bytes;
 };
 
-/* table_add returns a zeroed row behind the others, NULL if there is no memory. Rows move. */
+/* table_add appends a zeroed row and returns it, or NULL if memory is exhausted. It may move the
+ * existing rows. */
 void *table_add(struct table *table);
 
-/* Words that occur again and again, by number. 0 is the first that was added. */
+/* Interned words, numbered from 0 in the order in which they were added. */
 #define WORDS_MAX  255u
 #define WORD_BYTES 48u
 struct words {
@@ -31,10 +31,11 @@ struct words {
     uint32_t count;
 };
 
-/* words_find adds the word if it is new; 0 if there is no room for it. */
+/* words_find returns the number of a word, and adds the word if it is new. It returns 0 if the
+ * table is full. */
 uint8_t words_find(struct words *words, const char *text, size_t size);
 
-/* From 64 bits to a row. */
+/* A map from 64-bit keys to row numbers. */
 struct map {
     struct map_slot {
         uint64_t key; /* 0: free */
@@ -43,12 +44,13 @@ struct map {
     uint32_t count, capacity;
 };
 
-/* map_at is where the row of a key stands, VIEW_NONE in it if it is new. NULL: no memory. */
+/* map_at returns a pointer to the key's row number, which is VIEW_NONE for a new key. It returns
+ * NULL if memory is exhausted. */
 uint32_t *map_at(struct map *map, uint64_t key);
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-/* The kinds of line, as the trace names them; effects have two blanks before them. */
+/* The kinds of line, as the trace names them. Effects are indented by two spaces. */
 #define VIEW_WHATS(W)            \
     W(OTHER, "other")            \
     W(BOOT, "boot")              \
@@ -89,33 +91,34 @@ struct text {
     size_t size;
 };
 
-/* A line, taken apart. */
+/* A parsed line. */
 struct parts {
     double time;
     uint64_t event;
     uint64_t term;
-    uint8_t node; /* 0: nobody's */
+    uint8_t node; /* 0: no node */
     char role;    /* as in the trace; 0: the line does not say */
     enum view_what what;
     struct text word; /* `what` as the line spells it; empty in an episode */
     struct text detail;
-    bool untimed; /* of an episode: time and event are not the line's */
+    bool untimed; /* The line is from an episode, so it has no time or event number. */
 };
 
-/* line_parse takes a line of a trace, or of an episode in tests/golden/, apart. False: it is none.
- */
+/* line_parse parses a line of a trace, or of an episode in tests/golden/. It returns false if the
+ * line is neither. */
 bool line_parse(struct text line, struct parts *parts);
 
-/* The next word of a text, which begins behind it then. Empty at the end. */
+/* Returns the next word, and advances the text past it. The word is empty at the end of the
+ * text. */
 struct text text_word(struct text *text);
 bool text_is(struct text text, const char *word);
-/* The number after " name=" in a text; false: there is none. */
+/* Finds the number after " name=" in a text. Returns false if there is none. */
 bool text_number(struct text text, const char *name, uint64_t *value);
-/* Decimal digits that the text begins with. */
+/* Consumes the leading decimal digits of the text, and returns their value. */
 uint64_t text_digits(struct text *text);
 /* The hexadecimal number after "detail=" in a fault's text; 0 if there is none. */
 uint64_t text_detail(struct text words);
-/* "n1": 1. 0: it is none. */
+/* Returns 1 for "n1", or 0 if the word is not a node's name. */
 uint8_t text_node(struct text word);
 
 /* ---- Rows ------------------------------------------------------------------------------------ */
@@ -127,7 +130,7 @@ struct line_row {
     uint8_t node, what;
 };
 
-/* What became of a message. */
+/* The outcome of a message. */
 #define VIEW_FATES(F)                           \
     F(ARRIVED, "arrived")                       \
     F(LATE, "late")                             \
@@ -153,7 +156,7 @@ struct message_row {
     uint32_t entries;
     uint32_t sent_line, arrived_line;
     uint8_t from, to, kind, fate;
-    uint32_t before; /* of the same words, sent before it */
+    uint32_t before; /* the previous message with the same text */
 };
 
 struct state_row {
@@ -165,7 +168,7 @@ struct state_row {
 struct band_row {
     double from, to;
     uint32_t line;
-    uint16_t cuts[VIEW_NODES]; /* bit b of cuts[a]: b does not hear a */
+    uint16_t cuts[VIEW_NODES]; /* bit b of cuts[a]: b cannot receive from a */
     uint8_t kind, node;
 };
 
@@ -180,7 +183,7 @@ struct operation_row {
     uint8_t node, status, read;
 };
 
-/* Each time that an operation is asked for, and each answer that a node gives. */
+/* An attempt is one request for an operation, or one reply from a node. */
 enum attempt_kind {
     ATTEMPT_ASKED = 0,
     ATTEMPT_ANSWERED,
@@ -189,7 +192,7 @@ enum attempt_kind {
 
 struct attempt_row {
     uint32_t operation, line;
-    uint32_t says; /* of an answer: bytes of the result; of a read the index that it is read at */
+    uint32_t says; /* for a reply, the size of the result in bytes; for a read, its index */
     uint8_t kind, status;
 };
 
@@ -199,12 +202,12 @@ struct commit_row {
     uint8_t node;
 };
 
-/* What happens to a node's log: page scripts know the numbers. */
+/* Changes to a node's log. The page's scripts depend on these numbers. */
 enum log_kind {
     LOG_APPEND = 0,
-    LOG_TRUNCATE,  /* from first on */
-    LOG_READY,     /* a boot: it ends at last */
-    LOG_INSTALLED, /* a snapshot: it begins behind last */
+    LOG_TRUNCATE,  /* removes the entries from `first` on */
+    LOG_READY,     /* after a boot, the log ends at `last` */
+    LOG_INSTALLED, /* after a snapshot, the log begins after `last` */
     LOG_COMPACT,   /* likewise */
 };
 
@@ -217,22 +220,22 @@ struct log_row {
 struct mark_row {
     double time;
     uint32_t line;
-    uint32_t first, last; /* entries that it is about; 0: none */
+    uint32_t first, last; /* the entries that it concerns; 0: none */
     uint8_t node, kind;
 };
 
-/* Operations of a disk that did not return yet, by their number. */
+/* Disk operations that have not completed, indexed by their number. */
 #define PENDING 512u
 struct pending {
     uint64_t id;
-    uint32_t line; /* that asked for it */
+    uint32_t line; /* the line that submitted it */
 };
 
 struct node {
-    uint32_t state; /* its row; VIEW_NONE: none yet */
-    uint32_t crash; /* the line; VIEW_NONE: it is up */
+    uint32_t state; /* row of its current state; VIEW_NONE: none yet */
+    uint32_t crash; /* line of its crash; VIEW_NONE: it is up */
     uint32_t waits; /* the last band of its disk; VIEW_NONE: none */
-    uint64_t term;  /* as its disk has it, with its vote */
+    uint64_t term;  /* the term on its disk; `vote` is the vote there */
     uint8_t vote;
     struct pending pending[PENDING];
 };
@@ -254,9 +257,10 @@ struct packed {
 };
 
 bool packed_add(struct packed *packed, uint32_t line, struct text text);
-bool packed_end(struct packed *packed); /* what is open yet */
+bool packed_end(struct packed *packed); /* compresses the open block */
 
-/* packed_read unpacks block `number` into out, BLOCK_BYTES; returns how many bytes that is. */
+/* packed_read decompresses block `number` into `out`, which holds BLOCK_BYTES, and returns the size
+ * in bytes. */
 uint32_t packed_read(const struct packed *packed, uint32_t number, char *out);
 
 #define CUTTING_MAX 16u
@@ -268,22 +272,22 @@ struct view {
         marks, places;
     struct words message_words, fault_words, status_words, mark_words;
     struct packed packed;
-    struct map by_words;     /* of messages: the newest of the same from, to and words */
-    struct map by_operation; /* client, sequence */
+    struct map by_words;     /* the newest message for each sender, receiver and text */
+    struct map by_operation; /* keyed by client and sequence number */
     struct node nodes[VIEW_NODES];
     uint32_t node_count;
-    uint32_t event_line; /* of the event whose effects come */
+    uint32_t event_line; /* line of the event whose effects follow */
     uint32_t send_line;  /* the first send of the event, as a row of messages */
-    uint32_t partition;  /* the last one's band; VIEW_NONE: none */
+    uint32_t partition;  /* band of the last partition; VIEW_NONE: none */
     uint32_t cutting[CUTTING_MAX], cutting_count;
-    double usual; /* how long messages take that no fault affects */
+    double usual; /* average latency of messages that no fault affects */
     uint64_t verdict_event;
     uint32_t verdict_line;         /* VIEW_NONE: the trace has none */
-    uint32_t broke_line;           /* where the property broke; VIEW_NONE: nowhere */
-    char run[1024], verdict[1024]; /* as their lines say it */
+    uint32_t broke_line;           /* line of the violation; VIEW_NONE: none */
+    char run[1024], verdict[1024]; /* the text of the `run` and `verdict` lines */
     char subject[512];             /* likewise; empty in the traces of earlier releases */
-    bool known;                    /* there was a line of a trace */
-    bool is_history;               /* of clients: lines are their operations */
+    bool known;                    /* at least one line was recognized */
+    bool is_history;               /* The lines are the operations of a client history. */
     bool of_programs;              /* The nodes run unmodified programs. */
     bool untimed;
     bool failed, ended;
@@ -291,14 +295,14 @@ struct view {
 
 struct line_row *view_line_at(const struct view *view, uint32_t line);
 
-/* Each takes what its name says from a line; false: no memory. */
+/* Each of these updates the model from a line. They return false if memory is exhausted. */
 bool messages_sent(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_arrived(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_affected(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_end(struct view *view);
 
 bool faults_affected(struct view *view, const struct parts *parts, uint32_t line);
-void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent); /* the link is open */
+void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent); /* the link is up */
 bool faults_disk(struct view *view, const struct parts *parts, uint32_t line);
 bool faults_down(struct view *view, uint8_t node, double time);
 bool faults_cut(const struct view *view, const struct message_row *message);
@@ -311,13 +315,14 @@ bool clients_answered(struct view *view, const struct parts *parts, uint32_t lin
 uint32_t clients_find(struct view *view, const struct parts *parts, bool read);
 /* The status in an answer: "ok" in "client=7 sequence=3 ok size=3". */
 struct text clients_status(struct text detail);
-/* What a node answered the client in its last event is lost. */
+/* Marks as lost the reply that the node sent to the client in the last event. */
 void clients_missed(struct view *view, uint8_t node, uint64_t client);
-void clients_end(struct view *view); /* attempts stand operation by operation then */
+void clients_end(struct view *view); /* sorts the attempts by operation */
 
 bool mark_add(struct view *view, const char *kind, uint8_t node, double time, uint32_t line);
 
-/* view_end closes what is open; view_page and the others begin with it. False: it failed before. */
+/* view_end closes everything that is still open. view_page and the other writers call it first. It
+ * returns false if the view has failed. */
 bool view_end(struct view *view);
 
 #endif

@@ -4,11 +4,11 @@
 
 #include "sim/view/story.h"
 
-/* no_return_take takes the trace's line `noreturn`. False: no memory. */
+/* no_return_take handles the trace's line `noreturn`. It returns false if memory is exhausted. */
 bool no_return_take(struct view *view, const struct parts *parts, uint32_t line);
 
-/* no_return_tell adds the point, if the trace has one, to a finished story that may have `most`
- * sentences. */
+/* no_return_tell adds the point of no return, if the trace has one, to a finished story of at most
+ * `most` sentences. */
 void no_return_tell(struct story *story, uint32_t most);
 
 #endif

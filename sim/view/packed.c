@@ -1,5 +1,5 @@
-/* The trace's own lines, packed: blocks of whole lines, each LZ4 by itself, so that a page unpacks
- * what it shows. */
+/* The compressed text of the trace. Each block holds whole lines and is compressed separately with
+ * LZ4, so that a page decompresses only the part that it shows. */
 #include "sim/view/model.h"
 
 #include <lz4.h>
@@ -50,7 +50,7 @@ bool packed_add(struct packed *packed, uint32_t line, struct text text)
     if (packed->open_bytes == 0)
         packed->open_line = line;
     memcpy(packed->open + packed->open_bytes, text.at, text.size);
-    /* A state machine's own words may contain a newline, which would shift all later lines. */
+    /* Text from a state machine may contain a newline, which would shift all later lines. */
     char *const copy = packed->open + packed->open_bytes;
     for (char *at; (at = memchr(copy, '\n', text.size)) != NULL;)
         *at = ' ';

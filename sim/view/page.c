@@ -1,8 +1,8 @@
-/* The page: its template with the run in one block of data,
- *
- *     u32 size of the header, header (JSON), zeros up to a multiple of 8, columns, packed lines
- *
- * little-endian, as base64. The header says where each column stands. */
+/* Writes the page: its template, with the run in one base64 block of little-endian data:
+ * - the size of the header (u32)
+ * - the header (JSON), padded to a multiple of 8 bytes
+ * - the columns, whose offsets are in the header
+ * - the compressed lines */
 #include "sim/view/page.h"
 
 #include "common/json/json.h"
@@ -108,7 +108,7 @@ static size_t column_bytes(const struct view *view, const struct column *column)
     return ((size_t)table_of(view, column)->count * column->type + 7) / 8 * 8;
 }
 
-/* As little-endian numbers, whatever the machine has. */
+/* Writes a cell in little-endian order, regardless of the computer's byte order. */
 static void cell_put(uint8_t *out, const char *cell, enum column_type type)
 {
     uint64_t value = 0;
@@ -180,7 +180,7 @@ static void vocabulary_write(struct octo_json *header, const struct view *view)
     octo_json_close(&words);
 }
 
-/* "broken PROPERTY event=N: why", "undecided: why", "ok". */
+/* The verdict is "broken PROPERTY event=N: why", "undecided: why" or "ok". */
 static void verdict_write(struct octo_json *header, const struct view *view)
 {
     struct text text = {view->verdict, strlen(view->verdict)};
@@ -222,7 +222,8 @@ static void cited_opens_write(struct octo_json *header, const struct story *stor
                      to + span / 4);
 }
 
-/* Where the page opens: all of it, or the last second before the verdict. */
+/* Writes the time range that the page shows first: the whole run, or the last second before the
+ * verdict. */
 static void opens_write(struct octo_json *header, const struct view *view, bool whole)
 {
     const double end = view->lines.count == 0 ? 0 : view_line_at(view, view->lines.count - 1)->time;

@@ -1,18 +1,18 @@
-/* The page's template, as sim/view/embed.py puts it together, and what is written into it.
- * Private to sim/view/. */
+/* The page's template, as sim/view/embed.py assembles it, and the encoder for its data. Private to
+ * sim/view/. */
 #ifndef OCTO_SIM_VIEW_PAGE_H
 #define OCTO_SIM_VIEW_PAGE_H
 
 #include "sim/view/model.h"
 
-/* What stands before the data, and behind them. */
+/* The parts of the template before and after the data. */
 extern const char view_page_head[], view_page_tail[];
 extern const size_t view_page_head_bytes, view_page_tail_bytes;
 
-/* Bytes that are written as base64, in pieces of any size. */
+/* A base64 encoder that accepts its input in pieces of any size. */
 struct base64 {
     FILE *out;
-    size_t bytes; /* so far */
+    size_t bytes; /* input bytes so far */
     uint32_t kept_count;
     uint8_t kept[3];
 };

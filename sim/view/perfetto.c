@@ -1,17 +1,19 @@
-/* Chrome's trace events, for Perfetto and chrome://tracing: a process a node, with tracks for its
- * role, for what it sends and for what reaches it; messages are flows from the one to the other.
- * What lasts and may overlap (faults, clients' operations) are asynchronous events. */
+/* Writes Chrome's trace events, for Perfetto and chrome://tracing. Each node is a process, with
+ * tracks for its role, its sent messages and its received messages. Messages are flows between
+ * those tracks. Intervals that may overlap (faults and client operations) are asynchronous
+ * events. */
 #include "common/json/json.h"
 #include "sim/view/page.h"
 
 #include <stdlib.h>
 
-#define LONGEST_US 100.0 /* a message has no length: it gets one that can be clicked */
-#define CLIENTS    100u  /* their process */
+/* A message has no duration, so it gets one that is wide enough to click. */
+#define LONGEST_US 100.0
+#define CLIENTS    100u /* process ID of the clients */
 
 enum track { TRACK_ROLE = 1, TRACK_SENT = 2, TRACK_HEARD = 3 };
 
-/* Begins an event; what follows is up to the caller, and a closing brace. */
+/* Begins an event. The caller writes the remaining fields and the closing brace. */
 static void event(FILE *out, const char *phase, double time, uint32_t process, uint32_t track)
 {
     fprintf(out, ",\n{\"ph\":\"%s\",\"ts\":%.3f,\"pid\":%u,\"tid\":%u", phase, time, process,
@@ -127,13 +129,13 @@ static int by_time(const void *a, const void *b)
     return one->message < other->message ? -1 : one->message > other->message;
 }
 
-/* Slices of one track must not overlap in part: each ends before the next one begins. */
+/* Slices on one track must not partly overlap, so each ends before the next one begins. */
 static void ends_write(const struct view *view, struct end *ends, uint32_t count, bool sent,
                        FILE *out)
 {
     const struct message_row *const messages = view->messages.rows;
     double next[VIEW_NODES],
-        after[VIEW_NODES]; /* the next one's time, and that of those behind it */
+        after[VIEW_NODES]; /* for each node, the next two distinct times of its slices */
 
     for (uint32_t id = 0; id < VIEW_NODES; id++)
         next[id] = after[id] = 1e300;

@@ -1,14 +1,16 @@
-/* A trace as a file: what people save one as, and what is none. */
+/* Reads a trace from a file, and recognizes common kinds of file that are not plain traces. */
 #include "sim/view/model.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define HOPE_LINES 10000u /* so many lines without one of a trace are enough */
+#define HOPE_LINES                                                                 \
+    10000u /* The input is rejected if this many lines contain no line of a trace. \
+            */
 
 static const char no_trace[] = "it is no trace; octo-sim --trace writes one";
 
-/* What the first bytes say that it is instead; NULL: nothing. */
+/* Returns an error message if the first bytes show another kind of file, or else NULL. */
 static const char *foreign(const char *bytes, size_t size)
 {
     static const struct {
@@ -36,7 +38,7 @@ static const char *foreign(const char *bytes, size_t size)
     return memchr(bytes, '\0', size) == NULL ? NULL : no_trace;
 }
 
-/* A line without its end. NULL: it is taken. */
+/* Adds a line, given without its newline. Returns an error message, or NULL on success. */
 static const char *line_take(struct view *view, const char *line, size_t size)
 {
     size -= size > 0 && line[size - 1] == '\r';
@@ -45,7 +47,7 @@ static const char *line_take(struct view *view, const char *line, size_t size)
     return view->known || view->lines.count < HOPE_LINES ? NULL : no_trace;
 }
 
-/* All whole lines of the bytes; those of the last one that follow are moved to the front. */
+/* Adds all complete lines in the buffer, and moves the remaining partial line to the front. */
 static const char *lines_take(struct view *view, char *bytes, size_t *size)
 {
     const char *why = NULL, *at = bytes, *const end = bytes + *size;
@@ -61,7 +63,7 @@ static const char *lines_take(struct view *view, char *bytes, size_t *size)
 
 bool view_read(struct view *view, FILE *in, const char **why)
 {
-    static const char mark[] = "\xef\xbb\xbf"; /* of UTF-8, as some editors write it */
+    static const char mark[] = "\xef\xbb\xbf"; /* UTF-8 byte order mark, which some editors write */
     char *const bytes = malloc(BLOCK_BYTES);
     size_t kept = 0, got = 0;
     bool first = true;

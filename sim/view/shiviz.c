@@ -1,18 +1,18 @@
-/* A log for ShiViz: for each event the node, its vector clock, and the trace's words. ShiViz takes
- * the expression that reads it from the first line, and what separates runs from the second:
- * nothing. */
+/* Writes a log for ShiViz. Each event has its node, its vector clock and its text from the trace.
+ * ShiViz reads the parsing expression from the first line, and the delimiter between runs from the
+ * second, which is empty here. */
 #include "sim/view/model.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct clocks {
-    uint32_t now[VIEW_NODES][VIEW_NODES]; /* of each node: what it knows of each */
-    struct table sent;                    /* rows of VIEW_NODES: what it knew when it sent */
-    struct map by_line;                   /* of a sending: its row */
+    uint32_t now[VIEW_NODES][VIEW_NODES]; /* the vector clock of each node */
+    struct table sent;                    /* the sender's vector clock at each send */
+    struct map by_line;                   /* from the line of a send to its row in `sent` */
 };
 
-/* What a node does by itself is a lot, and no other hears of it: disks and timers are left out. */
+/* Disk and timer events are omitted: they are numerous, and local to one node. */
 static bool is_event(const struct line_row *line)
 {
     switch ((enum view_what)line->what) {
@@ -47,7 +47,8 @@ static bool is_event(const struct line_row *line)
     return false;
 }
 
-/* The node's clock goes on by one, and past what the message brought. False: no memory. */
+/* Merges a received message's clock into the node's clock, and increments that. Returns false if
+ * memory is exhausted. */
 static bool clocks_step(struct clocks *clocks, const struct line_row *line, uint32_t number)
 {
     uint32_t *const now = clocks->now[line->node];

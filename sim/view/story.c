@@ -1,4 +1,4 @@
-/* The story as a whole: which steps are told, in which order, and its text form. */
+/* Assembles the story: selects its steps, orders them, and writes its text form. */
 #include "sim/view/story.h"
 #include "sim/view/no_return.h"
 

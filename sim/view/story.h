@@ -122,7 +122,7 @@ struct step {
     uint8_t outcome;    /* of a message: enum fate. Of a reply: its status, in status_words */
     bool received;      /* a message arrives */
     bool leads;         /* the node is the leader after this event */
-    bool described;     /* the line ends with a state machine's own words */
+    bool described;     /* the line ends with text from the state machine */
 };
 
 /* Which steps to find. A member that is 0 matches everything, except for `kind` and `received`. */
@@ -145,7 +145,7 @@ enum topic {
     TOPIC_TIME = 1u << 5,
     TOPIC_MEMBERS = 1u << 6,
     TOPIC_SNAPSHOT = 1u << 7,
-    TOPIC_STALL = 1u << 8,    /* something did not happen, so that no single event is at fault */
+    TOPIC_STALL = 1u << 8,    /* something failed to happen, so no single event is at fault */
     TOPIC_CLIENTS = 1u << 9,  /* what a server told its clients */
     TOPIC_ADMIN = 1u << 10,   /* what a server told its operator */
     TOPIC_RESTORE = 1u << 11, /* the first node was restored from a snapshot in the first event */
@@ -169,7 +169,7 @@ struct subject {
         operations; /* These are the numbers of the servers' clients' operations, plus 1. */
     uint64_t client, command, request; /* 0 if the verdict names none */
     enum step_kind call; /* the kind of step in which a state machine failed, or STEP_NONE */
-    bool eventless;      /* something did not happen, so that the last event is not at fault */
+    bool eventless;      /* something failed to happen, so the last event is not at fault */
     bool at_event;       /* the verdict is about the last event */
 };
 
@@ -178,14 +178,14 @@ struct subject {
 #define DISTANCE_MAX   5u /* causes that are further from the violation are not followed */
 #define CAUSES_MAX     1024u
 #define SENTENCE_BYTES 400u
-#define STALL_US       1000000.0 /* the last part of a stall that is looked at, at least */
-#define REPEATS_MIN    3u        /* in a stall, so many equal steps are told as one */
+#define STALL_US       1000000.0 /* minimum length of the final part of a stall that is examined */
+#define REPEATS_MIN    3u        /* in a stall, this many equal steps are reported as one */
 
 struct cause {
     uint32_t line;
     uint32_t index; /* the entry that led the search here, or 0 */
     uint8_t distance;
-    bool told; /* false: the search only passes through this step */
+    bool told; /* false: the search passes through this step without reporting it */
     bool followed;
 };
 
@@ -211,7 +211,7 @@ struct story {
     struct step *steps; /* one for each line */
     uint32_t *order;    /* lines, sorted by kind and then by number */
     uint32_t starts[STEP_KINDS + 1];
-    bool slots_reused; /* members have replaced others, so that a slot is not a node's number */
+    bool slots_reused; /* members have been replaced, so a slot is not a node's number */
     char *block;       /* the unpacked block of the line that was read last */
     uint32_t block_number, block_bytes;
     uint32_t read_line, read_at; /* that line, and where it begins in the block */
@@ -230,8 +230,8 @@ struct story {
     uint32_t citation_count;
 };
 
-/* story_create works out the story of a view that has ended. It has no sentences if the run broke
- * nothing. NULL: no memory. The view must outlive the story. */
+/* story_create builds the story of a view that has ended. The story has no sentences if the run
+ * violated no property. It returns NULL if memory is exhausted. The view must outlive the story. */
 struct story *story_create(struct view *view);
 void story_destroy(struct story *story);
 
@@ -250,7 +250,8 @@ static inline bool story_about(const struct story *story, uint32_t topics)
     return (story->subject.topics & topics) != 0;
 }
 
-/* A number as a step keeps it. The top bit marks the id of an opened session, and is preserved. */
+/* Folds a number to the 32 bits that a step stores. The top bit marks the id of an opened session,
+ * and is preserved. */
 static inline uint32_t step_number(uint64_t value)
 {
     return (uint32_t)(value ^ value >> 32);
@@ -309,7 +310,7 @@ uint32_t story_read_asked(const struct story *story, uint32_t line);
 bool story_unusual(const struct story *story, uint32_t line);
 
 /* Whether a message is the last of its kind on its link, long before the end of a stall, although
- * another was due: it is an append request, or it never arrived. */
+ * another was due because it is an append request or never arrived. */
 bool story_falls_silent(const struct story *story, uint32_t line);
 
 enum durability {
@@ -321,8 +322,8 @@ enum durability {
     WRITE_SYNC_FAILED,
 };
 
-/* How far a write or a change of the directory had come at the node's next crash, or else at the
- * violation. *until is the crash, or story->end. */
+/* Returns the state of a write or a directory change at the node's next crash, or else at the
+ * violation. *until is the line of the crash, or story->end. */
 enum durability story_durability(const struct story *story, uint32_t line, uint32_t *until);
 
 /* The step that created the file which `line` writes, if that is not durable. Else VIEW_NONE. */
@@ -338,8 +339,8 @@ bool story_of_programs(struct story *story);
 /* story_add appends to a sentence of at most SENTENCE_BYTES. */
 __attribute__((format(printf, 2, 3))) void story_add(char *text, const char *format, ...);
 
-/* These tell the lines of one kind that follow each other from `line` on: the calls of an event,
- * and what a power loss left. story_file_calls returns the last of its lines. `with_call` adds the
+/* These describe consecutive lines of one kind, from `line` on: the file calls of an event, or the
+ * outcomes of a power loss. story_file_calls returns the last of its lines. `with_call` adds the
  * system call that was missing. */
 bool story_is_file_call(const struct parts *parts);
 uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
@@ -348,7 +349,7 @@ void story_file_outcomes(struct story *story, uint32_t line, bool with_call, cha
 
 /* ---- The search ------------------------------------------------------------------------------ */
 
-/* story_verdict_read fills story->subject. False: the run broke nothing. */
+/* story_verdict_read fills story->subject. It returns false if the run violated no property. */
 bool story_verdict_read(struct story *story);
 
 /* story_old_verdict_read completes the subject of a trace that has no line for it. */
@@ -363,7 +364,8 @@ void named_add(struct named *named, uint64_t value);
  */
 const char *story_verdict_summary(const char *why);
 
-/* story_roots adds the first causes, and sets story->operation. False: no memory. */
+/* story_roots adds the first causes, and sets story->operation. It returns false if memory is
+ * exhausted. */
 bool story_roots(struct story *story);
 
 /* story_tell adds a step to the search. It ignores VIEW_NONE. */

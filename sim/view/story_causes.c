@@ -1,10 +1,10 @@
-/* The search for causes. Each kind of step has a rule that names the earlier steps it depends on:
- * a commit depends on acknowledgements, an acknowledgement on an append, an append on a message.
- * Each dependency adds to the distance from the violation, and the nearest steps are told. */
+/* The search for causes. Each kind of step has a rule that names the earlier steps it depends on: a
+ * commit depends on acknowledgements, an acknowledgement on an append, an append on a message. Each
+ * dependency adds to the distance from the violation, and the story reports the nearest steps. */
 #include "sim/view/story.h"
 
 #define DISK_LOOKED_AT 48u /* the most recent disk operations of each kind */
-#define DISK_TOLD      3u  /* of those that are not durable */
+#define DISK_TOLD      3u  /* most non-durable operations that are reported */
 #define ATTEMPTS_TOLD  6u
 #define CHANGES_TOLD   3u
 
@@ -36,7 +36,7 @@ static void pass_through(struct story *story, uint32_t line, uint32_t distance, 
     add(story, (struct cause){.line = line, .index = index}, distance);
 }
 
-/* Tells the last match before `line`, and returns it. */
+/* Adds the last match before `line` to the story, and returns it. */
 static uint32_t tell_last(struct story *story, uint32_t line, struct query query, uint32_t distance)
 {
     const uint32_t found = story_before(story, line, query);
@@ -74,8 +74,8 @@ static uint32_t files_meant(const struct story *story)
     return 1u << FILE_VOTE | (story_about(story, TOPIC_ELECTION) ? 0 : log);
 }
 
-/* Tells the most recent operations that were not durable at `line`, and the last write to each
- * relevant file that was. */
+/* Adds the most recent operations that were not durable at `line`, and the last durable write to
+ * each relevant file. */
 static void disk_scan(struct story *story, struct query query, uint32_t line, uint32_t distance)
 {
     uint32_t files = files_meant(story);
@@ -105,8 +105,8 @@ void story_tell_disk(struct story *story, uint8_t node, uint32_t line, uint32_t 
     disk_scan(story, (struct query){STEP_DISK_NAME, .node = node}, line, distance);
 }
 
-/* Tells the membership that the node uses, the most recent changes in the cluster, and whether
- * the node's log holds their entries. */
+/* Adds the membership that the node uses, the most recent changes in the cluster, and whether the
+ * node's log holds their entries. */
 void story_tell_members(struct story *story, uint8_t node, uint32_t line, uint32_t distance)
 {
     const struct query changes = {.kind = STEP_MEMBERS};
@@ -162,7 +162,7 @@ struct effect {
     uint8_t node;
 };
 
-/* Tells the message whose arrival caused the step. */
+/* Adds the message whose arrival caused the step. */
 static void tell_arrival(struct story *story, const struct effect *effect, bool only_unusual)
 {
     const uint32_t trigger = story_trigger(story, effect->line);
@@ -293,7 +293,8 @@ static void of_commit(struct story *story, const struct effect *effect)
 {
     const uint32_t next = effect->distance + 1;
 
-    if (story_about(story, TOPIC_READ | TOPIC_STALL)) { /* that it was committed matters, not how */
+    /* only the commit matters, not its causes */
+    if (story_about(story, TOPIC_READ | TOPIC_STALL)) {
         if (effect->step->leads)
             tell_election(story, effect, next);
         return;
@@ -479,7 +480,8 @@ static struct cause *nearest(struct story *story)
     return best;
 }
 
-/* Whether the sentence of a step that is already told counts this step among its repeats. */
+/* Whether the sentence of a step that is already in the story counts this step among its
+ * repeats. */
 static bool is_repeat(const struct story *story, uint32_t line, const uint32_t *lines,
                       uint32_t count)
 {

@@ -1,9 +1,12 @@
-/* The story of a run of a user's engine. Its trace says nothing of a protocol, except in the notes
- * of the nodes. So each sentence tells one event: what the node got, and what it noted, replied and
- * sent. The messages that led to the violation come first, or in a stall the rounds that repeat.
- * The faults follow, and then the other events that had a request, a note or a reply: those of the
- * verdict's nodes first, and the latest first.
- */
+/* The story of a run of a user's engine.
+ *
+ * Its trace has no information about the protocol, except in the nodes' notes. Each sentence
+ * therefore describes one event: what the node received, and what it noted, replied and sent.
+ * Events are selected in this order:
+ * 1. The messages that led to the violation or, in a stall, the rounds that repeat.
+ * 2. The faults.
+ * 3. The other events that had a request, a note or a reply: those of the verdict's nodes first,
+ *    and the latest first. */
 #include "sim/view/story_engine.h"
 
 #include <stdarg.h>
@@ -219,7 +222,8 @@ void engine_sentence(struct story *story, uint32_t line, char *text)
 
 /* ---- The choice ------------------------------------------------------------------------------ */
 
-/* A clock has a line at every start, a stop has an event of its own, and so has each crash. */
+/* Ranks a fault's line. Redundant lines get no rank: a clock has a line at every start, and a stop
+ * and each crash have events of their own. */
 static enum rank fault_rank(struct parts parts)
 {
     const struct text name = text_word(&parts.detail);
@@ -245,7 +249,7 @@ static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
         const bool continues = losing;
         losing = story_is_file_outcome(parts);
         if (losing) {
-            ranks[line] = continues ? RANK_NONE : RANK_FAULT; /* One sentence tells them all. */
+            ranks[line] = continues ? RANK_NONE : RANK_FAULT; /* One sentence covers all. */
         } else if (story_is_file_call(&parts)) {
             if (ranks[event] == RANK_NONE && story_time(story, line) == story_time(story, event))
                 ranks[event] = RANK_NOTED;
@@ -268,8 +272,8 @@ static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
     }
 }
 
-/* Tells the latest lines of a rank and of a set of nodes, and returns how many. Those that are left
- * drop a rank. */
+/* Selects the latest lines of a rank and a set of nodes, and returns their number. The remaining
+ * ones drop to RANK_NOTED. */
 static uint32_t rank_tell(struct telling *telling, enum rank rank, uint32_t nodes, uint32_t most)
 {
     uint32_t count = 0;
@@ -283,7 +287,8 @@ static uint32_t rank_tell(struct telling *telling, enum rank rank, uint32_t node
     return count;
 }
 
-/* Tells an event, the one that sent its message, and so on. Returns how many of them were new. */
+/* Selects an event, the event that sent its message, and so on. Returns how many of them were
+ * new. */
 static uint32_t chain_tell(struct story *story, uint32_t line, uint32_t length, uint8_t *ranks)
 {
     uint32_t count = 0;
@@ -299,7 +304,7 @@ static uint32_t chain_tell(struct story *story, uint32_t line, uint32_t length, 
     return count;
 }
 
-/* What a node believes of its peers comes from their latest messages, even if it noted nothing. */
+/* A node's view of its peers comes from their latest messages, even if it noted nothing. */
 static uint32_t peers_tell(struct story *story, uint32_t last, uint8_t *ranks)
 {
     uint32_t count = 0, heard = 0;
@@ -328,7 +333,7 @@ static uint32_t last_event(const struct telling *telling, uint8_t node)
     return VIEW_NONE;
 }
 
-/* These two return the number of lines that they have told. */
+/* These two return the number of lines that they have selected. */
 static uint32_t stall_tell(struct telling *telling)
 {
     const uint8_t node = telling->story->subject.node;

@@ -1,4 +1,5 @@
-/* What the files that tell the story of a user's engine share. Private to sim/view/. */
+/* Declarations shared by the files that build the story of a user's engine. Private to
+ * sim/view/. */
 #ifndef OCTO_SIM_VIEW_STORY_ENGINE_H
 #define OCTO_SIM_VIEW_STORY_ENGINE_H
 
@@ -23,12 +24,12 @@ void engine_sentence(struct story *story, uint32_t line, char *text);
  */
 bool rounds_index(struct telling *telling);
 
-/* rounds_tell tells the last whole round of each kind that a node, or with 0 any node, keeps
- * starting after the faults. It returns the number of new lines, which is at most `most`. */
+/* rounds_tell adds the last complete round of each kind that a node (any node, if `node` is 0)
+ * keeps starting after the faults. It returns the number of new lines, which is at most `most`. */
 uint32_t rounds_tell(struct telling *telling, uint8_t node, uint32_t most);
 
 /* rounds_fold removes the ranks of earlier repetitions. rounds_count adds their number to the
- * sentences that stand for them. */
+ * sentences that represent them. */
 void rounds_fold(struct telling *telling);
 void rounds_count(struct telling *telling);
 

@@ -1,7 +1,7 @@
 /* Facts that follow from several lines of a trace. Both the search and the sentences use them. */
 #include "sim/view/story.h"
 
-#define HOPS_MAX    16u     /* from a follower's copy of an entry back to its leader */
+#define HOPS_MAX    16u     /* most hops from a follower's copy of an entry back to its leader */
 #define SLOW_FACTOR 4.0     /* a message that takes this many times the usual time is late */
 #define SLOW_US     20000.0 /* but only if it takes at least this long */
 

@@ -1,16 +1,16 @@
-/* The words for files in the story of a user's engine: what an event did to them, and what a power
- * loss left of their unsynced changes. */
+/* Describes files in the story of a user's engine: what an event did to them, and which of their
+ * unsynced changes survived a power loss. */
 #include "sim/view/story.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define PHRASE_BYTES 120u
-#define STEPS_MAX    6u /* A sentence has the last so many steps of an event. */
-#define ITEMS_MAX    2u /* It names so many of the changes that a power loss has harmed. */
+#define STEPS_MAX    6u /* most steps of an event in one sentence; the last ones are kept */
+#define ITEMS_MAX    2u /* most changes harmed by a power loss that a sentence names */
 #define ERROR        "error="
 
-/* This keeps the latest phrases. Equal ones in a row count as one. */
+/* The latest phrases. Consecutive equal ones count as one. */
 struct phrases {
     char last[STEPS_MAX][PHRASE_BYTES];
     uint32_t count;
@@ -49,7 +49,8 @@ static struct text files_of(struct text *rest)
     return files;
 }
 
-/* Writes "syncs db" for "sync db". Returns false if the operation changes nothing, and succeeds. */
+/* Writes "syncs db" for "sync db". Returns false for a successful operation that changes
+ * nothing. */
 static bool operation_phrase(struct parts parts, char phrase[PHRASE_BYTES])
 {
     static const char *const verbs[][3] = {
@@ -159,14 +160,15 @@ struct change {
     uint32_t line;
     size_t outcome;
     bool of_name;  /* A sync of its directory would have made it durable. */
-    bool implied;  /* Nothing has picked its outcome. */
+    bool implied;  /* No decision chose its outcome. */
     bool promised; /* An acknowledgement has followed it. */
     char phrase[PHRASE_BYTES];
-    char file[PHRASE_BYTES];   /* This is empty for a record. */
-    char before[PHRASE_BYTES]; /* This is the later step that needed it, or is empty. */
+    char file[PHRASE_BYTES];   /* empty for a record */
+    char before[PHRASE_BYTES]; /* the later step that depended on it, or empty */
 };
 
-/* Returns false if the line is no outcome. The trace has times in nanoseconds. */
+/* Returns false if the line is not the outcome of a power loss. The trace has times in
+ * nanoseconds. */
 static bool change_read(struct story *story, uint32_t line, struct change *change)
 {
     static const char *const nouns[][2] = {
@@ -217,14 +219,14 @@ static bool change_read(struct story *story, uint32_t line, struct change *chang
     return true;
 }
 
-/* What was acknowledged matters most. A lost name takes all data of its file with it. */
+/* Acknowledged changes matter most. A lost directory entry loses all the data of its file. */
 static uint32_t weight_of(const struct change *change)
 {
     return 1 + 4u * change->promised + 2u * (change->before[0] != '\0') + change->of_name;
 }
 
-/* A write in place that is torn has lacked no sync, unless something has relied on it.
- * Returns whether a sync was missing. */
+/* A torn in-place write does not indicate a missing sync, unless something relied on it. Returns
+ * whether a sync was missing. */
 static bool harm_add(char *text, const struct change *harm, const struct change *survivor)
 {
     const bool overtaken = survivor->line != VIEW_NONE && survivor->line > harm->line;
@@ -256,8 +258,8 @@ static void missing_call_add(char *text, const struct change *harm)
         story_add(text, " (missing: fsync of the working directory)");
 }
 
-/* After `min`, a power loss harms only the changes that the failure needs. Otherwise the likeliest
- * causes are told, and the rest is counted. */
+/* After `min`, a power loss harms only the changes that the failure needs. Otherwise this reports
+ * the most likely causes, and counts the rest. */
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text)
 {
     struct change change, harms[ITEMS_MAX], survivor = {.line = VIEW_NONE};

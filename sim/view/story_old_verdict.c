@@ -89,7 +89,8 @@ static enum step_kind call_of(const char *why)
 
 void story_old_verdict_read(struct subject *subject)
 {
-    /* The verdict of a stall ends with the state of every node, which accuses none of them. */
+    /* The verdict of a stall ends with the state of every node. That list does not blame any of
+     * them. */
     const char *const summary =
         (subject->topics & TOPIC_STALL) != 0 ? story_verdict_summary(subject->why) : NULL;
     const size_t size = summary == NULL ? strlen(subject->why) : (size_t)(summary - subject->why);

@@ -134,7 +134,7 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
              row->what != WHAT_OTHER && row->what != WHAT_OTHER_DONE))
             continue;
         const struct parts parts = story_read(telling->story, line);
-        if (story_is_file_outcome(parts)) { /* One sentence tells all of a power loss. */
+        if (story_is_file_outcome(parts)) { /* One sentence covers a whole power loss. */
             if (!small && !story_is_file_outcome(story_read(telling->story, line - 1))) {
                 tell(telling, line);
                 most--;

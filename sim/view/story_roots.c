@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define BYSTANDER    2u  /* the added distance of a node that the verdict does not name */
-#define COMMANDS_PER 12u /* so many commands of a state machine share one distance */
+#define COMMANDS_PER 12u /* number of commands that share one distance */
 #define RETRIES_TOLD 2u
 
 static bool is_named(const struct story *story, uint8_t node)
@@ -33,7 +33,7 @@ static uint32_t entry_named(const struct story *story, const struct step *step)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Whether a step of an event that the verdict names can be what the verdict means. */
+/* Whether the verdict can refer to this step of an event that it names. */
 static bool is_meant(const struct story *story, const struct step *step)
 {
     const enum step_kind kind = (enum step_kind)step->kind;
@@ -72,7 +72,8 @@ static uint32_t event_start(const struct story *story, uint64_t event)
     return first;
 }
 
-/* Tells one step of each kind in the event: the first that covers a named entry, or the last. */
+/* Adds one step of each kind in the event: the first that covers a named entry, or else the
+ * last. */
 static void event_add(struct story *story, uint64_t event)
 {
     uint32_t chosen[2 * STEP_KINDS];
@@ -109,8 +110,8 @@ static void entries_add(struct story *story, uint8_t node)
     }
 }
 
-/* The commands that made the node's state: those that it applied itself, and before them those
- * that it got in a snapshot. */
+/* Adds the commands that produced the node's state: those that it applied itself, and the earlier
+ * ones that it received in a snapshot. */
 static void commands_add(struct story *story, uint8_t node)
 {
     const struct named *const entries = &story->subject.entries;
@@ -128,7 +129,8 @@ static void commands_add(struct story *story, uint8_t node)
     }
 }
 
-/* Commands that the log holds twice are the usual cause of a wrong state. False: no memory. */
+/* Commands that the log holds twice are the usual cause of a wrong state. Returns false if memory
+ * is exhausted. */
 static bool retries_add(struct story *story)
 {
     uint32_t *const indexes = calloc(story->view->operations.count + 1, sizeof *indexes);
@@ -157,7 +159,7 @@ static void request_add(struct story *story)
 
     for (uint32_t told = 0; at != VIEW_NONE && told < VIEW_STORY_LINES; told++) {
         story_tell(story, at, 0, 0);
-        /* These messages have no lines of their own, but their faults have. */
+        /* These messages have no lines of their own, but their faults do. */
         const struct query faults = {STEP_MESSAGE_FAULT, story_node(story, at),
                                      .peer = story->steps[at].peer};
         const uint32_t near[] = {story_before(story, at, faults),
@@ -202,8 +204,8 @@ static uint32_t operation_at_fault(struct story *story)
     return VIEW_NONE;
 }
 
-/* The call in which a state machine failed, or VIEW_NONE. The failure ends the trace, so that this
- * is the last entry applied, the last read answered, or the first read that got no answer. */
+/* The call in which a state machine failed, or VIEW_NONE. The failure ends the trace, so this is
+ * the last entry applied, the last read answered, or the first read that got no answer. */
 static uint32_t call_at_fault(const struct story *story)
 {
     const uint32_t start = event_start(story, story->view->verdict_event);
@@ -225,7 +227,7 @@ static uint32_t call_at_fault(const struct story *story)
     return call;
 }
 
-/* False: no memory. */
+/* Returns false if memory is exhausted. */
 static bool operation_add(struct story *story)
 {
     if (story_about(story, TOPIC_MACHINE)) {
@@ -245,8 +247,8 @@ static bool operation_add(struct story *story)
 
 /* ---- Stalls ---------------------------------------------------------------------------------- */
 
-/* Tells the last message of each form on each link: those of the later half of the stall, and
- * older ones of the current term after which the sender fell silent. */
+/* Adds the last message of each form on each link: those of the later half of the stall, and older
+ * ones of the current term after which the sender fell silent. */
 static void traffic_add(struct story *story)
 {
     const double end = story_time(story, story->end);
@@ -260,7 +262,7 @@ static void traffic_add(struct story *story)
          line-- > 0 && (story_time(story, line) >= since || line > leader);) {
         const struct step *const step = &story->steps[line];
         const uint8_t node = story_node(story, line);
-        /* A message that is still in flight has no outcome to tell. */
+        /* A message that is still in flight has no outcome to report. */
         if (!step_is_message(step) || step->received || step->link == VIEW_NONE ||
             (told[step->form][node] >> step->peer & 1) != 0)
             continue;
@@ -277,8 +279,9 @@ struct waiter {
     uint32_t first, asks; /* since the client's last success */
 };
 
-/* Finds the first request of the client that has asked most often since its last success. Clients
- * that stopped asking may have crashed or given up. False: no memory. */
+/* Finds the first request of the client that has sent the most requests since its last success.
+ * Clients that stopped sending may have crashed or given up. Returns false if memory is
+ * exhausted. */
 static bool waiter_find(const struct story *story, uint32_t *first)
 {
     const uint32_t steps = story->starts[STEP_READ_REPLY + 1] - story->starts[STEP_REQUEST];
@@ -312,7 +315,7 @@ static bool waiter_find(const struct story *story, uint32_t *first)
     return good;
 }
 
-/* Tells since when a client waits, and the last thing that each node did for it. */
+/* Adds the start of a client's wait, and each node's last step for that client. */
 static bool waiter_add(struct story *story)
 {
     uint32_t first;
@@ -339,12 +342,12 @@ static bool waiter_add(struct story *story)
 
 /* ---- Context --------------------------------------------------------------------------------- */
 
-/* Faults act through what they prevent, so that no chain of messages leads back to them. The
- * search therefore also starts at the most recent steps of these kinds. */
+/* Faults act by preventing events, so no chain of messages leads back to them. The search therefore
+ * also starts at the most recent steps of these kinds. */
 static const struct context {
     enum step_kind kind;
     uint8_t count, distance;
-    uint32_t topics; /* the row counts only for these; 0: for all */
+    uint32_t topics; /* the row applies only to these topics; 0: to all */
 } contexts[] = {
     {STEP_HALT, 1, 1, 0},
     {STEP_CRASH, 4, 2, 0},
@@ -381,7 +384,7 @@ static const struct context {
     {STEP_COMMIT, 1, 5, TOPIC_STALL},
 };
 
-/* Tells the last `count` matches. Every second one is a little further away. */
+/* Adds the last `count` matches. The distance grows by one for every second match. */
 static void recent_add(struct story *story, struct query query, uint32_t count, uint32_t distance)
 {
     const uint32_t first_term =
@@ -407,7 +410,7 @@ static uint32_t last_of(const struct story *story, enum step_kind kind, uint8_t 
     return story_before(story, story->end, (struct query){kind, .node = node});
 }
 
-/* Tells `start` unless `finish` came after it. */
+/* Adds `start` unless `finish` came after it. */
 static void unfinished_add(struct story *story, uint32_t start, uint32_t finish, uint32_t distance)
 {
     if (story_later(start, finish) == start)
@@ -438,8 +441,8 @@ static void context_add(struct story *story, uint8_t node)
         unfinished_add(story, last_of(story, STEP_COMPACT, node), begun, base + 2);
 }
 
-/* Tells the last messages that were lost or damaged. Delays and duplicates are told where the
- * search meets them. */
+/* Adds the last messages that were lost or damaged. Delays and duplicates are added when the search
+ * reaches them. */
 static void losses_add(struct story *story)
 {
     const struct query faults = {.kind = STEP_MESSAGE_FAULT};

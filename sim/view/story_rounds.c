@@ -8,14 +8,14 @@
 #include <string.h>
 
 #define ROUND_LINES 10u   /* of one round */
-#define ROUND_REACH 4096u /* A round ends within so many lines of the trace. */
+#define ROUND_REACH 4096u /* A round ends within this many lines of the trace. */
 #define FOLDED_MIN  6u    /* outside a stall, fewer events of one shape are not folded */
 #define FOLDED_KEPT 3u
 
 struct shape {
     uint32_t count, first; /* of its events */
-    uint32_t kept;         /* so many of them are told, or may be; one in a stall stands for all */
-    bool counted;          /* a sentence has its count */
+    uint32_t kept; /* number of them that are or may be reported; in a stall, one represents all */
+    bool counted;  /* a sentence has its count */
 };
 
 static uint64_t shape_hash(const char *text)
@@ -127,7 +127,7 @@ uint32_t rounds_tell(struct telling *telling, uint8_t node, uint32_t most)
     return told;
 }
 
-/* Until a stall, the latest repetitions and the operations of clients may each be the cause. */
+/* Before a stall, the latest repetitions and the operations of clients may each be the cause. */
 static bool is_folded(const struct telling *telling, uint32_t line)
 {
     const enum view_what what = (enum view_what)view_line_at(telling->story->view, line)->what;

@@ -13,8 +13,8 @@ struct form {
     const char *text; /* {name} is a field of the line; {Name} is a phrase (story_words.h) */
 };
 
-/* In this table, `name` is looked up among the rows of one `what` column, which "=" starts. The
- * text of a message is a noun phrase. */
+/* A row whose name starts with "=" begins the section for one `what` column, and `name` is looked
+ * up within that section. The text of a message is a noun phrase. */
 /* clang-format off */
 static const struct form forms[] = {
     {"=message", NULL, STEP_NONE, NULL, NULL, ""},
@@ -382,7 +382,7 @@ static void line_take(struct story *story, uint32_t line, struct text text,
     if (!line_parse(text, &parts) || parts.untimed)
         return;
     const char *const bar = memmem(parts.detail.at, parts.detail.size, " | ", 3);
-    if (bar != NULL) /* a user's words are never taken for fields */
+    if (bar != NULL) /* a user's text is never parsed as fields */
         parts.detail.size = (size_t)(bar - parts.detail.at);
     uint64_t term = parts.term;
     (void)text_number(parts.detail, "term", &term);

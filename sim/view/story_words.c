@@ -1,11 +1,12 @@
-/* Sentences: a step's template is filled in. The phrases about clients and messages are here. */
+/* Builds a sentence by filling in a step's template. This file also has the phrases about clients
+ * and messages. */
 #include "sim/view/story_words.h"
 
-#define OWN_BYTES 200u /* of a state machine's own words */
+#define OWN_BYTES 200u /* limit on the text from a state machine */
 
 /* ---- Clients --------------------------------------------------------------------------------- */
 
-/* The words of a user's state machine, after the bar. */
+/* Writes the text from a user's state machine, which follows the " | ". */
 static void put_own(struct writer *out, uint32_t line)
 {
     const struct text detail = detail_of(out, line, 0);

@@ -1,4 +1,4 @@
-/* What the phrases of a story share. Private to the files story_words*.c.
+/* Helpers for the phrases of a story. Private to the files story_words*.c.
  *
  * The template of a step (story_steps.c) has placeholders: {name} is a field of the step's line,
  * and {Name} is a phrase. A phrase states only what the trace shows, and is empty where the trace

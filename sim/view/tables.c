@@ -1,4 +1,4 @@
-/* Tables that grow, words by number, and a map: what the model is kept in. */
+/* The model's containers: growable tables, interned words and a map. */
 #include "sim/view/model.h"
 
 #include <stdlib.h>

@@ -1,12 +1,10 @@
-/* A run to look at: reads its trace (docs/formats.md), works out who sent what to whom and what
- * became of it, and writes that as one HTML page, or for other programs that draw.
+/* A view of a run. It reads the trace (docs/formats.md), reconstructs the messages and their
+ * outcomes, and writes the result as one HTML page or in the formats of other viewers.
  *
- *     view = view_create(); view_line(view, ...) ...; view_page(view, &about, out);
- * view_destroy(view);
+ * Call view_create, then view_line for each line, then view_page, and finally view_destroy.
  *
- * A layer of its own below sim/: it knows the trace's text and nothing else. It keeps some 60 bytes
- * a line, for VIEW_LINES_MAX lines at most.
- */
+ * This is a separate layer below sim/, which depends only on the text of the trace. It keeps about
+ * 60 bytes per line, for at most VIEW_LINES_MAX lines. */
 #ifndef OCTO_SIM_VIEW_VIEW_H
 #define OCTO_SIM_VIEW_VIEW_H
 
@@ -20,41 +18,44 @@
 struct view;
 
 struct view *view_create(void);       /* NULL: no memory */
-void view_destroy(struct view *view); /* NULL is fine */
+void view_destroy(struct view *view); /* accepts NULL */
 
-/* view_line takes one line, without its end. What is no line of a trace is kept as text. False:
- * there is no memory, or there are too many lines; so it is for all lines that follow, and
- * view_page tells it again. */
+/* view_line adds one line, given without its newline. A line that is not part of a trace is kept as
+ * text. It returns false if memory is exhausted or there are too many lines. All later calls then
+ * fail too, and so does view_page. */
 bool view_line(struct view *view, const char *text, size_t size);
 
-/* view_read takes all lines of a file. False: *why says what is wrong (a constant). */
+/* view_read adds all lines of a file. On failure it returns false, and sets *why to a static
+ * message. */
 bool view_read(struct view *view, FILE *in, const char **why) __attribute__((warn_unused_result));
 
-/* An operation of a recorded history (octo-check): a page may show those instead of a run. */
+/* An operation of a recorded history (octo-check). A page may show a history instead of a run. */
 struct view_operation {
     uint64_t client;
-    double asked, answered; /* any clock; answered below asked: never */
+    double asked, answered; /* on any clock; answered < asked means no answer */
     bool read;
-    uint32_t place; /* in the longest order that explains its answers; UINT32_MAX: in none */
+    /* position in the longest order that explains the answers; UINT32_MAX: not in it */
+    uint32_t place;
     const char *text;
 };
 
-/* view_operation takes one; they come sorted by when they were asked. view_judge says what the
- * history came to: result ("ok", "broken", "undecided"), the property if it is broken, why, and
- * which operation, from 0, cannot be placed (UINT32_MAX: none). False: no memory. */
+/* view_operation adds one operation. Operations must be added in the order of `asked`. view_judge
+ * sets the history's verdict: the result ("ok", "broken", "undecided"), the property if it is
+ * broken, the reason, and the index, from 0, of the operation that cannot be placed (UINT32_MAX:
+ * none). Both return false if memory is exhausted. */
 bool view_operation(struct view *view, const struct view_operation *operation);
 bool view_judge(struct view *view, const char *result, const char *property, const char *why,
                 uint32_t blocked);
 
-/* What the trace does not say. */
+/* Information that is not in the trace. */
 struct view_about {
     const char *title;
-    bool whole; /* the page opens with all of the run in sight, not with its last second */
+    bool whole; /* the page initially shows the whole run, not just its last second */
 };
 
-/* view_page writes the page, view_perfetto Chrome's trace events, view_shiviz a log for ShiViz.
- * After one of them the view takes no more lines. False: no memory, or out does not take it
- * (errno). */
+/* view_page writes the page, view_perfetto Chrome's trace events, and view_shiviz a log for ShiViz.
+ * After any of them, the view accepts no more lines. They return false if memory is exhausted or
+ * writing fails (see errno). */
 bool view_page(struct view *view, const struct view_about *about, FILE *out)
     __attribute__((warn_unused_result));
 bool view_perfetto(struct view *view, FILE *out) __attribute__((warn_unused_result));
@@ -62,11 +63,11 @@ bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result
 
 #define VIEW_STORY_LINES 40u
 
-/* view_story writes why the run broke a property: the events that led to the violation, one
+/* view_story writes why the run violated a property: the events that led to the violation, one
  * sentence each, and then the verdict, in at most VIEW_STORY_LINES lines. The page shows the same
- * events. `why` replaces the verdict's text, which a trace may have cut off; NULL keeps it. For a
- * run that broke nothing, view_story writes one line that says so. Afterwards the view takes no
- * more lines. False: no memory, or writing failed (errno). */
+ * events. `why` replaces the verdict's text, which a trace may have truncated; NULL keeps it. For a
+ * run that violated nothing, view_story writes one line that says so. Afterwards the view accepts
+ * no more lines. It returns false if memory is exhausted or writing fails (see errno). */
 bool view_story(struct view *view, const char *why, FILE *out) __attribute__((warn_unused_result));
 
 #endif

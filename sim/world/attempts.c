@@ -1,9 +1,9 @@
-/* How often a key was asked before: an extendible hash table of 64-bit fingerprints.
+/* Counts how often each key has occurred, in an extendible hash table of 64-bit fingerprints.
  *
- * A page holds up to PAGE_FULL words, each the upper 40 bits of a fingerprint and a count. A full
- * page is split by one more bit of the fingerprint, so that the table grows by a page at a time,
- * nothing large is ever cleared or moved. Two keys of one fingerprint share a count; that is rare,
- * harmless, and the same in every run. */
+ * A page holds up to PAGE_FULL words. Each word has the upper 40 bits of a fingerprint, and a
+ * count. A full page is split by one more bit of the fingerprint, so the table grows by a page at a
+ * time, and no large region is ever cleared or moved. Two keys with the same fingerprint share a
+ * count. That is rare, harmless, and the same in every run. */
 #include "sim/world/world.h"
 
 #define PAGE_WORDS      512u
@@ -17,14 +17,14 @@
 #define RECENT_BITS 7u
 
 struct attempts_page {
-    uint32_t depth; /* bits of the fingerprint that all in this page share */
+    uint32_t depth; /* number of fingerprint bits that all words in this page share */
     uint32_t used;
     uint64_t words[PAGE_WORDS]; /* tag << COUNT_BITS | count; 0 is free (counts begin at 1) */
 };
 
-/* A key that was asked of late, and its word. */
+/* A recently used key, and its word. */
 struct attempts_recent {
-    uint64_t who; /* 0: a free place; a key has a purpose */
+    uint64_t who; /* 0: free (a real key has a nonzero purpose) */
     uint64_t identity[2];
     uint64_t *word;
 };
@@ -33,7 +33,7 @@ struct octo_attempts {
     struct octo_arena *arena;
     struct attempts_page **pages; /* by the lowest `depth` bits of the fingerprint */
     uint32_t depth;
-    struct attempts_recent recent[1u << RECENT_BITS]; /* forgotten when words move */
+    struct attempts_recent recent[1u << RECENT_BITS]; /* cleared when words move */
 };
 
 static struct attempts_page *page_create(struct octo_arena *arena, uint32_t depth)
@@ -65,8 +65,9 @@ struct octo_attempts *attempts_create(struct octo_arena *arena, uint64_t keys)
     return attempts;
 }
 
-/* The word of a tag, or the free one where it would go. The page is never full. A tag holds all
- * bits that place a word: which page (the lowest DEPTH_MAX) and where in it. */
+/* Returns the word of a tag, or the free word where it would go. The page is never completely full.
+ * A tag holds all bits that locate a word: its page (the lowest DEPTH_MAX bits) and its position in
+ * the page. */
 static uint64_t *page_find(struct attempts_page *page, uint64_t tag)
 {
     uint32_t at = (uint32_t)(tag >> DEPTH_MAX) % PAGE_WORDS;
@@ -123,7 +124,7 @@ static inline uint64_t who_of(const struct octo_key *key)
            (uint64_t)key->target << 24 | (uint64_t)key->incarnation << 32;
 }
 
-/* The word of a key; a new one has the count 0, and must be counted at once. */
+/* Returns the word of a key. A new word has the count 0, and must be incremented at once. */
 static inline uint64_t *word_of(struct octo_attempts *attempts, const struct octo_key *key)
 {
     const uint64_t half = octo_fold(who_of(key) ^ OCTO_FOLD_A, key->identity[0] ^ OCTO_FOLD_B);

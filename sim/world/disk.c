@@ -13,7 +13,7 @@ static uint64_t file_word(struct octo_file file)
     return (uint64_t)file.kind << 32 | file.number;
 }
 
-/* Whether the operation stalls whose latency these bits draw. */
+/* Whether the operation stalls, given the random bits of its latency. */
 static inline bool stalls(const struct octo_world *world, octo_node_id id, uint64_t bits)
 {
     const uint32_t ppm = world->swarm.disk_stall_ppm;
@@ -27,7 +27,8 @@ static inline octo_time_ns takes_of(const struct octo_world *world, uint64_t bit
     return world->swarm.disk_latency_ns + octo_range(bits, world->swarm.disk_jitter_ns + 1);
 }
 
-/* The latency of an operation that would take `latency` on a disk that is not slow. */
+/* Returns the actual latency of an operation that would take `latency` on a disk that is not
+ * slow. */
 static inline uint64_t latency_of(const struct octo_world *world, octo_node_id id, uint64_t bits,
                                   octo_time_ns latency)
 {
@@ -55,7 +56,7 @@ static uint64_t answer_latency(struct octo_world *world, octo_node_id id, uint64
     return latency_of(world, id, bits, latency);
 }
 
-/* One of `answers` errors. */
+/* Records the fault, and returns one of the errors 1 .. `answers`. */
 static uint64_t answer_error(struct octo_world *world, octo_node_id id, uint64_t bits,
                              uint64_t answers, enum octo_fault fault,
                              const struct octo_disk_question *question)
@@ -65,11 +66,11 @@ static uint64_t answer_error(struct octo_world *world, octo_node_id id, uint64_t
                         : 1 + world_value(world, VALUE_HOW, octo_range(octo_mix(bits), answers));
 }
 
-/* In the order of the words of `how=` in a plan. */
+/* The order matches the values of `how=` in a plan. */
 enum sector_outcome { SECTOR_LOST, SECTOR_KEPT, SECTOR_TORN, SECTOR_GARBAGE };
 
-/* An unsynced sector at a power loss: half are lost, a quarter torn, an eighth garbage, the rest
- * kept. */
+/* Draws the outcome for an unsynced sector at a power loss: half are lost, a quarter are torn, an
+ * eighth become garbage, and the rest are kept. */
 static enum sector_outcome sector_draw(const struct octo_world *world, uint64_t bits)
 {
     const bool *const on = world->swarm.on;
@@ -162,7 +163,7 @@ static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t
     return 0;
 }
 
-/* Every operation fails, and nothing of it is left. */
+/* On a dead disk, every operation fails and has no effect. */
 static bool dead(const struct octo_world *world, octo_node_id id)
 {
     return permanent_fault_on(world, id, OCTO_FAULT_DISK_DEAD) ||
@@ -182,7 +183,7 @@ static struct octo_key question_key(const struct octo_world *world, octo_node_id
     };
 }
 
-/* What occurred, and how. */
+/* Records a fault that has been decided, and returns its variant. */
 static uint64_t answer_faulted(struct octo_world *world, octo_node_id id, uint64_t bits,
                                const struct octo_disk_question *question)
 {
@@ -197,7 +198,8 @@ static uint64_t answer_faulted(struct octo_world *world, octo_node_id id, uint64
     return answer_lie(world, id, bits, question);
 }
 
-/* A fault that occurs with a rate: most questions, and nearly always the answer is no. */
+/* Decides a fault that has a rate. Most queries are of this kind, and nearly always no fault
+ * occurs. */
 static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
                             const struct octo_disk_question *question)
 {
@@ -208,7 +210,7 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
         return 1;
     const uint32_t ppm = world->swarm.disk_ppm[kind];
     if (ppm == 0 || world_faults_off(world) || schedule_disk_spared(world, id))
-        return 0; /* before a key is made */
+        return 0; /* avoids building a key */
     const struct octo_key key = question_key(world, id, question);
     uint64_t bits;
     const bool due =
@@ -251,7 +253,7 @@ __attribute__((noinline)) static uint64_t disk_ask(void *context,
     return disk_answer(host->world, host->id, question);
 }
 
-/* Whether the seed has any of these kinds strike the operation. */
+/* Whether the seed injects any of these kinds of fault into the operation. */
 static inline bool any_fault_occurs(const struct octo_swarm *swarm,
                                     const struct octo_key_stem *stem, uint32_t kinds)
 {
@@ -264,7 +266,8 @@ static inline bool any_fault_occurs(const struct octo_swarm *swarm,
     return false;
 }
 
-/* The answers of disk_ask, where the seed decides and no fault is to be recorded. */
+/* The fast path of disk_ask, for the case that the seed decides and no fault occurs. It returns the
+ * latency, or 0 if the slow path is needed. */
 __attribute__((always_inline)) static inline uint64_t disk_usual(
     void *context, const struct octo_disk_question *latency, uint32_t kinds)
 {
@@ -362,7 +365,7 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
     const octo_node_id id = item->subject;
     struct octo_host_node *const host = &world->hosts[id];
     if (!host->up || item->token >> 32 != host->incarnation)
-        return; /* the process that asked is gone, and the operation with it */
+        return; /* the operation ended with the process that submitted it */
     if (permanent_fault_on(world, id, OCTO_FAULT_DISK_HUNG) ||
         steps_affect(world, id, OCTO_SIM_HANG)) {
         harms_add(world, id, HARM_DISK_SLOW, world->now + HUNG_NS);

@@ -20,14 +20,14 @@ struct octo_host_node;
 struct octo_quorums;
 struct text_line;
 
-/* This says why a cluster does not come to rest. */
+/* The reason why a cluster does not come to rest. */
 struct stall_cause {
     octo_time_ns since;        /* Only what happened after this time counts. */
     char text[OCTO_WHY_BYTES]; /* This is a report (oracle/verdict/verdict.h), or empty. */
     bool suffices;             /* It explains every symptom, so the signature has none. */
 };
 
-/* These are the kinds of event that can fill a run. */
+/* The kinds of event that can dominate an endless run. */
 enum stall_load {
     STALL_OTHER,
     STALL_TIMERS,
@@ -39,8 +39,8 @@ enum stall_load {
 
 /* In all of these tables, a member may be NULL only if a comment calls it optional. */
 
-/* The engine keeps the verdict, and judges its nodes when the world asks. A function that returns
- * bool returns false after it has recorded a violation. */
+/* The engine keeps the verdict, and checks its nodes at the world's request. A function that
+ * returns bool returns false after it has recorded a violation. */
 struct octo_engine_checks {
     const struct octo_verdict *(*verdict)(const struct octo_world *world);
     /* violated and undecided record what the world has found. The first violation counts. Its
@@ -55,7 +55,7 @@ struct octo_engine_checks {
 
     /* check_coverage judges whether a run that has ended did enough to prove something. */
     bool (*check_coverage)(struct octo_world *world);
-    /* marks returns how often each coverage probe was reached. */
+    /* probes returns how often each coverage probe was reached. */
     void (*probes)(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT]);
     /* result fills in the members of *result that only this engine knows, such as own_probes. */
     void (*result)(const struct octo_world *world, struct octo_sim_result *result);
@@ -65,21 +65,21 @@ struct octo_engine_checks {
     void (*explain)(struct octo_world *world, struct stall_cause *cause);
 
     /* healing_began reports that faults have stopped, and that the cluster has to come to rest. The
-     * time for that starts again whenever `progress` returns a higher value than before, so that
-     * value must be bounded. grace_ns extends the time. */
+     * time limit for that restarts whenever `progress` returns a higher value than before, so that
+     * value must be bounded. grace_ns extends the limit. */
     void (*healing_began)(struct octo_world *world);
     uint64_t (*progress)(struct octo_world *world);
     octo_time_ns (*grace_ns)(const struct octo_world *world);
 
-    /* strict is called at each look once the healing phase has ended well, until it returns true.
-     * The cluster must then be at rest. */
+    /* After a successful healing phase, strict is called at each periodic check until it returns
+     * true. The cluster must then be at rest. */
     bool (*strict)(struct octo_world *world);
 
     /* Without the next four, availability is not checked and runs have no permanent-fault phase.
      * survey fills a zeroed *quorums, and reports the faults that only the engine sees to
-     * sim/faults/availability.h. answer_bound returns how long a client may wait beside a sound
-     * majority, and check_waited judges such a wait. permanent_phase_began reports that the nodes
-     * in the set `broken` are about to fail permanently. */
+     * sim/faults/availability.h. answer_bound returns how long a client may wait while a sound
+     * majority exists, and check_waited judges such a wait. permanent_phase_began reports that the
+     * nodes in the set `broken` are about to fail permanently. */
     void (*survey)(struct octo_world *world, struct octo_quorums *quorums);
     octo_time_ns (*answer_bound)(const struct octo_world *world);
     bool (*check_waited)(struct octo_world *world, octo_time_ns waited);
@@ -90,7 +90,7 @@ struct octo_engine_checks {
 struct octo_engine_storage {
     /* durable reports that a range of a file has become durable. The context is the host. */
     void (*durable)(void *host, struct octo_file file, uint64_t offset, uint64_t length);
-    /* released reports that a process has let go of its disk, and that the outcome for its unsynced
+    /* released reports that a process has released its disk, and that the outcome for its unsynced
      * data is settled. lost reports that a disk is about to be wiped or swapped. */
     void (*released)(struct octo_world *world, octo_node_id id, bool power_loss);
     void (*lost)(struct octo_world *world, octo_node_id id);
@@ -104,13 +104,14 @@ struct octo_engine_storage {
     void (*rot_inject)(struct octo_world *world, const struct octo_plan_line *line);
     /* erase_log destroys the log of a node that is down and has just been allowed to lose data. */
     void (*erase_log)(struct octo_world *world, octo_node_id id);
-    /* sector_used returns how many bytes of a sector matter in this file. Tears fall there. */
+    /* sector_used returns how many bytes of a sector matter in this file. A torn write is torn
+     * within those bytes. */
     uint32_t (*sector_used)(struct octo_file file);
     /* has_data says whether a ready node has stored anything that could be corrupted. */
     bool (*has_data)(const struct octo_world *world, octo_node_id id);
 };
 
-/* These supply the engine's words for the trace. Every member is optional. */
+/* These supply the engine's text for the trace. Every member is optional. */
 struct octo_engine_text {
     /* label adds the seven columns that show the state of a node, or returns false. */
     bool (*label)(const struct octo_world *world, octo_node_id id, struct text_line *line);
@@ -125,7 +126,7 @@ struct world_engine {
 
     /* bytes returns the memory that the engine needs in addition to the world's own. */
     size_t (*bytes)(const struct octo_sim_options *options);
-    /* configure sets world->engine_state and fills world->drawing. */
+    /* configure sets world->engine_state and fills world->swarm. */
     bool (*configure)(struct octo_world *world);
     /* create runs when the hosts and their disks exist. It creates the checks and the clients, and
      * queues the engine's first items. The world starts every node at time 0. */
@@ -158,7 +159,7 @@ struct world_engine {
     void (*receive)(struct octo_host_node *host, octo_node_id from, uint8_t channel,
                     const uint8_t *bytes, uint32_t size);
     /* link_changed is optional. It reports that a directed link was cut or restored; endpoint 0
-     * stands for the clients. It may queue items, but must not run a node. */
+     * represents the clients. It may queue items, but must not run a node. */
     void (*link_changed)(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
     /* item handles a queue item of a kind that the world does not define. The world holds back the
      * timers, disk completions and datagrams of a paused node. For its own items the engine does

@@ -13,7 +13,7 @@
 #include "sim/world/vacuous.h"
 
 #define LOOK_NS              (20 * OCTO_MS)
-#define WINDOWS_MAX          120u /* every kind is forced within some 20, if it is possible at all */
+#define WINDOWS_MAX          120u /* any possible kind is forced within about 20 windows */
 /* A scenario may require several procedures in a row, and faults delay each of them. */
 #define REQUIRED_WINDOWS_MAX (4 * WINDOWS_MAX)
 
@@ -56,16 +56,16 @@ static bool liveness_judged(const struct octo_world *world)
            (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
 }
 
-/* The cluster did not come to rest, and liveness is no matter here: what clients were told and what
- * the disks hold is judged all the same, but for damage that knows no budget. */
+/* The cluster did not come to rest, but this run does not check liveness. The clients' results and
+ * the disks' contents are still checked, unless the run has no fault budget. */
 static void judge_restless(struct octo_world *world)
 {
     if ((world->options.unbounded || end_judged(world, false)) && !plan_calm(world))
         (void)vacuous_judge_asked(world);
 }
 
-/* An election takes two rounds of messages and some writes within the time-out. Where there is no
- * time for them, that is why the cluster does not come to rest. */
+/* An election needs two rounds of messages and some writes within the timeout. If they do not fit,
+ * that explains why the cluster does not come to rest. */
 const char *finish_too_slow(const struct octo_world *world)
 {
     const struct octo_swarm *swarm = &world->swarm;
@@ -106,8 +106,8 @@ void finish_endless(struct octo_world *world)
                "operations, or a longer 'timeout', need less");
 }
 
-/* Returns when a node that is behind last made progress. It may take as long as it needs to catch
- * up, provided that it keeps getting nearer. */
+/* Returns when a lagging node last made progress. It may take as long as it needs to catch up,
+ * provided that it keeps making progress. */
 static octo_time_ns caught_up_at(struct octo_world *world)
 {
     const struct octo_engine_checks *checks = world->engine->checks;
@@ -139,9 +139,8 @@ static octo_time_ns grace_ns(const struct octo_world *world)
     return world->engine->checks->grace_ns != NULL ? world->engine->checks->grace_ns(world) : 0;
 }
 
-/* Whether the cluster has come to rest, now that no fault affects it. What takes too long ends the
- * run.
- */
+/* Returns whether the cluster has come to rest, now that faults have stopped. If that takes too
+ * long, it ends the run. */
 static bool comes_to_rest(struct octo_world *world, octo_time_ns faults_off_since)
 {
     const octo_time_ns progress = octo_max_u64(clients_progress(world), caught_up_at(world));
@@ -212,9 +211,9 @@ static void look_fault_free(struct octo_world *world)
         world->over = true;
 }
 
-/* A kind that still has not occurred is waited for, but not for ever; likewise what a scenario
- * requires. The wait begins after the fault-free interval, which lasts as long as the operator's
- * procedures do. */
+/* Returns true if the faults may end. The run waits a limited time for kinds that have not
+ * occurred, and for the scenario's requirements. That wait begins after the fault-free interval,
+ * which lasts as long as the operator's procedures do. */
 static bool faults_over(const struct octo_world *world)
 {
     const octo_time_ns end = world->swarm.faults_end_ns;
@@ -227,7 +226,7 @@ static bool faults_over(const struct octo_world *world)
         return false;
     if (world->now >= world->swarm.faults_to_ns)
         return true;
-    if (!schedule_cycles_over(world)) /* half of what a run may take is for its end */
+    if (!schedule_cycles_over(world)) /* half of the run's items are reserved for its end */
         return world->items > world->items_max / 2;
     if (world->now >= waits_from + WINDOWS_MAX * world->swarm.window_ns)
         return world->now >= waits_from + REQUIRED_WINDOWS_MAX * world->swarm.window_ns ||
@@ -235,7 +234,7 @@ static bool faults_over(const struct octo_world *world)
                !vacuous_required_missing(world);
     if (schedule_missing(world) != OCTO_FAULT_COUNT)
         return false;
-    if (world->permanent.drawn) /* What is missing may come in the permanent-fault phase. */
+    if (world->permanent.drawn) /* Missing requirements may be met in the permanent-fault phase. */
         return true;
     return !vacuous_required_missing(world) &&
            (world->engine->unmet == NULL || world->engine->unmet(world) == NULL);
@@ -272,7 +271,7 @@ static void look_loud(struct octo_world *world)
         permanent_begin(world);
 }
 
-/* Only the check of availability needs to look often. */
+/* Returns the interval of the periodic check. Only the availability check needs a short one. */
 static octo_time_ns look_ns(const struct octo_world *world)
 {
     return world->engine->checks->survey != NULL || world->swarm.election_ns == 0

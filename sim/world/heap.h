@@ -18,7 +18,7 @@
 enum heap_state { HEAP_LIVE = 0xa110, HEAP_FREED = 0xf4ee };
 
 struct heap_block {
-    struct heap_block *next; /* This links the blocks of a heap, or the free ones of a class. */
+    struct heap_block *next; /* next block of the heap, or of the size class's free list */
     union {
         struct heap_block *previous; /* while it is live */
         uint64_t freed_at;           /* the store's freed_bytes when it was freed */
@@ -27,8 +27,8 @@ struct heap_block {
     uint32_t event;   /* It was allocated or freed in this event. */
     uint16_t padding; /* This many bytes of the capacity precede the struct. */
     uint8_t size_class, node;
-    uint16_t site;  /* The engine gives this its meaning. */
-    uint16_t state; /* This is an enum heap_state, with a hash of the members from `size` on. */
+    uint16_t site;  /* defined by the engine */
+    uint16_t state; /* enum heap_state, XORed with a hash of the members from `size` on */
 };
 _Static_assert(sizeof(struct heap_block) == 32, "the caller's bytes are aligned to 32");
 
@@ -38,7 +38,7 @@ struct heap_store {
     uint8_t fresh_byte;
     uint32_t pattern_bytes; /* A pattern covers at most this much of a block. */
     uint64_t freed_bytes;
-    struct heap_block *oldest[HEAP_CLASSES], *newest[HEAP_CLASSES]; /* These are free. */
+    struct heap_block *oldest[HEAP_CLASSES], *newest[HEAP_CLASSES]; /* the free lists */
 };
 
 /* These are the live blocks of one process. A zeroed struct is empty. */
@@ -59,8 +59,8 @@ struct heap_block *heap_block_take(struct heap_store *store, struct heap_blocks 
                                    struct heap_request request, struct heap_block **damaged);
 void heap_block_give(struct heap_store *store, struct heap_blocks *heap, struct heap_block *block);
 
-/* A damaged header is in no state, and nothing in it may be believed. heap_block_is_overrun needs a
- * live block. */
+/* A damaged header matches neither state, and none of its fields can be trusted.
+ * heap_block_is_overrun needs a live block. */
 bool heap_block_is(const struct heap_block *block, enum heap_state state);
 bool heap_block_is_overrun(const struct heap_block *block);
 

@@ -3,14 +3,14 @@
 #include "sim/plan/key_words.h"
 #include "sim/world/socket.h"
 
-#define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or runs back below it */
+#define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or falls below it */
 #define PPM            1000000
 
-#define STEPS_PPM 60000u /* of a window: somebody sets the node's wall clock */
+#define STEPS_PPM 60000u /* probability per window that a node's wall clock steps */
 
 #define PENDING_MAX 128u /* disk operations of one node in flight */
 
-/* For whoever has changed how fast the clock goes. */
+/* Must be called after every change of the clock's drift. */
 static void rate_follow(struct octo_host_node *host)
 {
     host->clock_rate = (uint64_t)(PPM + host->clock_drift_ppm + host->clock_away_ppm);
@@ -33,8 +33,8 @@ bool host_create(struct octo_world *world, octo_node_id id)
 
 /* ---- Clocks ---------------------------------------------------------------------------------- */
 
-/* What a clock that gains or loses ppm has gained in so much time: exact, and rounded down. In two
- * parts if the product is too large for one. */
+/* Returns the time that a clock with a drift of `ppm` gains in `passed`, exactly and rounded down.
+ * If the product would overflow, it is computed in two parts. */
 static octo_time_ns gained(octo_time_ns passed, int64_t ppm)
 {
     int64_t product;
@@ -48,8 +48,8 @@ static octo_time_ns gained(octo_time_ns passed, int64_t ppm)
     return (octo_time_ns)(whole + part_down);
 }
 
-/* A node's clock begins with an offset and gains or loses drift_ppm since the world began, so that
- * it never goes back while the drift stays. */
+/* A node's clock has an initial offset, and drifts by drift_ppm from the start of the world. It
+ * never goes back while the drift stays the same. */
 static inline octo_time_ns clock_now(const struct octo_world *world,
                                      const struct octo_host_node *host)
 {
@@ -81,8 +81,8 @@ void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm)
     rate_follow(host);
 }
 
-/* A wall clock shows what the node's own does, and is set now and then, forwards or back. Bits in
- * the middle of their range say that it is not. */
+/* The wall clock follows the node's monotonic clock, and occasionally steps forwards or backwards.
+ * Random bits in the middle of their range mean no step. */
 __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_node_id id)
 {
     struct octo_host_node *const host = &world->hosts[id];
@@ -127,7 +127,7 @@ octo_time_ns host_wall(struct octo_world *world, const struct octo_host_node *ho
     return WALL_START_NS + clock + (uint64_t)host->clock_steps_ns;
 }
 
-/* value / clock_rate, without a division: there is one every step. */
+/* Computes value / clock_rate without a division, because it is needed in every step. */
 static uint64_t rate_divide(const struct octo_host_node *host, uint64_t value)
 {
     const uint64_t rate = host->clock_rate;
@@ -137,8 +137,9 @@ static uint64_t rate_divide(const struct octo_host_node *host, uint64_t value)
     return quotient;
 }
 
-/* The virtual time at which the node's clock, which shows `clock` now, shows deadline: rounded up,
- * and at most a nanosecond or two off, which host_timer sees to. */
+/* Returns the virtual time at which the node's clock, which now shows `clock`, will show
+ * `deadline`. The result is rounded up, and may be off by a nanosecond or two, which host_timer
+ * handles. */
 octo_time_ns host_virtual_time(const struct octo_host_node *host, octo_time_ns clock,
                                octo_time_ns deadline)
 {
@@ -146,7 +147,7 @@ octo_time_ns host_virtual_time(const struct octo_host_node *host, octo_time_ns c
     const octo_time_ns left = deadline - clock;
 
     if (deadline <= clock)
-        return world->now + 1; /* time goes on, whatever a node wants */
+        return world->now + 1; /* time must advance, even for a past deadline */
     if (left < UINT64_MAX / (2 * PPM))
         return world->now + rate_divide(host, left * PPM + host->clock_rate - 1);
     if (deadline == OCTO_NEVER)
@@ -191,8 +192,8 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
 
 /* ---- The timer ------------------------------------------------------------------------------- */
 
-/* One TIMER item is under way at a time. An earlier deadline replaces it; for a later one nothing
- * is done until it fires, which spares the queue most of the timeouts that never come. */
+/* Only one TIMER item is valid at a time. An earlier deadline replaces it. A later one takes effect
+ * only when the item fires, which keeps most of the timeouts that never expire out of the queue. */
 void host_timer_set(struct octo_host_node *host, octo_time_ns wanted)
 {
     host->wanted = wanted;
@@ -360,8 +361,8 @@ octo_time_ns host_late(const struct octo_world *world)
     return last;
 }
 
-/* What was put off while the node was paused still comes when it was put off to: late at the worst.
- */
+/* Items that were deferred during the pause keep their deferred time, so at worst they arrive
+ * late. */
 void host_resume(struct octo_world *world, octo_node_id id)
 {
     if (!world->swarm.whole_pauses || !host_is_paused(world, id))

@@ -30,17 +30,18 @@ struct octo_host_node {
 
     octo_time_ns clock_offset_ns;
     int32_t clock_drift_ppm;
-    int64_t clock_away_ppm; /* A runaway clock has had this extra drift since clock_away_since. */
+    int64_t clock_away_ppm; /* extra drift of a runaway clock since clock_away_since */
     octo_time_ns clock_away_since;
-    octo_time_ns clock_shown;       /* This is the latest reading. */
-    int64_t clock_steps_ns;         /* This is the sum of the steps of the wall clock. */
-    octo_time_ns clock_window_end;  /* The next step is decided after this time. */
-    uint64_t clock_rate;            /* The clock counts this much in a million nanoseconds. */
-    uint64_t clock_rate_inverse;    /* This is 2^64 / clock_rate. */
-    octo_time_ns clock_plain_until; /* Until then, one product by that rate gives the time. */
+    octo_time_ns clock_shown;      /* the latest reading */
+    int64_t clock_steps_ns;        /* This is the sum of the steps of the wall clock. */
+    octo_time_ns clock_window_end; /* The next step is decided after this time. */
+    uint64_t clock_rate;           /* clock nanoseconds per million virtual nanoseconds */
+    uint64_t clock_rate_inverse;   /* 2^64 / clock_rate */
+    /* Until then, a single multiplication by clock_rate gives the time. */
+    octo_time_ns clock_plain_until;
 
     octo_time_ns deadline; /* This is the time of the queued TIMER item, or OCTO_NEVER. */
-    octo_time_ns wanted;   /* The engine wants its timer then, which is not before `deadline`. */
+    octo_time_ns wanted;   /* the time that the engine requested; not before `deadline` */
     uint64_t timer_generation;
 
     struct octo_simdisk *disk;

@@ -1,8 +1,7 @@
-/* Messages between nodes: what is lost, late, doubled or damaged on the way, and what is cut.
+/* Messages between nodes, with their loss, delay, duplication and corruption, and cut links.
  *
- * A message in flight is a slot and a recycled buffer. Slots come in chunks and buffers in a few
- * sizes, all from the world's arena, so that a world holds no more than its busiest moment needed.
- */
+ * A message in flight has a slot and a recycled buffer. Slots are allocated in chunks and buffers
+ * in a few sizes, all from the world's arena, so a world holds no more than its peak demand. */
 #include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 
@@ -20,9 +19,9 @@ struct network_slot {
     uint32_t size;
     uint32_t next_free;
     uint8_t size_class;
-    uint8_t channel; /* The engine gives this its meaning. */
+    uint8_t channel; /* defined by the engine */
     struct network_name name;
-    struct octo_key key; /* of its latency: from its actor, to its target */
+    struct octo_key key; /* key of its latency; actor = sender, target = receiver */
 };
 
 struct network_buffer {
@@ -34,15 +33,15 @@ struct octo_network {
     uint32_t class_bytes[SIZE_CLASSES];
     struct network_buffer *free_buffers[SIZE_CLASSES];
     struct network_slot *chunks[CHUNKS_MAX];
-    uint32_t slot_count; /* ever used */
+    uint32_t slot_count; /* number of slots ever used */
     uint32_t free_slot;
-    /* When the link from a to b has sent all that was given to it; only with a limited bandwidth.
-     */
+    /* The time at which the link from a to b will have sent its backlog. Used only with a limited
+     * bandwidth. */
     octo_time_ns busy_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     /* With swarm.ordered, the last datagram from a to b arrives at this time. */
     octo_time_ns last_arrival[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     uint16_t cuts[OCTO_SIM_NODES_MAX + 1]; /* bit b of cuts[a]: nothing passes from a to b */
-    struct network_name sending, arriving; /* for the trace's text alone */
+    struct network_name sending, arriving; /* used only for the trace's text */
 };
 
 struct octo_network *network_create(struct octo_arena *arena)
@@ -187,7 +186,7 @@ static void slot_give(struct octo_network *network, uint32_t number)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* Clients are 0. */
+/* All clients map to endpoint 0. */
 static octo_node_id endpoint(uint8_t actor)
 {
     return actor >= OCTO_ACTOR_CLIENT ? 0 : actor;
@@ -249,8 +248,8 @@ void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id t
     record_fault(world, OCTO_FAULT_MESSAGE_CORRUPTED, from, to, random);
 }
 
-/* How long a message waits for those before it on its link, and for its own bytes. Who waits longer
- * than messages usually travel counts as delayed. */
+/* Returns how long a message waits for earlier messages on its link, and for its own transmission.
+ * It counts as delayed if that exceeds the usual latency. */
 static octo_time_ns bandwidth_wait(struct octo_world *world, const struct octo_key *key,
                                    uint32_t size)
 {
@@ -285,7 +284,8 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
     return wait + delay;
 }
 
-/* The slot of a copy that is about to go on its way; SLOT_NONE: it is lost. */
+/* Stores a copy of a message that is about to be sent. Returns its slot, or SLOT_NONE if it is
+ * lost. */
 static inline uint32_t stow(struct octo_world *world, uint8_t channel, const struct octo_key *key,
                             const uint8_t *bytes, uint32_t size)
 {
@@ -312,7 +312,7 @@ static inline void arrival_queue(struct octo_world *world, const struct octo_key
     world_at(world, when, OCTO_ITEM_MESSAGE, slot, 0);
 }
 
-/* One copy goes on its way. */
+/* Sends one copy of a message. */
 static void launch(struct octo_world *world, uint8_t channel, struct octo_key *key,
                    const uint8_t *bytes, uint32_t size)
 {
@@ -337,8 +337,9 @@ static inline bool seed_injects(const struct octo_key_stem *stem, enum octo_deci
     return ppm != 0 && octo_strikes(octo_stem_seeded(stem, (uint8_t)purpose, detail), ppm);
 }
 
-/* Nearly always the seed decides, and no fault affects: how long the message then takes, as launch
- * would have it, by decisions that share most of their hash. 0: they have to be asked for. */
+/* The fast path: nearly always the seed decides and no fault occurs. Returns the latency that
+ * launch would compute, from decisions that share most of their hash computation. Returns 0 if the
+ * decisions have to be made one by one. */
 static octo_time_ns usual_of(const struct octo_world *world, const struct octo_key *key)
 {
     const struct octo_swarm *const swarm = &world->swarm;
@@ -358,7 +359,7 @@ static octo_time_ns usual_of(const struct octo_world *world, const struct octo_k
                               octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
 }
 
-/* One question after the other. */
+/* The slow path, which makes the decisions one by one. */
 __attribute__((noinline)) static void carry_asking(struct octo_world *world, uint8_t channel,
                                                    struct octo_key key, const uint8_t *bytes,
                                                    uint32_t size)

@@ -1,7 +1,5 @@
-/* A broken assert during a step is a verdict, not the end of the program.
- *
- * The jump buffer is outside every world, one per thread: a world that is being stepped is stepped
- * by one thread. */
+/* A failed assertion during a step gives a verdict instead of ending the program. The jump buffer
+ * is thread-local and outside every world, because only one thread steps a world at a time. */
 #include "sim/world/world.h"
 
 #include <stdio.h>
@@ -28,7 +26,7 @@ _Noreturn void octo_assert_failed(const char *expression, const char *file, int 
     snprintf(text, sizeof text, "%s (%s:%d)", expression, file, line);
     if (armed != NULL) {
         jmp_buf *const jump = armed;
-        armed = NULL; /* an assert on the way out ends the program */
+        armed = NULL; /* a second failed assertion ends the program */
         longjmp(*jump, 1);
     }
     fprintf(stderr, "octo: assertion failed: %s\n", text);

@@ -1,4 +1,4 @@
-/* Under AddressSanitizer, POISON marks bytes that nobody may touch, and UNPOISON undoes that. */
+/* Under AddressSanitizer, POISON marks bytes as inaccessible, and UNPOISON undoes that. */
 #ifndef OCTO_SIM_WORLD_POISON_H
 #define OCTO_SIM_WORLD_POISON_H
 

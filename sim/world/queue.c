@@ -1,18 +1,19 @@
-/* What is due when: a 4-ary heap, ordered by (time, tie), and beside it a row, in order, of what is
- * due soon. Four in five items are disk operations and messages that take about a millisecond: they
- * come to the end of the row or close to it, and never meet the clients' time-outs in the heap.
+/* The event queue: a 4-ary heap, ordered by (time, tie), and a sorted array, the *row*, for items
+ * that are due soon. Four in five items are disk operations and messages that take about a
+ * millisecond. They are inserted at or near the end of the row, and so avoid the heap, which holds
+ * the clients' timeouts.
  *
- * The tie is the decision TIE: one mix of the seed, the instant, the kind of item and its semantic
- * identity, so that items at one instant come in seeded order, and adding or removing others does
- * not reorder them. It is made only when two items meet at an instant, which few do. What is put
- * off has a tie below all others: its number. */
+ * The tie is the decision TIE: one hash of the seed, the instant, the kind of item and its semantic
+ * identity. Items of one instant therefore come in a seeded order, which adding or removing other
+ * items does not change. The tie is computed only when two items have the same time, which is rare.
+ * The tie of a deferred item is its sequence number, which is lower than all other ties. */
 #include "sim/world/network.h"
 
 #define QUEUE_CAPACITY_FIRST 256u
 #define ARITY                4u
 
 #define ROW_ITEMS 256u
-#define ROW_NS    (2 * OCTO_MS) /* what is due later goes to the heap */
+#define ROW_NS    (2 * OCTO_MS) /* items that are due later go to the heap */
 
 #define TIE_KIND     0x9e3779b97f4a7c15ull
 #define TIE_TIME     0xc2b2ae3d27d4eb4full
@@ -23,8 +24,9 @@ struct octo_queue {
     struct octo_item *items;
     uint32_t count;
     uint32_t capacity;
-    uint64_t put_off; /* items so far */
-    /* Before the first one stands an item that is not later than any to come. */
+    uint64_t put_off; /* number of items deferred so far */
+    /* The item before the first one is a sentinel: it is not later than any item that can still be
+     * inserted. */
     struct octo_item *row_first;
     struct octo_item *row_end;
     struct octo_item row[1 + ROW_ITEMS];
@@ -125,7 +127,7 @@ static inline void heap_push(struct octo_queue *queue, const struct octo_item *i
     queue->items[at] = *item;
 }
 
-/* Of two places in the heap, the one whose item comes first. */
+/* Returns the earlier of two items in the heap. */
 static inline const struct octo_item *earlier(const struct octo_queue *queue,
                                               const struct octo_item *a, const struct octo_item *b)
 {
@@ -166,7 +168,7 @@ static void heap_pop(struct octo_queue *queue, struct octo_item *item)
 
 /* ---- The row --------------------------------------------------------------------------------- */
 
-/* Makes room at the end of the row; false if it is full. */
+/* Makes space at the end of the row. Returns false if the row is full. */
 static bool row_room(struct octo_queue *queue)
 {
     if (queue->row_end <= queue->row + ROW_ITEMS)
@@ -178,7 +180,7 @@ static bool row_room(struct octo_queue *queue)
     return count < ROW_ITEMS;
 }
 
-/* Brings the item at `at` before those of its instant that it wins against. */
+/* Moves the item at `at` ahead of the items of the same instant that have a higher tie. */
 __attribute__((noinline)) static void row_settle(struct octo_queue *queue, struct octo_item *at)
 {
     const struct octo_item item = *at;
@@ -212,7 +214,8 @@ bool queue_pop(struct octo_queue *queue, struct octo_item *item)
     return true;
 }
 
-/* What is due later, or comes to the row's last place. */
+/* The slow path, for an item that is due later, or when the row has reached the end of its
+ * array. */
 __attribute__((noinline)) static void queue_push(struct octo_world *world, octo_time_ns time,
                                                  uint32_t kind, uint32_t subject, uint64_t token,
                                                  uint64_t name)

@@ -1,4 +1,4 @@
-/* What is due when. Private to sim/. */
+/* The event queue. Private to sim/. */
 #ifndef OCTO_SIM_WORLD_QUEUE_H
 #define OCTO_SIM_WORLD_QUEUE_H
 
@@ -24,7 +24,7 @@ enum octo_item_kind {
 
 struct octo_item {
     octo_time_ns time; /* virtual */
-    uint64_t name;     /* world_at_named; of what is put off, its number */
+    uint64_t name;     /* from world_at_named; for a deferred item, its sequence number */
     uint64_t token;
     uint32_t subject;
     uint16_t kind; /* an enum octo_item_kind, or a kind of the engine */
@@ -44,12 +44,12 @@ static inline void world_at(struct octo_world *world, octo_time_ns time, uint32_
 {
     world_at_named(world, time, kind, subject, token, 0);
 }
-/* world_put_off schedules an item anew for `time`: before all others of that instant, and what was
- * put off first comes first. */
+/* world_put_off defers an item to `time`. Deferred items come before all others of that instant, in
+ * the order in which they were deferred. */
 void world_put_off(struct octo_world *world, octo_time_ns time, const struct octo_item *item);
 
-/* queue_create: NULL if the arena is full. queue_pop: false if the queue is empty. queue_tie: of
- * items at one instant, the one with the lowest comes first. */
+/* queue_create returns NULL if the arena is full. queue_pop returns false if the queue is empty.
+ * queue_tie returns an item's tie-breaker: among items of one instant, the lowest comes first. */
 struct octo_queue *queue_create(struct octo_world *world) OCTO_MUST_USE;
 bool queue_pop(struct octo_queue *queue, struct octo_item *item);
 uint64_t queue_tie(const struct octo_queue *queue, const struct octo_item *item);

@@ -1,4 +1,4 @@
-/* What a run came to. */
+/* The result of a run. */
 #include "sim/machine/guard.h"
 #include "sim/workload/clients.h"
 
@@ -9,7 +9,7 @@ void world_probes(const struct octo_world *world, uint64_t probes[OCTO_MARK_COUN
         world->engine->checks->probes(world, probes);
 }
 
-/* The strict phase counts towards nothing that a scenario requires. */
+/* Events in the strict phase do not count towards a scenario's requirements. */
 static void strict_leave_out(const struct octo_sim_result *before, struct octo_sim_result *result)
 {
     result->acked = before->acked;

@@ -134,8 +134,8 @@ uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_
     return from->other->last->bytes;
 }
 
-/* Something on the path resets both ends, and a prefix of the bytes may still arrive. Between peers
- * it may instead forget the connection, as a firewall does. */
+/* Decides whether the network resets both ends, in which case a prefix of the bytes may still
+ * arrive. Between peers it may instead silently drop the connection, as a firewall does. */
 static bool reset_occurs(struct octo_world *world, struct socket *from, const uint8_t *bytes,
                          uint32_t size)
 {
@@ -173,8 +173,8 @@ octo_time_ns socket_break(struct octo_world *world, struct socket *socket, octo_
     return at;
 }
 
-/* On a slow link the bytes of a write arrive little by little, and the last of them at `arrives`.
- * This sends all but the last piece, and returns how many bytes that were. */
+/* On a slow link the bytes of a write arrive in pieces, the last one at `arrives`. This sends all
+ * but the last piece, and returns the number of bytes sent. */
 static uint32_t trickle(struct octo_world *world, struct socket *from, const uint8_t *bytes,
                         uint32_t size, octo_time_ns arrives)
 {

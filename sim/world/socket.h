@@ -28,12 +28,12 @@ struct socket {
     void *context;
     /* This is called when bytes that the socket has sent leave the buffers. It may be NULL. */
     void (*writable)(struct octo_world *world, void *context);
-    octo_node_id machine; /* This is 0 for a client. */
+    octo_node_id machine; /* the node's ID, or 0 for a client */
     uint8_t actor;
     bool paused;
     bool shut;     /* It has sent the end of the stream, or a reset. */
     bool ended;    /* It has received the end of the stream. */
-    bool stalled;  /* The first packet waits until a link or a host is back. */
+    bool stalled;  /* The first packet waits until a link or a host recovers. */
     bool vanished; /* It was closed with SOCKET_VANISH. */
     struct packet *first, *last;
     uint32_t queued_count, queued_bytes;
@@ -48,13 +48,13 @@ enum stream_path {
 };
 
 struct stream {
-    struct stream *next; /* This lists all streams, in use or not. */
+    struct stream *next; /* list of all streams, in use or not */
     struct stream *next_free;
-    struct socket ends[2]; /* These are the end that connects and the end that accepts. */
+    struct socket ends[2]; /* the end that connects, and the end that accepts */
     enum stream_path path;
     bool lost; /* The network drops everything on this connection, and tells neither end. */
-    uint8_t port, address; /* The engine gives these their meaning. */
-    void *kept;            /* The engine's pointer stays here when the struct is reused. */
+    uint8_t port, address; /* defined by the engine */
+    void *kept;            /* a pointer of the engine, preserved when the struct is reused */
     uint32_t incarnation;  /* The keys of decisions consist of these two and the actors. */
     uint32_t number;
     octo_time_ns active_at; /* The latest packet arrived at this time. */
@@ -76,7 +76,7 @@ struct socket_rules {
 /* sockets_create returns false if the arena is full. */
 bool sockets_create(struct octo_world *world, struct socket_rules rules) OCTO_MUST_USE;
 
-/* The world calls sockets_retry when a link or a host is back. */
+/* The world calls sockets_retry when a link or a host recovers. */
 void sockets_retry(struct octo_world *world);
 
 /* sockets_connect connects to a host. `actor` is a node, or OCTO_ACTOR_CLIENT plus a number. A host
@@ -115,8 +115,8 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
 struct octo_key socket_key(const struct socket *socket, enum octo_decision purpose);
 
 /* An engine with keys of its own uses these two in place of socket_write. socket_transit_ns decides
- * how long a write takes, which is `resend_ns` more if it is lost. socket_packet_send sends bytes
- * that arrive at the given time or behind earlier ones, and returns their copy. */
+ * how long a write takes, which is `resend_ns` longer if it is lost. socket_packet_send sends bytes
+ * that arrive at the given time, but not before earlier bytes, and returns their copy. */
 octo_time_ns socket_transit_ns(struct octo_world *world, struct octo_key key, uint32_t size,
                                octo_time_ns resend_ns);
 uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_time_ns arrives,

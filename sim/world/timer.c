@@ -1,5 +1,6 @@
-/* Timers. One item of the queue serves a timer at a time. An earlier time replaces that item, and a
- * later one waits for it, which spares the queue the timeouts that never expire. */
+/* Timers. Each timer has only one valid item in the queue. An earlier time replaces that item. A
+ * later time takes effect when the item fires, which keeps timeouts that never expire out of the
+ * queue. */
 #include "sim/world/timer.h"
 
 void timer_init(struct timer *timer, void (*fire)(struct octo_world *world, void *context),

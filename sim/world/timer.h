@@ -9,7 +9,7 @@ struct timer {
     void (*fire)(struct octo_world *world, void *context);
     void *context;
     uint64_t name;       /* This stable number orders timers that fire at the same time. */
-    octo_time_ns due;    /* This is OCTO_NEVER if the timer is not set. */
+    octo_time_ns due;    /* OCTO_NEVER if the timer is not set */
     octo_time_ns queued; /* The queue has an item for this time, which is not later than `due`. */
 };
 

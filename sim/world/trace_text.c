@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* The watcher is no part of a world: one per thread, for one world. */
+/* The watcher is not part of a world. Each thread has one, which watches one world. */
 static _Thread_local const struct octo_world *watched;
 static _Thread_local struct octo_watch watcher;
 
@@ -54,7 +54,7 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
     if (id == 0 || world->engine->text->label == NULL ||
         !world->engine->text->label(world, id, line))
         text_add(line, "-     -");
-    /* A node with two digits takes a blank from its label, so that the later columns stay. */
+    /* A two-digit node ID takes a blank from its label, so that the later columns stay aligned. */
     if (id >= 10 && line->text[label + 1] == ' ' && line->text[label + 2] == ' ')
         memmove(line->text + label + 1, line->text + label + 2, --line->size - label);
     text_add(line, " %-8s ", what);
@@ -74,7 +74,7 @@ static void add_file(struct text_line *line, struct octo_file file)
         text_add(line, ".%u", file.number);
 }
 
-/* Which message of which event it is, if the network knows. */
+/* Adds the sending event and the message's number, if they are known. */
 void text_add_name(struct text_line *line, struct network_name name)
 {
     if (name.number != 0)
@@ -97,7 +97,7 @@ void text_add_disk(struct text_line *line, const struct octo_disk_op *op)
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-/* Endpoints, by their bits; 0 stands for the clients. */
+/* Adds a set of endpoints. Bit 0 represents the clients. */
 static void add_set(struct text_line *line, uint16_t set)
 {
     const char *before = "";
@@ -113,7 +113,8 @@ static void add_set(struct text_line *line, uint16_t set)
     }
 }
 
-/* Whether every link is from one of a to one of b, or, both ways, between them: a|b. */
+/* Whether the cut links are exactly those from a to b or, with `both`, those in both directions
+ * (a|b). */
 static bool cuts_between(const uint16_t *links, uint16_t a, uint16_t b, bool both)
 {
     for (uint32_t id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
@@ -125,11 +126,12 @@ static bool cuts_between(const uint16_t *links, uint16_t a, uint16_t b, bool bot
     return (a & b) == 0;
 }
 
-/* What a partition cuts: a|b, a>b, or a list of a>b, one for each sender. */
+/* Adds the links that a partition cuts: a|b, a>b, or a list of a>b with one entry for each
+ * sender. */
 static void add_cut(struct text_line *line, const uint16_t *links)
 {
     uint16_t senders = 0;
-    uint16_t heard_not = 0; /* those that do not hear the first sender */
+    uint16_t heard_not = 0; /* the endpoints that cannot receive from the first sender */
     const char *before = "";
 
     for (uint32_t id = OCTO_SIM_NODES_MAX + 1; id-- > 0;) {

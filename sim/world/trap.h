@@ -18,7 +18,7 @@
 
 struct trap {
     uint64_t number; /* of the call, from 1; 0: no trap */
-    int signal;      /* that killed the process; 0: it exited, or exceeded the CPU limit */
+    int signal;      /* the signal that killed the process; 0: exit or CPU limit */
     bool loops;
     char why[TRAP_WHY_BYTES]; /* a report that lacks its subject: "crashes (abort) in apply" */
 };
@@ -44,8 +44,8 @@ const struct traps *trap_get(void);
 /* trap_publish keeps *call up to date from now on, on this thread; NULL stops that. */
 void trap_publish(volatile struct trap_call *call);
 
-/* Only the functions of this header use it. They are inline because every callback pays for them.
- */
+/* Only the functions of this header use this. They are inline because they run for every
+ * callback. */
 extern _Thread_local struct trap_state {
     volatile struct trap_call *published;
     struct traps traps;
@@ -75,12 +75,13 @@ static inline void trap_call_end(void)
         trap_state.published->name = NULL;
 }
 
-/* trap_text_call calls `body`, which has the user's callback `name` write text. */
+/* trap_text_call calls `body`, in which the user's callback `name` writes text. */
 bool trap_text_call(struct octo_world *world, const char *name, void (*body)(void *context),
                     void *context) OCTO_MUST_USE;
 
-/* trap_text calls the tests' `text`, possibly within another call. Both return false, without
- * calling, from the trapped call on. trap_text_reached says whether the world has got that far. */
+/* trap_text calls the tests' `text`, possibly within another call. From the trapped call on, it and
+ * trap_text_call return false without making the call. trap_text_reached says whether the world has
+ * reached that call. */
 bool trap_text(struct octo_world *world, const struct octo_machine_tests *tests,
                const struct octo_buffer *command, const struct octo_buffer *result,
                struct octo_buffer *out) OCTO_MUST_USE;

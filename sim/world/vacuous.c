@@ -30,7 +30,8 @@ static struct octo_chances chances_so_far(const struct octo_world *world)
         .reads = work.reads,
         .writes = work.writes,
         .syncs = work.syncs,
-        /* Not stats.sectors_lost: what a failed sync left behind is lost without being asked. */
+        /* This avoids stats.sectors_lost, which includes sectors that are lost after a failed sync
+         * without any decision. */
         .sectors =
             work.sectors_kept + work.sectors_torn + world->faults[OCTO_FAULT_DISK_SECTOR_LOST],
     };
@@ -114,13 +115,14 @@ static enum octo_fault certain_missing(const struct octo_world *world)
     return schedule_missing(world);
 }
 
-/* What a scenario requires and the run does not show: its name and the counts. */
+/* A requirement of the scenario that the run has not met: its name and the counts. */
 struct shortfall {
     const char *name;
     uint64_t required, count;
 };
 
-/* What it says of one kind of event, or mark. most: + 1; 0: any. */
+/* A scenario's limits for one kind of fault or coverage probe. `most` is the maximum plus 1, or 0
+ * for no maximum. */
 struct required {
     const char *name;
     uint64_t least, most, count;
@@ -146,7 +148,8 @@ static struct required required_at(const struct octo_world *world,
 
 #define REQUIRED_COUNT (OCTO_FAULT_COUNT + OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX)
 
-/* False: nothing is missing, or came about more often than the scenario allows. */
+/* Returns true, and fills *found, if a count is below its minimum or, with `exceeded`, above its
+ * maximum. */
 static bool required_judge(const struct octo_world *world, bool exceeded, struct shortfall *found)
 {
     struct octo_sim_result result;
@@ -166,7 +169,8 @@ static bool required_judge(const struct octo_world *world, bool exceeded, struct
     return false;
 }
 
-/* A kind that a scenario turned on, and a cluster of this size cannot suffer; COUNT: none. */
+/* Returns a kind that the scenario turned on but that is impossible in a cluster of this size, or
+ * COUNT if there is none. */
 static enum octo_fault tuned_impossible(const struct octo_world *world)
 {
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {

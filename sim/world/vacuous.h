@@ -1,11 +1,11 @@
-/* The property non-vacuous. Private to sim/; finish.c asks. */
+/* The property `non-vacuous`, which finish.c checks. Private to sim/. */
 #ifndef OCTO_SIM_WORLD_VACUOUS_H
 #define OCTO_SIM_WORLD_VACUOUS_H
 
 #include "sim/world/world.h"
 
 /* vacuous_chances_follow counts the opportunities for faults that have a rate. It is called at each
- * look, and leaves out the intervals in which no fault can occur. */
+ * periodic check, and leaves out the intervals in which no fault can occur. */
 void vacuous_chances_follow(struct octo_world *world);
 
 /* vacuous_fault_due says whether a kind with a rate is forced at its next opportunity. The runs of
@@ -19,11 +19,11 @@ static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_f
            2 * world->now >= world->swarm.faults_from_ns + world->swarm.faults_to_ns;
 }
 
-/* Whether anything that the scenario requires has not come about yet. */
+/* Whether any requirement of the scenario is still unmet. */
 bool vacuous_required_missing(const struct octo_world *world);
 
-/* vacuous_judge judges a run that has come to rest; vacuous_judge_asked only whether it did what
- * its scenario asks for. False: it did not, and that is the verdict. */
+/* vacuous_judge checks a run that has come to rest. vacuous_judge_asked checks only that the run
+ * did what its scenario asks for. If a check fails, they record the verdict and return false. */
 bool vacuous_judge(struct octo_world *world);
 bool vacuous_judge_asked(struct octo_world *world);
 

@@ -14,13 +14,15 @@
 #define NODES_SALT  0x6e6f6465636f756eull /* "nodecoun" */
 #define LENGTH_SALT 0x6c656e67746873ull
 
-/* Address space: what every world may need, and what grows with the run (sectors, history). */
+/* Address space: a base amount for every world, and an amount that grows with the run (sectors,
+ * history). */
 #define WORLD_BYTES_BASE          (256ull << 20)
-#define WORLD_BYTES_PER_OPERATION 4096ull /* and again for each node */
+#define WORLD_BYTES_PER_OPERATION 4096ull /* and the same again for each node */
 
-#define KEYS_PER_OPERATION 8u /* whose attempts are counted, as a rule: of messages, mostly */
+/* typical number of keys whose attempts are counted; mostly messages */
+#define KEYS_PER_OPERATION 8u
 
-/* Items of the queue until a run counts as one that does not end. */
+/* The number of queue items after which a run counts as endless. */
 #define ITEMS_BASE          2000000ull
 #define ITEMS_PER_OPERATION 100ull  /* and 40 for each node */
 #define ITEMS_PER_SECOND    5000ull /* while faults last, for each node */
@@ -109,8 +111,8 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
     const size_t before_plan = world->arena.used;
     if (plan != NULL && !plan_install(world, plan))
         return NULL;
-    /* Where a run meets the end of its memory does not depend on the block that it happens to have,
-     * nor on the length of its plan. */
+    /* The point at which a run exhausts its memory must depend on neither the size of its block nor
+     * the length of its plan. */
     world->arena.size = octo_min_u64(world->arena.size, bytes + (world->arena.used - before_plan));
     plan_enter(world);
     if (!parts_make(world))
@@ -135,7 +137,7 @@ struct octo_world *octo_world_create_planned(void *block, size_t size, const str
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
 
-/* An item about a node's life. */
+/* Handles an item that starts, resumes or crashes a node. */
 static void life_dispatch(struct octo_world *world, const struct octo_item *item)
 {
     const octo_node_id id = item->subject;
@@ -197,9 +199,9 @@ void world_break(struct octo_world *world, enum octo_property property, const ch
     world->engine->checks->violated(world, property, why);
 }
 
-/* Faults may go on for hours, and clocks tick meanwhile: the time until the quiet tail has begun,
- * and disks have done what they were asked before, has items of its own. False: they are used up as
- * well. */
+/* Raises the limit on items. Faults may continue for hours, and timers fire meanwhile, so each
+ * second earns more items until the healing phase has begun and the earlier disk operations have
+ * completed. Returns false if those items are used up as well. */
 __attribute__((noinline)) static bool items_add(struct octo_world *world)
 {
     const octo_time_ns healed = octo_max_u64(world->quiet_since, world->catching_up.disks_until);
@@ -235,8 +237,8 @@ static void world_advance(struct octo_world *world)
     world_dispatch(world, &item);
 }
 
-/* Steps until the run is over, event `until` has been taken, or `items` items have. Not inlined: a
- * function that calls setjmp keeps next to nothing in registers. */
+/* Steps until the run is over, event `until` has been reached, or `items` items have been handled.
+ * It is not inlined, because a function that calls setjmp keeps almost nothing in registers. */
 __attribute__((noinline)) static void world_go(struct octo_world *world, uint64_t until,
                                                uint64_t items)
 {
@@ -247,7 +249,7 @@ __attribute__((noinline)) static void world_go(struct octo_world *world, uint64_
         world_advance(world);
 }
 
-/* world_go; asserts that break meanwhile are verdicts. */
+/* Calls world_go, and turns a failed assertion into a verdict. */
 static void world_guarded(struct octo_world *world, uint64_t until, uint64_t items)
 {
     jmp_buf jump;
@@ -298,8 +300,8 @@ uint64_t octo_world_events(const struct octo_world *world)
     return world->events;
 }
 
-/* The clock that measures the simulator itself; nothing in a world depends on it. OCTO_SHARE_COUNT
- * stands for time that nobody is charged for. */
+/* This clock measures the simulator itself, and nothing in a world depends on it. Time under
+ * OCTO_SHARE_COUNT is not charged to any share. */
 enum octo_sim_share world_share_slow(struct octo_world *world, enum octo_sim_share share)
 {
     struct timespec time;

@@ -20,15 +20,16 @@
 #include "sim/world/queue.h"
 #include "sim/world/trace.h"
 
-/* This tracks the recovery of the cluster since faults stopped (finish.c). */
+/* The recovery of the cluster since faults stopped (finish.c). */
 struct octo_catching_up {
-    octo_time_ns disks_until; /* The disk operations from before complete by this time. */
-    uint64_t disk_errors;     /* This many disk operations have failed since. */
-    uint64_t reached;         /* This is the highest `progress` of the engine. */
-    octo_time_ns at;          /* It was reached at this time. */
+    /* The disk operations that were pending then complete by this time. */
+    octo_time_ns disks_until;
+    uint64_t disk_errors; /* This many disk operations have failed since. */
+    uint64_t reached;     /* This is the highest `progress` of the engine. */
+    octo_time_ns at;      /* It was reached at this time. */
 };
 
-/* This counts the last items before a run would be endless (stall.c). */
+/* Counts of the last items before a run reaches its limit of items (stall.c). */
 #define STALL_TALLY_ITEMS 8192u
 struct stall_tally {
     uint64_t last; /* This item was counted last. After a gap, the count starts again. */
@@ -45,15 +46,16 @@ struct octo_world {
     const struct octo_machine *machine;
 
     octo_time_ns now;
-    uint64_t events;        /* The engine counts the steps of its nodes here. */
-    uint64_t events_before; /* before the current item: a run can stop only between items */
+    uint64_t events; /* The engine counts the steps of its nodes here. */
+    /* `events` before the current item; a run can stop only between items */
+    uint64_t events_before;
     uint64_t hash;
     uint64_t calls, text_calls; /* These count the calls of a user's code; see trap.h. */
     bool over;
     bool quiet;  /* The healing phase began at quiet_since. */
     bool strict; /* The healing phase is over, and the engine's strict phase has begun. */
     octo_time_ns quiet_since;
-    octo_time_ns faults_until; /* This is swarm.faults_to_ns, or 0 while world_healed is true. */
+    octo_time_ns faults_until; /* swarm.faults_to_ns, or 0 while world_healed is true */
 
     struct octo_host_node hosts[OCTO_SIM_NODES_MAX + 1]; /* Index 0 is unused. */
     uint8_t *scratch;                                    /* Disk reads return their data here. */
@@ -89,11 +91,11 @@ struct octo_world {
 
     struct guard *guard;       /* This is NULL unless a user's state machine is being checked. */
     struct plan_bytes culprit; /* The state machine failed at this command. */
-    uint64_t difference;       /* Its result differs from the model's in this way, or this is 0. */
+    uint64_t difference;       /* how its result differs from the model's, or 0 */
 
     struct octo_availability availability;
     struct stall_tally tally;
-    /* This is the result from before the strict phase, whose counts are the ones reported. */
+    /* The result from before the strict phase. Its counts are the ones that are reported. */
     struct octo_sim_result *before_strict;
 };
 

@@ -102,7 +102,8 @@ bool farm_baseline_load(struct farm_store *store, const struct farm_arguments *a
     for (uint32_t i = 0; i < arguments->baseline_count && good; i++)
         good = farm_store_attach(store, arguments->baselines[i]) && add(store, "other") &&
                farm_store_execute(store, "DETACH other");
-    /* One shard repeats what another passes on, so this waits until all have been added. */
+    /* One shard may have repeated a run that another still has pending, so this comes after all
+     * have been added. */
     for (uint32_t i = 0; i < arguments->baseline_count && good; i++)
         good = farm_store_attach(store, arguments->baselines[i]) &&
                execute_on(store, "other", remove_repeated) &&

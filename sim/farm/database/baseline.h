@@ -2,11 +2,12 @@
  * Private to sim/farm/.
  *
  * A farm stores what it has learned from them, so that its database alone is the next baseline:
- * - `tried`: the ranges of seeds that they, or their own baselines, have run. Both ends count.
- * - `pending`: their failed runs. Those that this farm does not repeat pass on to the next.
+ * - `tried`: the ranges of seeds that they, or their own baselines, have run. Both ends are
+ *   included.
+ * - `pending`: their failed runs. Those that this farm does not repeat are passed on to the next.
  *
- * The temporary table `baseline` has the failed runs that this invocation repeats and marks groups
- * against, and `seen` has the tried seeds as disjoint ranges. */
+ * The temporary table `baseline` has the failed runs that this invocation repeats, and against
+ * which it compares its failure groups. `seen` has the tried seeds as disjoint ranges. */
 #ifndef OCTO_SIM_FARM_DATABASE_BASELINE_H
 #define OCTO_SIM_FARM_DATABASE_BASELINE_H
 
@@ -37,8 +38,8 @@ bool farm_baseline_load(struct farm_store *store,
                         const struct farm_arguments *arguments) OCTO_MUST_USE;
 bool farm_baseline_keep(struct farm_store *store) OCTO_MUST_USE;
 
-/* farm_baseline_retire implements --mended. If the database is of another build, its results become
- * the baseline and are deleted. Call it inside of a transaction. */
+/* farm_baseline_retire implements --mended. If the database comes from another build, its results
+ * become the baseline and are deleted. Call it inside a transaction. */
 bool farm_baseline_retire(struct farm_store *store, const char *machine) OCTO_MUST_USE;
 
 /* farm_baseline_merge adds what the attached database `other` has stored. */

@@ -1,5 +1,6 @@
-/* This says whether the checks of a farm were on, and how long its failovers took. It is private to
- * sim/farm/. Databases of earlier releases have no names of checks, and nothing is said of them. */
+/* Determines whether the checks of a farm were effective, and how long its failovers took. Private
+ * to sim/farm/. Databases of earlier releases have no names of checks, so nothing is reported about
+ * their checks. */
 #ifndef OCTO_SIM_FARM_DATABASE_CASES_H
 #define OCTO_SIM_FARM_DATABASE_CASES_H
 
@@ -8,8 +9,8 @@
 
 #define FARM_CHECKS_MAX 64u /* A set of checks is one word. */
 
-/* A check must have judged a case once this many runs have relied on it. If it judges one in only
- * every twentieth of them, chance fails one farm in five million. */
+/* A check must have judged a case once this many runs have relied on it. If it judges a case in
+ * only one run of twenty, one farm in five million fails by chance. */
 #define FARM_RELYING_RUNS_MIN 300u
 
 /* This limits the median time from the kill of a leader to the next write, in thousandths of the
@@ -18,22 +19,22 @@
 #define FARM_FAILOVER_MEDIAN_MAX_PERMILLE 2500u
 
 /* The median of this many failovers is above the limit only if half of them are, which a few split
- * votes or slow disks do not bring about. */
+ * votes or slow disks cannot cause. */
 #define FARM_FAILOVERS_MIN 100u
 
 struct farm_check {
     const char *name;
     struct sim_cases cases;
-    uint64_t relying_runs; /* A run that failed is none, because it has ended early. */
+    uint64_t relying_runs; /* Failed runs do not count, because they end early. */
     bool judged;           /* It has judged a case in a run that relied on it. */
-    bool off;              /* It has not, in enough runs. */
+    bool off;              /* It has judged no case, although enough runs relied on it. */
 };
 
 struct farm_cases {
     uint32_t count;
     struct farm_check checks[FARM_CHECKS_MAX];
     uint64_t failovers, failover_median_permille;
-    bool off;  /* This is true of some check. */
+    bool off;  /* At least one check is off. */
     bool slow; /* The median of enough failovers is above the limit. */
 };
 
@@ -46,7 +47,7 @@ void farm_cases_judge(struct farm_summary *summary, struct farm_store *store);
 /* Reports leave out a check that had no case and that no run relied on. */
 bool farm_check_shown(const struct farm_check *check);
 
-/* These return `text`, which holds one line without its end. */
+/* These return `text`, which holds one line without a newline. */
 #define FARM_CASES_TEXT_BYTES 256u
 const char *farm_check_text(const struct farm_check *check, char text[FARM_CASES_TEXT_BYTES]);
 const char *farm_failover_text(const struct farm_cases *cases, char text[FARM_CASES_TEXT_BYTES]);

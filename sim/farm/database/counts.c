@@ -5,7 +5,7 @@
 /* ---- Names ------------------------------------------------------------------------------------
  */
 
-/* The names, with blanks between. */
+/* Writes the names, separated by spaces. */
 static void names_text(char *out, size_t capacity, size_t count, const char *(*name)(size_t))
 {
     size_t used = 0;
@@ -113,7 +113,7 @@ static void bind_counts(sqlite3_stmt *put, int column, const uint64_t *counts, s
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 
-/* Those of the machine's own tests come behind a '|', where who does not know them stops. */
+/* The probes of the state machine's own tests follow a '|', at which older readers stop. */
 static void bind_probes(sqlite3_stmt *put, int column, const struct octo_sim_result *result)
 {
     char text[COUNTS_BYTES] = "";
@@ -136,8 +136,8 @@ static void add_cases(char text[COUNTS_BYTES], const struct case_counts *cases)
     }
 }
 
-/* The availability and the cases follow the faults, each behind a '|', so the table needs no
- * further column. */
+/* The availability and the cases follow the faults, each after a '|', so the table needs no further
+ * column. */
 static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
 {
     const struct octo_sim_availability *counts = &outcome->result.availability;

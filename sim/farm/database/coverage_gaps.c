@@ -4,7 +4,7 @@
 
 #define WARNING "warning: "
 
-/* Two workers may each have seen one result of a read, and not the same one. */
+/* Two workers may each have seen a single, but different, result of a read. */
 #define COMBINE                                                                \
     " ON CONFLICT(name) DO UPDATE SET answer=ifnull(answer, excluded.answer)," \
     " succeeded=excluded.succeeded OR ifnull(answer<>excluded.answer, 0) WHERE NOT succeeded"
@@ -74,7 +74,7 @@ static void name_add(char *list, size_t capacity, const char *separator, const c
     (void)snprintf(list + used, capacity - used, "%s%s", used == 0 ? "" : separator, name);
 }
 
-/* `separator` stands between the texts that the query selects. */
+/* Joins the texts that the query selects, with `separator` between them. */
 static void names_read(struct farm_store *store, const char *query, const char *separator,
                        char *list, size_t capacity)
 {

@@ -9,7 +9,7 @@
 #define FARM_NEVER_PROBES   "probes never hit"
 #define FARM_NEVER_COMMANDS "commands that never succeeded"
 
-/* A row with an empty name says that the kinds were abandoned. */
+/* A row with an empty name means that tracking of the kinds was abandoned. */
 #define FARM_KINDS_SCHEMA                                                                \
     "CREATE TABLE IF NOT EXISTS kind(name TEXT PRIMARY KEY, succeeded INTEGER NOT NULL," \
     " answer INTEGER) STRICT, WITHOUT ROWID;"                                            \

@@ -1,9 +1,8 @@
-/* This stores the pairs of traits that have met (sim/main/report/pairs.h). It is private to
- * sim/farm/.
+/* Stores the pairs of traits that have met (sim/main/report/pairs.h). Private to sim/farm/.
  *
- * Traits are numbered through the lists `features`, `faults`, `probes` and `own_probes` of the
- * table meta. The table `pair` is a set with a < b, so overlapping shards merge to the same result
- * as one farm. A database without the list `features` has no pairs, and may lack both tables. */
+ * Traits are numbered through the lists `features`, `faults`, `marks` and `own_marks` of the table
+ * meta. The table `pair` is a set with a < b, so overlapping shards merge to the same result as one
+ * farm. A database without the list `features` has no pairs, and may lack both tables. */
 #ifndef OCTO_SIM_FARM_DATABASE_PAIRS_H
 #define OCTO_SIM_FARM_DATABASE_PAIRS_H
 

@@ -76,7 +76,8 @@ static bool has_ended(struct farm_store *store)
     return strcmp(ended, "yes") == 0;
 }
 
-/* With --for, the number of runs is not known in advance. What counts is that the time was used. */
+/* With --for, the number of runs is not known in advance, so a farm is complete if it has used its
+ * time. */
 static void judge_time(struct farm_summary *summary, struct farm_store *store, uint32_t shards)
 {
     static const char stopped[] = "stopped before its time was over, or still running";

@@ -1,5 +1,5 @@
-/* What a scenario requires of all its runs together: kept in the database as a text,
- * "NAME LEAST MOST SEEDS", one after the other. */
+/* A scenario's requirements on all its runs together. The database stores them as one text, a
+ * sequence of "NAME LEAST MOST SEEDS". */
 #include <inttypes.h>
 #include <string.h>
 
@@ -28,7 +28,7 @@ bool farm_sums_keep(struct farm_store *store, const struct octo_scenario *scenar
     return scenario->sum_count == 0 || farm_store_agree(store, key, text);
 }
 
-/* How often something came about in the runs; false: nothing of that name is counted. */
+/* Gets the total of a named counter over the runs. Returns false if no counter has that name. */
 static bool count_of(const struct farm_summary *summary, const struct farm_counts *counts,
                      const char *name, uint64_t *count)
 {

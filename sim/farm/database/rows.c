@@ -76,7 +76,7 @@ void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_
     *rows = (struct farm_rows){store, farm_store_prepare(store, queries[order])};
 }
 
-/* Returns the numbers behind the bar of a column: see farm_counts_bind. */
+/* Returns the numbers after the '|' of a column: see farm_counts_bind. */
 static const char *second_part(const char *counts)
 {
     const char *at = strchr(counts, '|');
@@ -95,7 +95,8 @@ static enum octo_sim_host host_of(const char *replay)
                : OCTO_SIM_HOST_KERNEL;
 }
 
-/* It also has the sizes that the seed drew. `usual` is the scenario's, which is the highest. */
+/* The replay command also has the sizes that the seed drew. `usual` is the scenario's size, which
+ * is the highest. */
 static uint64_t size_of(const char *replay, const char *flag, uint64_t usual)
 {
     for (const char *at = replay; (at = strstr(at, flag)) != NULL; at++)
@@ -171,8 +172,8 @@ bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
 /* ---- Failures ---------------------------------------------------------------------------------
  */
 
-/* min(seed) and min(place) are each alone in their SELECT: the columns beside them are then of the
- * row that has the minimum. */
+/* min(seed) and min(place) are each the only min() in their SELECT, so SQLite takes the other
+ * columns from the row that has the minimum. */
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
 {
     static const char query[] =

@@ -4,7 +4,7 @@
 
 #include "sim/farm/database/summary.h"
 
-/* Columns that are numbers, and there if the run ended. */
+/* The numeric columns, which are present only if the run ended. */
 #define FARM_NUMBERS(N) \
     N(events)           \
     N(deliveries)       \
@@ -32,18 +32,19 @@ struct farm_notes {
     const char *no_plan;        /* why a plan is missing */
 };
 
-/* One run. Strings live until the next row is asked for; those that may be NULL say so. */
+/* One run. Its strings are valid until the next row is read. Those that may be NULL are marked. */
 struct farm_run {
     const char *build, *scenario, *host, *fault_mix, *verdict, *replay;
-    const char *property, *signature, *why; /* NULL: did not fail so */
+    const char *property, *signature, *why; /* NULL if not applicable */
     struct farm_notes notes;                /* of its group */
     uint64_t seed, nodes, ops, wall_ns;
     int64_t ended_ms;
-    bool broke; /* event is that of the failure */
+    bool broke; /* a property was violated at `event` */
     uint64_t event;
-    bool ended; /* neither crash nor hang nor out of memory: what follows is there */
+    bool ended; /* It did not crash, hang or run out of memory, so the following fields are set. */
     const char *hash;
-    const char *counts[FARM_KIND_COUNT]; /* numbers with blanks between, as the summary's names */
+    /* space-separated numbers, in the order of the summary's names */
+    const char *counts[FARM_KIND_COUNT];
     const char *availability; /* These are numbers too. Rows of earlier releases have none. */
     const char *cases;        /* The same holds for these; farm_run_cases reads them. */
 #define FARM_NUMBER_FIELD(name) uint64_t name;
@@ -61,13 +62,13 @@ struct farm_rows {
     sqlite3_stmt *statement;
 };
 
-/* farm_rows_open begins to read all runs; farm_rows_next takes one, false after the last, when
- * there is nothing left to close; farm_rows_close closes before that. */
+/* farm_rows_open begins to read all runs. farm_rows_next reads one; after the last it closes the
+ * rows and returns false. farm_rows_close closes them early. */
 void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_order order);
 bool farm_rows_next(struct farm_rows *rows, struct farm_run *run);
 void farm_rows_close(struct farm_rows *rows);
 
-/* farm_counts_split makes numbers of the text; how many, at most FARM_NAMES_MAX. */
+/* farm_counts_split parses the text into at most FARM_NAMES_MAX numbers, and returns how many. */
 uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX]);
 
 /* This is the struct case_counts of a run, in the order of the database's names of checks. */
@@ -77,17 +78,17 @@ struct farm_run_cases {
     struct sim_cases of[FARM_CHECKS_MAX];
 };
 
-/* farm_run_cases returns false if the run did not end, or is of an earlier release. */
+/* farm_run_cases returns false if the run did not end, or comes from an earlier release. */
 bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases) OCTO_MUST_USE;
 
-/* Runs that failed alike: those of one signature. Strings as above. */
+/* The failed runs of one signature. The strings are valid as in struct farm_run. */
 struct farm_group {
-    uint64_t runs, scenarios; /* of so many scenarios */
+    uint64_t runs, scenarios; /* numbers of runs and of distinct scenarios */
     const char *signature, *property, *verdict;
     const char *scenario, *why, *replay; /* of the smallest seed */
     uint64_t seed;
-    uint64_t place;   /* in the order of time the first of them was this run: 1, 2, ... */
-    int64_t first_ms; /* and ended at */
+    uint64_t place;   /* position of its first run among all runs, by end time, from 1 */
+    int64_t first_ms; /* when that run ended */
     struct farm_notes notes;
 };
 
@@ -101,7 +102,7 @@ struct farm_former_group {
     const char *signature, *replay; /* of its smallest seed */
     const char *status;             /* "fixed" if any of its runs passed, else "unconfirmed" */
     uint64_t runs;                  /* in the baseline */
-    uint64_t passed;                /* of those, in this farm */
+    uint64_t passed;                /* how many of those passed in this farm */
 };
 void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store);
 bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *group);
@@ -115,7 +116,7 @@ struct farm_cause {
 void farm_causes_open(struct farm_rows *rows, struct farm_store *store);
 bool farm_causes_next(struct farm_rows *rows, struct farm_cause *cause);
 
-/* Runs that ended in each of count equal spans between the summary's begin_ms and end_ms. */
+/* The runs that ended in each of `count` equal spans between the summary's begin_ms and end_ms. */
 struct farm_span {
     uint64_t runs, failed;
 };

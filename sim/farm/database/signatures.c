@@ -4,7 +4,9 @@
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/isolate.h"
 
-#define BUDGETS 4u /* A confirmation may take so many: a crash takes two runs, on a busy host. */
+/* A confirmation may take this many times --budget: a crash needs two runs, and the computer may be
+ * busy. */
+#define BUDGETS 4u
 
 static void is_known(sqlite3_context *context, int count, sqlite3_value **values)
 {
@@ -70,8 +72,8 @@ bool farm_signatures_merge(struct farm_store *store)
                : !store->failed;
 }
 
-/* Runs that exceeded a limit of the farm have no verdict to repeat. Nor has a crash that no
- * callback explains, but then a command that passes is still worth a warning. */
+/* Runs that exceeded a limit of the farm have no verdict to repeat. Neither does a crash that no
+ * callback explains, but a replay command that passes still deserves a warning in that case. */
 void farm_signatures_confirm(struct farm_store *store, const struct farm_arguments *arguments,
                              int64_t since_ms, const volatile sig_atomic_t *interrupted)
 {

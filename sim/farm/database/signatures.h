@@ -13,8 +13,9 @@
 #define FARM_FORMER_TABLE \
     "former(signature TEXT, name TEXT, PRIMARY KEY(signature, name)) STRICT, WITHOUT ROWID;"
 
-/* These are SQL. The first lists all names of all groups. The others say whether the group of the
- * row `r` is listed by --known, and whether the baseline has it. Offsets in sites do not count. */
+/* SQL fragments. The first lists all names of all groups. The others say whether the group of the
+ * row `r` is listed by --known, and whether the baseline has it. Offsets in crash sites are
+ * ignored. */
 #define FARM_ALL_NAMES \
     "SELECT signature AS name FROM run WHERE signature IS NOT NULL UNION SELECT name FROM former"
 #define FARM_IS_KNOWN                                                               \

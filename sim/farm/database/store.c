@@ -226,7 +226,7 @@ static bool agree_scenario(struct farm_store *store, const struct farm_arguments
     const struct octo_scenario *scenario = &arguments->scenarios[number];
     const int64_t planned = (int64_t)farm_seeds_whole(arguments, number);
     char key[OCTO_SCENARIO_NAME_BYTES + 16], text[SIM_REPLAY_BYTES];
-    char says[SIM_REPLAY_BYTES + 64]; /* what must agree */
+    char says[SIM_REPLAY_BYTES + 64]; /* the text that must match the database's */
     sqlite3_stmt *put = farm_store_prepare(
         store, "INSERT OR IGNORE INTO scenario VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)");
     scenario_text(scenario, machine, text);
@@ -249,7 +249,7 @@ static bool agree_scenario(struct farm_store *store, const struct farm_arguments
     return farm_store_agree(store, key, says);
 }
 
-/* A mended program is offered the way on. */
+/* If the build differs, the error message suggests --mended. */
 static bool build_agrees(struct farm_store *store)
 {
     char build[256];
@@ -297,7 +297,7 @@ static bool agree_all(struct farm_store *store, const struct farm_arguments *arg
     return good;
 }
 
-/* Whether what is open can be read: a database of a farm, of this format. */
+/* Whether the open file is a farm's database in the current format. */
 static bool is_readable(struct farm_store *store)
 {
     sqlite3_stmt *get = farm_store_prepare(store, "SELECT value FROM meta WHERE key='format'");
@@ -420,7 +420,7 @@ bool farm_store_has(struct farm_store *store, const char *scenario, uint64_t see
     return found;
 }
 
-/* Columns of a run that ended, from the hash on. */
+/* Binds the columns of a run that ended, from the hash on. */
 static void bind_result(sqlite3_stmt *put, const struct sim_outcome *outcome)
 {
     const struct octo_sim_result *result = &outcome->result;
@@ -437,7 +437,7 @@ static void bind_result(sqlite3_stmt *put, const struct sim_outcome *outcome)
     (void)sqlite3_bind_int64(put, 26, (sqlite3_int64)result->virtual_ns);
 }
 
-/* The line that repeats it, of every run. */
+/* Binds the replay command, which every run has. */
 static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *arguments,
                         const struct farm_result *result, const struct octo_machine *machine)
 {
@@ -459,7 +459,7 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
     bind_text(put, 8, replay);
 }
 
-/* Why it is no success: columns property, signature and why. */
+/* Binds the columns that describe a failure: property, signature and why. */
 static void bind_failure(sqlite3_stmt *put, const struct farm_result *result)
 {
     const struct octo_verdict *verdict = &result->outcome.result.verdict;
@@ -543,7 +543,8 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         farm_signatures_put(store, result);
 }
 
-/* Readers hold a commit up. False: they did for wait_ms, and the transaction is still open. */
+/* Readers block a commit. Returns false if they did so for wait_ms; the transaction is then still
+ * open. */
 static bool commit_within(struct farm_store *store, int wait_ms)
 {
     if (store->open && !store->failed && is_there(store)) {

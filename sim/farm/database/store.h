@@ -13,18 +13,19 @@ struct farm_store {
     struct sim_pairs stored; /* the pairs that this process has already written */
     const char *path;
     ino_t inode; /* of the file that a farm writes; 0: none */
-    bool open;   /* a transaction is under way */
+    bool open;   /* a transaction is open */
     bool failed;
     bool has_baseline;                     /* see baseline.h */
     const struct farm_arguments *known_of; /* NULL: there is no --known */
 };
 
-/* farm_build_text names what made the results: version, compiler and a digest of the program. */
+/* farm_build_text identifies the build that produces the results: version, compiler and a digest of
+ * the program. */
 const char *farm_build_text(void);
 
-/* farm_store_create opens or makes the database of a farm of these arguments; it refuses that of
- * another build, machine or other flags. farm_store_read opens one that exists. False: it has
- * complained, the store is closed. */
+/* farm_store_create opens or creates the database for a farm with these arguments. It refuses one
+ * from another build, another state machine or other flags. farm_store_read opens an existing
+ * database. On failure, both print an error, close the store and return false. */
 bool farm_store_create(struct farm_store *store, const struct farm_arguments *arguments,
                        const struct octo_machine *machine) OCTO_MUST_USE;
 bool farm_store_read(struct farm_store *store, const char *path) OCTO_MUST_USE;
@@ -57,14 +58,15 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
 void farm_store_commit(struct farm_store *store);
 void farm_store_try_commit(struct farm_store *store);
 
-/* farm_store_end notes that the farm came to its end, and was not stopped. */
+/* farm_store_end records that the farm ran to completion. */
 void farm_store_end(struct farm_store *store);
 
-/* farm_store_close commits. False if anything was not stored. */
+/* farm_store_close commits and closes the database. It returns false if anything was not stored. */
 bool farm_store_close(struct farm_store *store);
 
-/* SQLite with its errors told once and kept in store->failed. farm_store_prepare: NULL on an error;
- * finalize it. farm_store_step: true if there is a row; a statement NULL is an error. */
+/* Wrappers of SQLite that print only the first error, and record it in store->failed.
+ * farm_store_prepare returns a statement that the caller finalizes, or NULL on an error.
+ * farm_store_step returns true if there is a row; a NULL statement is an error. */
 bool farm_store_execute(struct farm_store *store, const char *text);
 sqlite3_stmt *farm_store_prepare(struct farm_store *store, const char *text) OCTO_MUST_USE;
 bool farm_store_step(struct farm_store *store, sqlite3_stmt *statement);
@@ -72,12 +74,14 @@ bool farm_store_step(struct farm_store *store, sqlite3_stmt *statement);
 /* farm_store_count returns the number that a query selects, or 0 after an error. */
 uint64_t farm_store_count(struct farm_store *store, const char *text);
 
-/* farm_store_says copies what the database says of itself under the key; "": nothing.
- * farm_store_agree writes it, if nothing is there yet. False: it says something else. */
+/* farm_store_says copies the value of a key in the table meta, or "" if there is none.
+ * farm_store_agree writes a value if the key has none yet, and returns false if it has a different
+ * one. */
 void farm_store_says(struct farm_store *store, const char *key, char *out, size_t capacity);
 bool farm_store_agree(struct farm_store *store, const char *key, const char *value) OCTO_MUST_USE;
 
-/* farm_store_damaged says once what no farm wrote, and keeps it in store->failed. */
+/* farm_store_damaged reports content that no farm could have written, unless an error has been
+ * reported already, and sets store->failed. */
 void farm_store_damaged(struct farm_store *store, const char *what);
 
 #endif

@@ -39,9 +39,9 @@ static void copy(char *out, size_t capacity, sqlite3_stmt *statement, int column
 /* ---- Scenarios --------------------------------------------------------------------------------
  */
 
-/* Whether so many of so many runs are more than the ceiling: more than chance brings about in one
- * farm of a hundred that keeps to it (Poisson). A single run is no proof, unless there may be none.
- */
+/* Whether `count` of `runs` significantly exceeds the ceiling: a farm whose true rate is the
+ * ceiling would reach that count less than once in a hundred times (Poisson). A single run is not
+ * enough evidence, unless the ceiling is 0. */
 static bool above(uint64_t count, uint64_t runs, uint64_t ceiling_ppm)
 {
     const double expected = (double)runs * (double)ceiling_ppm / 1e6;
@@ -120,7 +120,8 @@ static void read_scenarios(struct farm_summary *summary, struct farm_store *stor
     (void)sqlite3_finalize(rows);
 }
 
-/* Every run is of a scenario, and ended in a way that is known: or somebody else wrote here. */
+/* Every run must belong to a scenario and have a known verdict. Otherwise another program has
+ * written to the database. */
 static void check_runs(const struct farm_summary *summary, struct farm_store *store)
 {
     const struct farm_tally *total = &summary->total;

@@ -1,4 +1,4 @@
-/* What a database comes to as a whole, for every form of report. Private to sim/farm/. */
+/* The summary of a whole database, for every form of report. Private to sim/farm/. */
 #ifndef OCTO_SIM_FARM_DATABASE_SUMMARY_H
 #define OCTO_SIM_FARM_DATABASE_SUMMARY_H
 
@@ -7,7 +7,7 @@
 
 #define FARM_NAMES_MAX 256u
 
-/* What is counted by name. */
+/* The kinds of named counter. */
 enum farm_kind {
     FARM_FAULTS,
     FARM_PROBES,
@@ -28,20 +28,20 @@ struct farm_names {
 
 struct farm_tally {
     uint64_t runs, ok, broken, undecided, excused, crash, hang, memory;
-    uint64_t known; /* of the runs that failed: --known lists them */
+    uint64_t known; /* failed runs that --known lists */
     uint64_t events, wall_ns;
 };
 
 struct farm_scenario {
     char name[OCTO_SCENARIO_NAME_BYTES];
     char summary[OCTO_SCENARIO_SUMMARY_BYTES];
-    uint64_t planned; /* runs of all shards; 0: only time will tell */
+    uint64_t planned; /* runs of all shards; 0 with --for */
     uint64_t excused_max_ppm, undecided_max_ppm;
     struct farm_tally tally;
     bool too_excused, too_undecided;       /* above the ceiling */
-    bool sums;                             /* all runs together have to show something */
-    bool sums_unjudged;                    /* there are too few runs to judge some of that */
-    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* what they did not show; "": nothing */
+    bool sums;                             /* it has requirements on all runs together */
+    bool sums_unjudged;                    /* there are too few runs to judge some of them */
+    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* the first unmet requirement; "": none */
 };
 
 struct farm_summary {
@@ -50,14 +50,15 @@ struct farm_summary {
     uint32_t scenario_count;
     struct farm_scenario scenarios[FARM_SCENARIOS_MAX]; /* in the order of their names */
     struct farm_tally total;
-    uint64_t planned; /* runs of all shards; 0: only time will tell */
-    bool finished;    /* all of them are there, or all shards have used their time */
+    uint64_t planned; /* runs of all shards; 0 with --for */
+    bool finished;    /* all planned runs are present, or all shards have used their time */
     uint32_t skipped; /* scenarios without a run */
     bool complete;    /* finished, and no scenario was skipped */
-    bool lacking;     /* not even this shard's own are there: the farm was stopped, or still runs */
+    /* Some of this shard's own runs are missing: the farm was stopped, or is still running. */
+    bool lacking;
     char progress[384];       /* "80 runs"; or "20 of 80 runs: " and why */
-    int64_t begin_ms, end_ms; /* from the first run's beginning to the last one's end */
-    uint64_t digest;          /* of the table, times left out: equal for equal results */
+    int64_t begin_ms, end_ms; /* from the start of the first run to the end of the last */
+    uint64_t digest;          /* of the results without their times; equal for equal results */
     /* Distinct seeds, counted once for each scenario: those that the baselines had tried, and those
      * that only this farm has. */
     uint64_t seeds_earlier, seeds_new;
@@ -68,7 +69,7 @@ struct farm_summary {
     } never;
     struct observations observations; /* of all scenarios */
     const char *known_path;           /* NULL: there is no --known */
-    struct sim_known known;           /* with the entries marked that these runs have used */
+    struct sim_known known;           /* the entries that these runs matched are marked as used */
     struct farm_names names[FARM_KIND_COUNT];
     struct farm_names features; /* Databases without pairs have none. */
     struct farm_names checks;   /* Those of earlier releases have none. */
@@ -84,33 +85,34 @@ const char *farm_kind_text(enum farm_kind kind); /* "faults" ... */
 /* farm_kind_applies says whether a report has anything to show of a kind. */
 bool farm_kind_applies(const struct farm_summary *summary, enum farm_kind kind);
 
-/* farm_tally_failed: runs that failed, of every sort; the undecided are none. */
+/* farm_tally_failed counts the runs that failed in any way. Undecided runs are not included. */
 uint64_t farm_tally_failed(const struct farm_tally *tally);
 
 /* farm_seeds_text says how many seeds this farm and its baselines have covered. */
 #define FARM_SEEDS_TEXT_BYTES 128u
 const char *farm_seeds_text(const struct farm_summary *summary, char text[FARM_SEEDS_TEXT_BYTES]);
 
-/* Of each name: how often in all, and in how many runs. */
+/* For each name, its total count and the number of runs in which it occurred. */
 struct farm_counts {
     uint64_t sums[FARM_NAMES_MAX], runs[FARM_NAMES_MAX];
 };
 
-/* The counts of each scenario, in the summary's order, and at [scenario_count] those of all. */
+/* The counts of each scenario, in the summary's order. Index scenario_count has the totals. */
 struct farm_coverage {
     struct farm_counts of[FARM_SCENARIOS_MAX + 1][FARM_KIND_COUNT];
 };
 
-/* farm_coverage_read makes the coverage; free() it. NULL: no memory, store->failed is set. */
+/* farm_coverage_read returns the coverage, which the caller frees. If memory is exhausted, it sets
+ * store->failed and returns NULL. */
 struct farm_coverage *farm_coverage_read(const struct farm_summary *summary,
                                          struct farm_store *store);
 
 /* progress.c. farm_progress_judge sets the members from `finished` to `progress`. */
 void farm_progress_judge(struct farm_summary *summary, struct farm_store *store);
 
-/* requirements.c. farm_sums_keep writes what scenarios require of all runs together to the
- * database; false: it says otherwise. farm_sums_judge judges it: `unmet` of each scenario, and the
- * status. */
+/* requirements.c. farm_sums_keep writes a scenario's requirements on all its runs to the database,
+ * and returns false if the database has different ones. farm_sums_judge checks them, and sets
+ * `unmet` of each scenario, and the status. */
 bool farm_sums_keep(struct farm_store *store, const struct octo_scenario *scenario) OCTO_MUST_USE;
 void farm_sums_judge(struct farm_summary *summary, const struct farm_coverage *coverage,
                      struct farm_store *store);

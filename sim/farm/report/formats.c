@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-/* Opens to append, to leave as it is what is there until there is something better. */
+/* Opens the files in append mode, so that their contents stay until there is a new report. */
 bool farm_forms_check(const struct farm_arguments *arguments)
 {
     for (int form = 0; form < FARM_FORM_COUNT; form++) {
@@ -52,7 +52,7 @@ bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_
         const char *path = arguments->outputs[form];
         if (path == NULL)
             continue;
-        if (strcmp(path, "-") == 0) { /* its errors show when the program ends */
+        if (strcmp(path, "-") == 0) { /* errors are reported when the program ends */
             write_form(stdout, form, summary, store, arguments);
             continue;
         }

@@ -1,4 +1,4 @@
-/* The HTML page: its frame, the figures at the top, and what its sections share. */
+/* The HTML page: its frame, the figures at the top, and helpers for its sections. */
 #include "sim/farm/report/formats.h"
 
 #include <inttypes.h>
@@ -17,7 +17,7 @@ void farm_page_count(FILE *out, uint64_t count)
     const int size = snprintf(digits, sizeof digits, "%" PRIu64, count);
     for (int i = 0; i < size; i++) {
         if (i != 0 && (size - i) % 3 == 0)
-            fputs("&#8239;", out); /* narrow, and no place to break the line */
+            fputs("&#8239;", out); /* narrow no-break space */
         fputc(digits[i], out);
     }
 }

@@ -1,5 +1,5 @@
-/* JUnit's XML, as CI systems read it: a suite a scenario, a test a run, and three tests of the
- * scenario as a whole. */
+/* JUnit XML, as CI systems read it: one suite per scenario, one test per run, and three tests of
+ * the scenario as a whole. */
 #include "sim/farm/report/formats.h"
 
 #include <inttypes.h>
@@ -10,19 +10,19 @@
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/rows.h"
 
-/* Of a scenario with more runs than this, those that went well are one test for each BLOCK seeds:
- * CI systems refuse or choke on files of hundreds of megabytes. */
+/* If a scenario has more runs than this, its passing runs are merged into one test per BLOCK seeds,
+ * because CI systems cannot handle files of hundreds of megabytes. */
 #define WHOLE 1000u
 #define BLOCK 1000u
 
-/* A scenario's tests; text grows before the counts of the tag around it are known. */
+/* A scenario's tests. Their text is buffered, because the enclosing tag needs their counts. */
 struct suite {
     FILE *out;
     char *text;
     size_t size;
     const struct farm_scenario *scenario;
     uint64_t tests, failures, errors, skipped;
-    uint64_t block, block_runs, block_ns; /* runs that went well, not yet written */
+    uint64_t block, block_runs, block_ns; /* passing runs that are not yet written */
 };
 
 /* ---- Tests ------------------------------------------------------------------------------------
@@ -40,7 +40,7 @@ static void begin_test(struct suite *suite, const char *name, uint64_t wall_ns)
     fputc('"', suite->out);
 }
 
-/* The only thing in a test: <failure>, <error> or <skipped>. */
+/* Writes a test's only child element: <failure>, <error> or <skipped>. */
 static void put_trouble(struct suite *suite, const char *tag, const char *type, const char *message,
                         const char *body)
 {
@@ -81,7 +81,8 @@ static void put_good_run(struct suite *suite, const struct farm_run *run)
     fputs("/>\n", suite->out);
 }
 
-/* The text of a test that did not pass. Free it with sqlite3_free; NULL: no memory. */
+/* Returns the text of a test that did not pass, or NULL if memory is exhausted. Free it with
+ * sqlite3_free. */
 static char *describe(const struct farm_run *run, const char *why)
 {
     sqlite3_str *text = sqlite3_str_new(NULL);
@@ -164,7 +165,7 @@ static void put_ceiling(struct suite *suite, const char *what, uint64_t runs, ui
     put_trouble(suite, "failure", "ceiling", message, message);
 }
 
-/* Only of scenarios that require something of all runs together. */
+/* This test exists only for scenarios with requirements on all runs together. */
 static void put_sums(struct suite *suite)
 {
     const char *unmet = suite->scenario->unmet;
@@ -184,7 +185,7 @@ static void put_sums(struct suite *suite)
     put_trouble(suite, "failure", "required", unmet, unmet);
 }
 
-/* A shard is not whole and that is no mistake; a farm that was stopped is. */
+/* Missing runs are expected in a shard, but are an error in a farm that was stopped. */
 static void put_whole(struct suite *suite, const struct farm_summary *summary)
 {
     const struct farm_scenario *scenario = suite->scenario;
@@ -256,7 +257,8 @@ static void put_suite(FILE *out, const struct suite *suite, const struct farm_su
     fputs("  </testsuite>\n", out);
 }
 
-/* Writes the suite of a scenario; run is its first, and becomes that of the next one. */
+/* Writes the suite of a scenario. *run is its first run on entry, and the next scenario's first run
+ * on return. */
 static bool write_suite(FILE *out, struct suite *suite, const struct farm_summary *summary,
                         struct farm_rows *rows, struct farm_run *run)
 {
@@ -307,7 +309,7 @@ static bool end_suite(FILE *out, struct suite *suite, struct suite *sum,
     return good;
 }
 
-/* What never happened is the first suite, if there is any such thing. */
+/* The first suite lists the gaps in coverage, if there are any. */
 static bool write_notices(FILE *out, struct suite *sum, const struct farm_summary *summary)
 {
     static const struct farm_scenario notices = {.name = "never happened",

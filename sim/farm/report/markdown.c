@@ -1,5 +1,5 @@
-/* The summary of a CI job. Whatever comes from the user or the database stands in a code block or a
- * code span, which it cannot end, so it is never read as Markdown or HTML. */
+/* The summary of a CI job. All text from the user or the database goes into a code block or a code
+ * span that it cannot terminate, so it is never read as Markdown or HTML. */
 #include "sim/farm/report/formats.h"
 
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 #include "sim/farm/database/rows.h"
 
 /* These keep a summary below 1 MiB, which is the most that GitHub shows. */
-#define GROUPS_TOLD 10u   /* with their stories */
+#define GROUPS_TOLD 10u   /* most groups that are shown with their stories */
 #define LINES_SHOWN 50u   /* of each list */
 #define BLOCK_BYTES 8192u /* of a code block */
 #define SPAN_BYTES  512u
@@ -58,7 +58,7 @@ static void put_span(FILE *out, const char *before, const char *text, const char
     fputs(after, out);
 }
 
-/* Of a long text, the end is shown: that is where a story reaches its failure. */
+/* A long text is shortened to its end, because that is where a story reaches its failure. */
 static void put_block(FILE *out, const char *text)
 {
     const size_t whole = strlen(text);

@@ -19,7 +19,7 @@ static const char *entity(char letter)
     case '\'':
         return "&#39;";
     case '\t':
-        return "&#9;"; /* in an attribute, a bare one is read as a blank */
+        return "&#9;"; /* in an attribute, a literal tab is read as a space */
     case '\n':
         return "&#10;";
     case '\r':

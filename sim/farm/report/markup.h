@@ -6,11 +6,12 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* farm_markup writes text so that it reads as itself between tags and in an attribute's quotes.
- * What is no UTF-8, and the characters that XML 1.0 has not, become U+FFFD. */
+/* farm_markup escapes text for use between tags or in a quoted attribute. Invalid UTF-8, and
+ * characters that XML 1.0 does not allow, become U+FFFD. */
 void farm_markup(FILE *out, const char *text);
 
-/* farm_markup_short writes at most `letters` of it, and then an ellipsis. */
+/* farm_markup_short writes at most `letters` characters, followed by an ellipsis if the text is
+ * longer. */
 void farm_markup_short(FILE *out, const char *text, size_t letters);
 
 /* farm_markup_attribute writes " name="text"", with a blank before it. */

@@ -1,4 +1,5 @@
-/* One JSON object a line: the runs, named as octo-sim --json names things, then the summary. */
+/* One JSON object per line: the runs, with the field names of octo-sim --json, and then the
+ * summary. */
 #include "sim/farm/report/formats.h"
 
 #include "common/json/json.h"

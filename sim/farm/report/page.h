@@ -1,8 +1,7 @@
 /* The parts of the HTML page. Private to sim/farm/.
  *
- * One file that needs nothing else: no script, no font, no picture from elsewhere. Colours follow
- * the reader's light or dark.
- */
+ * The page is one self-contained file, without scripts, or external fonts or images. Its colours
+ * follow the reader's light or dark mode. */
 #ifndef OCTO_SIM_FARM_REPORT_PAGE_H
 #define OCTO_SIM_FARM_REPORT_PAGE_H
 
@@ -32,8 +31,8 @@ void farm_page_coverage(const struct farm_page *page);
 void farm_page_section(const struct farm_page *page, const char *id, const char *heading,
                        const char *text);
 
-/* farm_page_svg begins a picture of so many units with a title and a description for those who do
- * not see it; end it with </svg>. */
+/* farm_page_svg begins an image of the given size, with a title and a description for screen
+ * readers. End it with </svg>. */
 void farm_page_svg(const struct farm_page *page, const char *id, uint32_t width, uint32_t height,
                    const char *title, const char *description);
 

@@ -1,4 +1,5 @@
-/* Heat maps of the HTML page: in how many runs of each scenario each fault and each mark came. */
+/* Heat maps of the HTML page: in how many runs of each scenario each fault and each coverage probe
+ * occurred. */
 #include "sim/farm/report/page.h"
 
 #include <inttypes.h>
@@ -55,7 +56,7 @@ static void put_cell(FILE *out, const struct map *map, uint32_t scenario, uint32
             counts->runs[name], row->tally.runs, counts->sums[name]);
 }
 
-/* Cells of nothing are one bar behind the row. */
+/* Empty cells are not drawn individually. One bar behind the row represents them. */
 static void put_row(FILE *out, const struct map *map, uint32_t scenario)
 {
     const struct farm_counts *counts = &map->coverage->of[scenario][map->kind];
@@ -104,7 +105,7 @@ static void put_never(FILE *out, const struct map *map)
     fputs(any ? "</p>\n" : "<p class=\"names\">Each of them came about.</p>\n", out);
 }
 
-/* What the page says of each kind. */
+/* The page's texts for each kind. */
 struct words {
     const char *heading, *text, *svg, *title;
 };

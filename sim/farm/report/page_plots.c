@@ -12,8 +12,8 @@
 #define PLOT_BOTTOM  204.0
 #define SPANS_MAX    84u
 #define SPANS_MIN    12u
-#define SPAN_MS      500u /* shorter ones show nothing but the length of runs */
-#define SPAN_RUNS    6u   /* fewer, on average, show nothing but chance */
+#define SPAN_MS      500u /* shorter spans show only the length of runs */
+#define SPAN_RUNS    6u   /* spans with fewer runs on average show only noise */
 #define CAUSES_MAX   24u
 #define FIRSTS_MAX   20u
 #define FIRST_HEIGHT 40u
@@ -32,7 +32,7 @@ static uint64_t round_up(double value)
     return value <= (double)power * 5 ? power * 5 : power * 10;
 }
 
-/* What time is counted in on an axis of so many milliseconds. */
+/* The unit of a time axis, which depends on its span. */
 struct unit {
     double ms;
     const char *name;
@@ -47,12 +47,12 @@ static struct unit unit_of(double span_ms)
     return (struct unit){3600e3, "h"};
 }
 
-/* The time axis at y, from LEFT to RIGHT, with rules up to top. */
+/* Draws the time axis at y, from LEFT to RIGHT, with grid lines up to `top`. */
 static void put_time_axis(FILE *out, double span_ms, double top, double y)
 {
     const struct unit unit = unit_of(span_ms);
     const double span = span_ms / unit.ms;
-    const uint64_t tenths = round_up(span * 10 / 8); /* of a unit, between two rules */
+    const uint64_t tenths = round_up(span * 10 / 8); /* tenths of a unit between two grid lines */
     fputs("<g class=\"dim\">\n", out);
     for (uint64_t at = 0; (double)at <= span * 10; at += tenths) {
         const double x = LEFT + (RIGHT - LEFT) * (double)at / (span * 10);
@@ -81,8 +81,8 @@ static void put_rate_axis(FILE *out, uint64_t most)
 struct bars {
     const struct farm_span *spans;
     uint32_t count;
-    double seconds; /* of one */
-    uint64_t most;  /* runs a second, at the top */
+    double seconds; /* length of one span */
+    uint64_t most;  /* runs per second at the top of the plot */
 };
 
 static void put_bars(FILE *out, const struct bars *bars)
@@ -197,7 +197,8 @@ static void put_first(const struct farm_page *page, const struct farm_group *gro
     const uint64_t after = (uint64_t)(group->first_ms - page->summary->begin_ms);
     const double x = LEFT + (RIGHT - LEFT) * (double)after / span;
     const double y = (double)row * FIRST_HEIGHT + 32;
-    const bool right = x > RIGHT - 160; /* no room there: the words stand before the point */
+    /* no space on the right: the label goes left of the point */
+    const bool right = x > RIGHT - 160;
     fprintf(page->out, "<g class=\"row\"><text x=\"%.1f\" y=\"%.1f\">", LEFT, y - 12);
     farm_markup_short(page->out, group->signature, NAME_LENGTH);
     fprintf(page->out, "</text><path class=\"stem\" d=\"M%.1f %.1fH%.1f\"/>", LEFT, y, x);

@@ -1,6 +1,6 @@
 #include "sim/farm/report/page.h"
 
-/* In parts: a string constant may have 4095 characters. */
+/* The CSS is split, because C guarantees only 4095 characters in a string constant. */
 const char *const farm_page_style[] = {
     ":root{--page:#f6f5f2;--card:#fff;--ink:#1c2128;--soft:#5a6270;--line:#dedbd4;--good:#23714a;"
     "--bad:#b3261e;--fair:#8a5a00;--blue:#2a5ca8;"

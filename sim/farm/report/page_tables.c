@@ -13,7 +13,7 @@
 /* ---- Scenarios --------------------------------------------------------------------------------
  */
 
-/* Of a bar of BAR_WIDTH: so many of all runs, from x on. Returns where it ends. */
+/* Draws the share part / all of a bar of BAR_WIDTH, from x on. Returns where it ends. */
 static double put_part(FILE *out, const char *sort, double x, uint64_t part, uint64_t all)
 {
     const double width = all == 0 ? 0 : (double)BAR_WIDTH * (double)part / (double)all;
@@ -163,7 +163,7 @@ void farm_page_checks(const struct farm_page *page)
 /* ---- Groups of failures -----------------------------------------------------------------------
  */
 
-/* The line that writes the run as a page. */
+/* Shows the command that writes the run as a page. */
 static void put_picture_line(FILE *out, const struct farm_group *group)
 {
     char line[SIM_REPLAY_BYTES + 64];

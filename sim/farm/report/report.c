@@ -58,7 +58,7 @@ static void print_skipped(FILE *out, const struct farm_summary *summary)
     fputc('\n', out);
 }
 
-/* "name count" of what happened, then the names of what never did. */
+/* Prints "name count" for each counter that is not 0, and then the names of the others. */
 static void print_counts(FILE *out, const struct farm_summary *summary, enum farm_kind kind,
                          const struct farm_counts *counts)
 {
@@ -166,7 +166,7 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     if (!summary->complete)
         fprintf(out, "\n%s\n", summary->progress);
     print_skipped(out, summary);
-    /* What concerns a user's own state machine comes before the kernel's counters. */
+    /* The failures of a user's own state machine come before the kernel's counters. */
     if (is_own)
         print_all_failures(out, store);
     if (farm_report_has_probes(summary)) {
@@ -193,8 +193,8 @@ static bool writes_to_stdout(const struct farm_arguments *arguments)
     return false;
 }
 
-/* All forms are of one moment, though the farm may go on meanwhile: one read transaction. What
- * could not be read makes no summary: it would look like one of runs that passed. */
+/* One read transaction gives all formats the same view, even if the farm is still running. After a
+ * read error no summary is written, because it would look like a summary of runs that passed. */
 enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments *arguments)
 {
     static struct farm_summary summary;

@@ -1,4 +1,4 @@
-/* What a database of results comes to, as text. Private to sim/farm/. */
+/* The text report of a database of results. Private to sim/farm/. */
 #ifndef OCTO_SIM_FARM_REPORT_REPORT_H
 #define OCTO_SIM_FARM_REPORT_REPORT_H
 
@@ -9,7 +9,7 @@
  * summary goes to standard error. */
 enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments *arguments);
 
-/* farm_report_scenarios prints the table of the scenarios, and what they did not meet. */
+/* farm_report_scenarios prints the table of the scenarios, with their unmet requirements. */
 void farm_report_scenarios(FILE *out, const struct farm_summary *summary);
 
 /* These are about the probes that programs have printed. */

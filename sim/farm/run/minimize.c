@@ -15,8 +15,8 @@
 #include "sim/farm/database/rows.h"
 
 #define WORDS_MAX          32
-#define EXTRA_WORDS        12  /* that are added to a replay command */
-#define SECONDS_EACH       20u /* of minimizing, at most */
+#define EXTRA_WORDS        12  /* most words that are added to a replay command */
+#define SECONDS_EACH       20u /* longest time for minimizing one group */
 #define SECONDS_IN_ALL     400u
 #define MINIMIZER_JOBS_MAX 64u
 #define POLL_MS            10
@@ -39,7 +39,7 @@ struct maker {
 
 /* ---- Replay commands ------------------------------------------------------------------------- */
 
-/* Words as sim_replay_text writes them: plain, or in single quotes. The line is changed. */
+/* Splits a line in place into words as sim_replay_text writes them: plain, or in single quotes. */
 static int words_split(char *line, char *words[WORDS_MAX])
 {
     int count = 0;
@@ -61,7 +61,7 @@ static int words_split(char *line, char *words[WORDS_MAX])
     return count;
 }
 
-/* A database may come from anywhere. Its commands may select a run, and do nothing else. */
+/* A database is untrusted input, so its commands may only select a run. */
 static bool is_harmless(char *const *words, int count)
 {
     static const char *const flags[] = {"--scenario",     "--seed",   "--nodes",
@@ -95,7 +95,8 @@ static _Noreturn void child_main(const struct maker *maker, program_main program
         _exit(SIM_EXIT_HARNESS);
     }
     words[0] = sqlite3_mprintf("%s", maker->arguments->simulator);
-    /* A plan for the repository names its scenario as every other checkout does. */
+    /* A plan for the repository names its scenario by a relative path, which works in every
+     * checkout. */
     for (int i = 2; i < count && maker->arguments->plans != NULL; i++) {
         if (strcmp(words[i - 1], "--scenario") == 0)
             words[i] = sqlite3_mprintf("%s", farm_from_here(words[i]));
@@ -260,7 +261,7 @@ static uint32_t read_jobs(struct job *jobs, struct farm_store *store, const char
     return count;
 }
 
-/* Why the job is not even tried, or NULL. */
+/* Returns why the job cannot be attempted, or NULL. */
 static const char *obstacle(const struct maker *maker, const struct job *job, const char *machine)
 {
     if (job->signature == NULL || job->replay == NULL ||
@@ -273,8 +274,8 @@ static const char *obstacle(const struct maker *maker, const struct job *job, co
     return *maker->stop ? "the farm was interrupted" : NULL;
 }
 
-/* A group needs no new plan if one of the folder fails in its way now. A plan that once did, and
- * passes today, belongs to an earlier bug with the same signature. */
+/* A group needs no new plan if a plan in the folder currently fails with its signature. A plan that
+ * once did, but passes now, belongs to an earlier bug with the same signature. */
 static void find_kept(const struct maker *maker, struct job *jobs, uint32_t count)
 {
     struct sim_plans plans;

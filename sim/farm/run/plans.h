@@ -4,16 +4,17 @@
 
 #include "sim/farm/database/store.h"
 
-/* farm_plans_check creates the folder of --plans if it is missing, so that a farm of hours does not
- * end with a complaint. False: it cannot be written, and the function has complained. */
+/* farm_plans_check creates the folder of --plans if it is missing, so that a farm does not run for
+ * hours and then fail to write there. If the folder is not writable, it prints an error and returns
+ * false. */
 bool farm_plans_check(const struct farm_arguments *arguments) OCTO_MUST_USE;
 
 /* farm_plan_read returns the text of a file, or NULL. Free it with sqlite3_free. */
 char *farm_plan_read(const char *path) OCTO_MUST_USE;
 
-/* farm_plan_keep writes a plan into the folder, and returns its path, or NULL after a complaint.
- * Free it with sqlite3_free. The name consists of the signature and a hash of the text, so it never
- * takes the place of another plan. */
+/* farm_plan_keep writes a plan into the folder, and returns its path, or NULL after printing an
+ * error. Free the path with sqlite3_free. The name consists of the signature and a hash of the
+ * text, so it never overwrites another plan. */
 char *farm_plan_keep(const char *folder, const char *signature, const char *text) OCTO_MUST_USE;
 
 /* farm_plan_story returns the comments at the end of a plan's text, which tell its story. */

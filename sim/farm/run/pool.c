@@ -24,13 +24,13 @@ struct worker {
     bool retried;            /* that task has already been killed once from outside */
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
-    enum farm_fate killed_for; /* 0: not by us */
+    enum farm_fate killed_for; /* 0: the farm has not killed it */
     struct farm_worker_exit {
         enum farm_fate fate;
         int signal;
         uint64_t wall_ns;
     } death;   /* in the first task of the queue, while that is being explained */
-    bool late; /* killed, but the run that it was for had ended: nobody's fate */
+    bool late; /* It was killed after the run in question had ended, so no run is blamed. */
 };
 
 struct pool {
@@ -66,8 +66,9 @@ static enum farm_fate fate_of(const struct sim_outcome *outcome)
     return status == SIM_EXIT_UNDECIDED ? FARM_UNDECIDED : FARM_BROKEN;
 }
 
-/* What a run is that used more than it may: the same whether it got to its end or was killed
- * before, which depends on when the farm looked. The next run does not find these pages. */
+/* Gives a run that exceeded its memory limit the same result whether it finished or was killed
+ * first, which depends on when the farm checked. The pages are released, so that they do not count
+ * against the next run. */
 static void too_large(struct farm_result *result, const struct sim_block *block)
 {
     result->fate = FARM_MEMORY;
@@ -76,8 +77,8 @@ static void too_large(struct farm_result *result, const struct sim_block *block)
     (void)madvise(block->base, block->size, MADV_DONTNEED);
 }
 
-/* To explain a death, the run is made as octo-sim makes it: with a trap in place of the fatal call.
- * The verdict is empty if there was no such call. */
+/* To explain a worker's death, the run is repeated as in octo-sim: with a trap in place of the
+ * fatal call. The verdict is empty if there was no such call. */
 static bool run_explained(const struct pool *pool, const struct sim_block *block,
                           const struct octo_sim_options *options, struct sim_outcome *outcome)
 {
@@ -111,7 +112,7 @@ static bool run_task(const struct pool *pool, const struct sim_block *block,
     return true;
 }
 
-/* Runs what comes over the socket until the farm is gone. */
+/* Runs the tasks that arrive on the socket, until the farm closes it. */
 static void work(void *context, uint32_t number, int socket)
 {
     const struct pool *pool = context;
@@ -134,7 +135,7 @@ static void work(void *context, uint32_t number, int socket)
 
 /* ---- In the farm ----------------------------------------------------------------------------- */
 
-/* The first task of the queue begins when the worker has used cpu_ns. */
+/* Starts timing the first task of the queue. `cpu_ns` is the worker's CPU time so far. */
 static void begin_task(const struct pool *pool, struct worker *worker, uint64_t cpu_ns)
 {
     worker->begin_ns = sim_clock_ns();
@@ -159,10 +160,12 @@ static void send_task(const struct pool *pool, const struct worker *worker, uint
                     sizeof worker->queue[0]);
 }
 
-/* Fills the worker's queue. What cannot be sent is sent to its successor. */
+/* Fills the worker's queue. Tasks that cannot be sent are sent again to the worker's
+ * replacement. */
 static void feed(struct pool *pool, struct worker *worker)
 {
-    /* Queued runs are still made when the time of --for is over, so the queue is short then. */
+    /* Queued runs are still performed after the time of --for is over, so the queue is short with
+     * --for. */
     const uint32_t length = pool->arguments->for_ns != 0 ? 2 : QUEUE_LENGTH;
     while (!pool->drained && worker->length < length) {
         struct farm_task task = {.explain = false};
@@ -185,7 +188,7 @@ static void shift(struct worker *worker)
     worker->retried = false;
 }
 
-/* What becomes of the run in which a worker ended. */
+/* Reports the result of the run in which a worker died. */
 static void blame(struct pool *pool, const struct worker *worker, struct octo_verdict verdict)
 {
     struct farm_result *result = &pool->result;
@@ -238,8 +241,8 @@ static bool deserves_retry(const struct worker *worker, int status)
            (number == SIGKILL || number == SIGTERM || number == SIGHUP);
 }
 
-/* The worker is gone: its run, if it was in one, has a result, and the rest of its queue a new
- * worker. */
+/* Handles a worker that has died. Its current run, if any, gets a result, and a new worker takes
+ * over the rest of its queue. */
 static bool replace(struct pool *pool, struct worker *worker)
 {
     const int status = sim_worker_collect(&pool->children, worker->number);
@@ -277,7 +280,7 @@ static bool hear(struct pool *pool, struct worker *worker)
     return true;
 }
 
-/* Ends what takes too long or too much; hear() then finds the worker gone. */
+/* Kills a worker that uses too much time or memory. hear() then detects its death. */
 static void watch(struct pool *pool, struct worker *worker)
 {
     const pid_t process = pool->children.processes[worker->number];

@@ -1,5 +1,5 @@
-/* Worker processes: what kills a run kills a worker, and becomes the run's result. Private to
- * sim/farm/. */
+/* Worker processes. A run that crashes kills only its worker, and the crash becomes the run's
+ * result. Private to sim/farm/. */
 #ifndef OCTO_SIM_FARM_RUN_POOL_H
 #define OCTO_SIM_FARM_RUN_POOL_H
 
@@ -11,7 +11,7 @@ enum farm_fate {
     FARM_OK = 1,
     FARM_BROKEN,
     FARM_UNDECIDED,
-    FARM_CRASH,  /* the worker died of a signal, or left */
+    FARM_CRASH,  /* the worker died of a signal, or exited */
     FARM_HANG,   /* more than --budget (see struct farm_meter) */
     FARM_MEMORY, /* more than --memory */
     FARM_FATE_COUNT,
@@ -20,23 +20,23 @@ enum farm_fate {
 struct farm_task {
     uint32_t scenario; /* number in farm_arguments.scenarios */
     uint64_t seed;
-    bool explain; /* The pool's own: the run has killed a worker, and is repeated to learn why. */
+    bool explain; /* Set by the pool: the run has killed a worker, and is repeated to learn why. */
 };
 
-/* What a worker sends back, and what the pool makes up for a worker that cannot. Of a run that did
- * not end, the outcome holds the options and wall time alone. If a user's callback was the cause,
- * it also holds the verdict that the simulator gives that run. */
+/* The result that a worker sends back, or that the pool builds for a worker that died. For a run
+ * that did not end, the outcome holds only the options and the wall time. If a user's callback was
+ * the cause, it also holds the verdict that the simulator gives that run. */
 struct farm_result {
     struct farm_task task;
     enum farm_fate fate;
-    int signal; /* FARM_CRASH: what it died of; 0: it left by itself */
+    int signal; /* FARM_CRASH: the signal that killed it; 0: it exited */
     struct sim_outcome outcome;
     struct sim_pairs pairs;
     struct command_kinds kinds; /* of all runs of the worker so far */
     uint64_t worker_cpu_ns;     /* the CPU time of the worker process when the run ended */
 };
 
-/* Who gives the tasks and takes the results. */
+/* The callbacks that supply the tasks and receive the results. */
 struct farm_owner {
     void *context;
     bool (*next)(void *context, struct farm_task *task); /* false: no more */
@@ -44,11 +44,12 @@ struct farm_owner {
     enum farm_request {
         FARM_GO_ON,
         FARM_STOP
-    } (*request)(void *context); /* stop: drop what runs */
+    } (*request)(void *context); /* FARM_STOP abandons the running tasks. */
 };
 
-/* farm_pool_run makes the owner's tasks in arguments->jobs processes until there are no more or the
- * owner wishes to stop. False: the machine has no processes or memory left; it has complained. */
+/* farm_pool_run runs the owner's tasks in arguments->jobs processes, until there are no more or the
+ * owner asks to stop. If the computer runs out of processes or memory, it prints an error and
+ * returns false. */
 bool farm_pool_run(const struct farm_arguments *arguments, const struct octo_machine *machine,
                    const struct farm_owner *owner) OCTO_MUST_USE;
 

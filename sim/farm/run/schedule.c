@@ -7,8 +7,9 @@
 /* The favoured scenarios get this many times the time of all the others together. */
 #define FAVOUR 3u
 
-/* A probe is rare while at most one run in this many has hit it. A scenario that is not favoured
- * gets up to RARE_GAIN times the time of the others, by the share of its runs that hit one. */
+/* A probe is rare while at most one run in RARE_RUNS has hit it. A scenario that is not favoured
+ * gets up to RARE_GAIN times the time of the others, depending on the share of its runs that hit a
+ * rare probe. */
 #define RARE_RUNS 200u
 #define RARE_GAIN 4u
 
@@ -30,7 +31,8 @@ static uint32_t scenario_named(const struct farm_arguments *arguments, const cha
     return NONE;
 }
 
-/* Returns the weight of a favoured scenario, or 0. Scenarios that the user named are equals. */
+/* Returns the weight of a favoured scenario, or 0. Scenarios that the user named get equal
+ * shares. */
 static uint32_t favour_of(const struct farm_schedule *schedule, uint32_t scenario)
 {
     for (size_t i = 0; schedule->weighs && i < sizeof FAVOURED / sizeof *FAVOURED; i++) {
@@ -123,7 +125,7 @@ void farm_schedule_init(struct farm_schedule *schedule, const struct farm_argume
     read_retests(schedule);
 }
 
-/* What a scenario has had so far. A run in flight counts as an average one, or as a whole budget
+/* Returns a scenario's usage so far. A run in flight counts as an average one, or as a whole budget
  * until the first result arrives, so that a slow scenario cannot occupy all workers. */
 static uint64_t usage_of(const struct farm_schedule *schedule, uint32_t scenario)
 {
@@ -172,7 +174,7 @@ static uint32_t choose(const struct farm_schedule *schedule)
 }
 
 /* Every group is repeated once, however short the time. A group that still fails must not use up
- * the time for new seeds: a known one is left at once, and any other after half of the time. */
+ * the time for new seeds: a known one is dropped at once, and any other after half of the time. */
 static bool is_due(const struct farm_schedule *schedule, uint32_t index, uint64_t elapsed_ns)
 {
     const struct farm_retest *retest = &schedule->retests[index];
@@ -185,8 +187,8 @@ static bool is_due(const struct farm_schedule *schedule, uint32_t index, uint64_
     return !retest->known && elapsed_ns < for_ns / 2;
 }
 
-/* Takes the next seed of the scenario. False: the baseline has tried it, and the lane has moved
- * past the range that it is in. */
+/* Takes the next seed of the scenario. If the baseline has tried that seed, it advances the lane
+ * past the tried range and returns false. */
 static bool seed_take(struct farm_schedule *schedule, struct farm_task *task)
 {
     const struct farm_arguments *arguments = schedule->arguments;

@@ -12,13 +12,13 @@
 
 #include "sim/farm/database/store.h"
 
-#define FARM_RETESTS_MAX 4096u /* further failures of the baseline wait for their turn */
+#define FARM_RETESTS_MAX 4096u /* further failures of the baseline get no priority */
 
 /* The progress of one scenario. */
 struct farm_lane {
     uint32_t favour;      /* The favoured scenarios share most of the time by this weight. */
     uint64_t seeds;       /* in this shard */
-    uint64_t taken;       /* of those */
+    uint64_t taken;       /* how many of those have been taken */
     uint64_t untried_end; /* The baseline has tried no seed from the next one up to this one. */
     uint64_t in_flight, done;
     uint64_t spent_ns; /* by the runs that are done */
@@ -30,12 +30,12 @@ struct farm_schedule {
     const struct farm_arguments *arguments;
     struct farm_store *store;
     uint64_t total; /* runs of this shard; 0 with --for */
-    uint64_t kept;  /* runs that were passed over because the database has them */
+    uint64_t kept;  /* runs that were skipped because the database has them */
     struct farm_lane lanes[FARM_SCENARIOS_MAX];
     bool weighs;     /* The scenarios do not get equal shares of the time. */
     uint64_t probed; /* runs of this invocation, and how many of them hit each probe */
     uint64_t hit_runs[OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX];
-    bool explored; /* A run that is no retest has been handed out. */
+    bool explored; /* A run other than a retest has been handed out. */
     uint32_t retest_count, retests_taken;
     struct farm_retest {
         struct farm_task task;
@@ -49,8 +49,8 @@ struct farm_schedule {
 void farm_schedule_init(struct farm_schedule *schedule, const struct farm_arguments *arguments,
                         struct farm_store *store);
 
-/* farm_schedule_next hands out a run that is not in the database, or returns false if there is
- * none, or no time after elapsed_ns. Report its result with farm_schedule_done. */
+/* farm_schedule_next hands out a run that is not in the database. It returns false if there is
+ * none, or if no time is left after elapsed_ns. Report the result with farm_schedule_done. */
 bool farm_schedule_next(struct farm_schedule *schedule, uint64_t elapsed_ns,
                         struct farm_task *task);
 void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result *result);

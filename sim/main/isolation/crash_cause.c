@@ -13,7 +13,8 @@
 #include <unistd.h>
 
 #define HANDLER_STACK_BYTES (128u << 10)
-#define BELOW_STACK_BYTES   (64u << 10) /* an overflow faults at most so far below the pointer */
+/* an overflow faults at most this far below the stack pointer */
+#define BELOW_STACK_BYTES   (64u << 10)
 #define TICK_US             10000
 #define EXIT_DIED           1
 
@@ -114,7 +115,8 @@ static void frames_record(void *caller, uintptr_t exact)
         death->frames[i] = (char *)frames[from] - ((uintptr_t)frames[from] != exact);
 }
 
-/* The first cause in a call counts: a failed assertion, say, and not the abort that follows. */
+/* Only the first cause in a call counts: for example a failed assertion, and not the abort that
+ * follows. */
 static bool record(enum sim_cause cause, int signal, const char *detail)
 {
     if (death == NULL ||
@@ -178,7 +180,8 @@ static void on_fatal(int number, siginfo_t *info, void *context)
     const bool fault = info->si_code > 0; /* not sent by kill or raise */
     const char *const exception = number == SIGABRT ? exception_type() : NULL;
 
-    /* Where a stack runs out depends on the environment's size, so an overflow has no frames. */
+    /* The point at which a stack overflows depends on the size of the environment, so no frames are
+     * recorded for it. */
     if (number == SIGSEGV && fault && registers.stack != 0 && address < stack_top &&
         address + BELOW_STACK_BYTES >= registers.stack)
         (void)record(SIM_CAUSE_STACK, number, NULL);
@@ -266,7 +269,7 @@ void __ubsan_on_report(void)
         frames_record(__builtin_return_address(0), 0);
 }
 
-/* Replaces the C library's function behind assert(), which keeps the expression to itself. */
+/* Replaces the C library's function behind assert(), which does not expose the expression. */
 _Noreturn void __assert_fail(const char *expression, const char *file, unsigned line,
                              const char *function)
 {

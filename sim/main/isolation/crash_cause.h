@@ -21,10 +21,10 @@ enum sim_cause {
 /* The dying process writes this, usually into memory that it shares with its parent. */
 struct sim_crash_cause {
     volatile struct trap_call call;
-    volatile uint64_t longest_ns; /* CPU time of the longest call that returned, to 20 ms */
+    volatile uint64_t longest_ns; /* CPU time of the longest call that returned, within 20 ms */
     bool flushed;                 /* the process flushed its streams before it died */
 
-    uint64_t serial; /* of the call that the rest describes */
+    uint64_t serial; /* of the call that the following fields describe */
     enum sim_cause cause;
     int signal;
     char detail[SIM_CRASH_CAUSE_DETAIL_BYTES];

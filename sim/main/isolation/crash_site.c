@@ -175,8 +175,8 @@ char *sim_demangled(const char *name)
     return __cxa_demangle != NULL ? __cxa_demangle(name, NULL, NULL, &status) : NULL;
 }
 
-/* Writes the name of a function, without C++ parameters. A template's begins with its result type.
- */
+/* Writes the name of a function, without C++ parameters. The name of a template begins with its
+ * return type. */
 static void name_write(const char *symbol, enum sim_site_kind kind, char name[NAME_BYTES])
 {
     if (kind != SIM_SITE_FORMER && sim_rust_name(symbol, name, NAME_BYTES))
@@ -191,8 +191,9 @@ static void name_write(const char *symbol, enum sim_site_kind kind, char name[NA
     free(plain);
 }
 
-/* Appends the function and the offset. Of a long path, the end says most. The suffix of a part that
- * the compiler has split off, such as ".cold", stays. */
+/* Appends the function and the offset. A long path is shortened to its end, which is the most
+ * informative part. The suffix of a part that the compiler has split off, such as ".cold", is
+ * kept. */
 static void location_add(const struct location *location, const char *name, enum sim_site_kind kind,
                          char site[SIM_SITE_BYTES])
 {
@@ -210,8 +211,8 @@ static void location_add(const struct location *location, const char *name, enum
 }
 
 /* A function that ends with a call that does not return may be a helper for many different errors,
- * so its caller is named too, unless that is the guard (sim/machine/guard.c). A compiler moves any
- * panic to the end of its function, so that makes no helper. */
+ * so its caller is named too, unless that is the guard (sim/machine/guard.c). A compiler moves
+ * every panic to the end of its function, so a panic does not indicate such a helper. */
 void sim_site(void *const *frames, size_t count, enum sim_site_kind kind, char site[SIM_SITE_BYTES])
 {
     char name[NAME_BYTES];

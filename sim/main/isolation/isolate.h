@@ -25,8 +25,8 @@ bool sim_isolation_read(struct sim_isolation *isolation, const struct octo_machi
 /* sim_isolate_call calls body. No C++ exception unwinds out of it. */
 void sim_isolate_call(void (*body)(void *context), void *context);
 
-/* The pool of the minimizer and of the farm. Each worker exchanges messages with its parent over a
- * socket, dies with it, and leaves Ctrl-C to it. */
+/* The worker pool of the minimizer and of the farm. Each worker exchanges messages with its parent
+ * over a socket, dies with its parent, and ignores Ctrl-C, which the parent handles. */
 #define SIM_WORKERS_MAX 1024u
 struct sim_workers {
     void (*work)(void *context, uint32_t number, int socket); /* The worker exits afterwards. */
@@ -35,8 +35,9 @@ struct sim_workers {
     int sockets[SIM_WORKERS_MAX];     /* the parent's ends */
 };
 
-/* sim_worker_start starts a worker that does not exist. False: errno. sim_worker_collect waits for
- * the end of one, and returns its wait status. sim_worker_end kills it first, if it exists. */
+/* sim_worker_start starts a worker that is not running; on an error it returns false and sets
+ * errno. sim_worker_collect waits for a worker to end, and returns its wait status. sim_worker_end
+ * kills the worker first, if it exists. */
 bool sim_worker_start(struct sim_workers *workers, uint32_t number) OCTO_MUST_USE;
 int sim_worker_collect(struct sim_workers *workers, uint32_t number);
 int sim_worker_end(struct sim_workers *workers, uint32_t number);
@@ -46,7 +47,8 @@ int sim_worker_end(struct sim_workers *workers, uint32_t number);
 void sim_worker_send(int socket, const void *message, size_t size);
 bool sim_worker_receive(int socket, void *message, size_t size) OCTO_MUST_USE;
 
-/* sim_worker_is_ready waits so long for a socket at which sim_worker_receive would not block. */
+/* sim_worker_is_ready waits up to `wait_ms` until sim_worker_receive would not block on the
+ * socket. */
 bool sim_worker_is_ready(int socket, int wait_ms);
 
 /* sim_signal_text writes a name such as "SIGKILL", and returns it. */
@@ -59,9 +61,8 @@ const char *sim_signal_text(int signal, char text[SIM_SIGNAL_BYTES]);
 bool sim_isolate_learn(const struct sim_crash_cause *death, int status,
                        struct traps *traps) OCTO_MUST_USE;
 
-/* sim_isolate_probe makes the run of `body` in silent children until one survives, and sets the
- * traps under which it did (trap_set). It returns the CPU time of the longest call that returned.
- */
+/* sim_isolate_probe runs `body` in silenced children until one survives, and sets the traps under
+ * which it did (trap_set). It returns the CPU time of the longest call that returned. */
 uint64_t sim_isolate_probe(void (*body)(void *context), void *context, uint64_t limit_ns);
 
 #endif

@@ -1,4 +1,4 @@
-/* Demangles the symbols of Rust, in both of its schemes. Private to sim/main/. */
+/* Demangles Rust symbols, in both mangling schemes. Private to sim/main/. */
 #ifndef OCTO_SIM_MAIN_ISOLATION_RUST_NAMES_H
 #define OCTO_SIM_MAIN_ISOLATION_RUST_NAMES_H
 
@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 /* sim_rust_name writes the path of a function, such as "store::Log::append", without hashes and
- * generic arguments. It returns false if the symbol is not one of Rust. */
+ * generic arguments. It returns false if the symbol is not a Rust symbol. */
 bool sim_rust_name(const char *symbol, char *name, size_t capacity);
 
 #endif

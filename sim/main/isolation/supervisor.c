@@ -16,14 +16,14 @@
 #define COMMAND_BYTES 64u
 #define TEXT_BYTES    (3 * SIM_REPLAY_BYTES + 1024)
 
-/* What a supervisor and its child both see. */
+/* The state that a supervisor shares with its child. */
 struct shared {
     struct sim_crash_cause death;
     struct traps traps; /* of the current run */
     uint32_t attempts;  /* children that died in the current run */
     uint64_t seed;      /* of the current run */
     bool raised;        /* the child ends with the signal of a run that it has reported */
-    bool returned;      /* the body did, with this status: */
+    bool returned;      /* the body has returned, with `status` */
     enum sim_exit status;
 };
 
@@ -207,7 +207,7 @@ void sim_crash_raise(int number)
         return;
     shared->raised = true;
     (void)fflush(NULL);
-    (void)setrlimit(RLIMIT_CORE, &none); /* the process that crashed has written the useful one */
+    (void)setrlimit(RLIMIT_CORE, &none); /* the crashed process has written the useful core file */
     (void)signal(number, SIG_DFL);
     (void)sigemptyset(&only);
     (void)sigaddset(&only, number);

@@ -11,12 +11,13 @@ void sim_crash_watch(const struct sim_program *program);
 /* sim_crash_expect announces the next run, for that report, and flushes the program's output. */
 void sim_crash_expect(const struct sim_program *program, const struct octo_sim_options *options);
 
-/* sim_crash_supervise calls body and returns its status. With a user's callbacks, body runs in a
- * child process, and it is the child that returns: the program goes on with all that the callbacks
- * did to its variables, while the parent waits and then ends as the child did.
+/* sim_crash_supervise calls body and returns its status.
  *
- * If the child dies in a callback, body is called again in a new child, with a trap that gives the
- * interrupted run its verdict. What body must remember has to be in shared memory. */
+ * With a user's callbacks, body runs in a child process, and it is the child that returns. The
+ * program therefore continues with any changes that the callbacks made to its variables, while the
+ * parent waits and then ends as the child did. If the child dies in a callback, body is called
+ * again in a new child, with a trap that gives the interrupted run its verdict. State that body
+ * needs across such restarts has to be in shared memory. */
 enum sim_exit sim_crash_supervise(const struct sim_program *program,
                                   enum sim_exit (*body)(void *context), void *context);
 

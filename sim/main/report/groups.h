@@ -8,7 +8,7 @@
 
 #define SIM_GROUPS_MAX 256u
 
-/* This has no pointers, because it is shared with the process that goes on after a crash. */
+/* This has no pointers, because it is shared with the process that continues after a crash. */
 struct sim_groups {
     struct sim_group {
         char signature[OCTO_SIGNATURE_BYTES];

@@ -1,4 +1,4 @@
-/* Reports for machines: one JSON object a line. Private to sim/main/. */
+/* Machine-readable reports, with one JSON object per line. Private to sim/main/. */
 #ifndef OCTO_SIM_MAIN_REPORT_JSON_H
 #define OCTO_SIM_MAIN_REPORT_JSON_H
 
@@ -6,7 +6,7 @@
 #include "sim/main/run/seed_range.h"
 #include "sim/main/run/outcome.h"
 
-/* sim_json_run prints the object of one run. difference: NULL if runs were not compared. */
+/* sim_json_run prints the object of one run. `difference` is NULL if runs were not compared. */
 void sim_json_run(const struct sim_program *program, const struct sim_outcome *outcome,
                   const struct sim_difference *difference);
 

@@ -1,8 +1,9 @@
 /* The file of --known: the signatures of failures that are accepted for now. Private to sim/main/
  * and sim/farm/.
  *
- * An entry is a line with a signature, or with a shell pattern for some. Blank lines and those that
- * begin with '#' are comments. Offsets in crash sites differ between builds, and are ignored. */
+ * An entry is a line with a signature, or with a shell pattern that matches signatures. Blank lines
+ * and those that begin with '#' are comments. Offsets in crash sites differ between builds, and are
+ * ignored. */
 #ifndef OCTO_SIM_MAIN_REPORT_KNOWN_H
 #define OCTO_SIM_MAIN_REPORT_KNOWN_H
 

@@ -5,8 +5,8 @@
 #include "common/json/json.h"
 #include "sim/workload/observations.h"
 
-/* sim_observations_warn prints a line for each kind of thing that was left untested. `runs` is the
- * number of runs that were summed, or 0 for a single one. */
+/* sim_observations_warn prints a line for each kind of observation that indicates untested
+ * behaviour. `runs` is the number of runs that were summed, or 0 for a single one. */
 void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs);
 /* sim_observations_list prints the text of one such line. */
 void sim_observations_list(FILE *out, const struct observations *all, enum observation_kind kind,

@@ -16,7 +16,8 @@ static bool runs_programs(const struct sim_program *program)
     return program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS;
 }
 
-/* Marks, excuses and lying disks exist only for Octo's own nodes. */
+/* Coverage probes, liveness exemptions and silently corrupted sectors exist only for Octo's own
+ * nodes. */
 static bool runs_octo(const struct sim_program *program)
 {
     return user_engine() == NULL && !runs_programs(program);
@@ -58,7 +59,8 @@ static void fault_rows(const struct sim_program *program, const uint64_t *faults
     }
 }
 
-/* What disks did behind the nodes' backs, and how many nodes the budget left without protection. */
+/* Prints how many nodes the fault budget allowed to lose data, and how many sectors were silently
+ * corrupted. */
 static void lie_rows(const struct sim_program *program, uint64_t impaired, uint64_t told,
                      uint64_t ended)
 {
@@ -269,10 +271,10 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         sim_summary_next(program, outcome);
 }
 
-/* Names of what never happened, on one line. */
+/* A one-line list of the names that never occurred. */
 struct never {
     const struct sim_program *program;
-    const char *heading; /* NULL: that of the table above */
+    const char *heading; /* NULL: the list belongs to the table above it */
     uint64_t count;
 };
 
@@ -320,7 +322,7 @@ static void sum_probes(const struct sim_program *program, const struct sim_sums 
     never_end(&never);
 }
 
-/* Those of the machine's own tests. */
+/* Prints the coverage probes of the state machine's own tests. */
 static void sum_own_probes(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct octo_machine_tests *tests = octo_machine_tests();
@@ -345,7 +347,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(((const struct command_kind *)a)->name, ((const struct command_kind *)b)->name);
 }
 
-/* What the user's own tests never got to see. */
+/* Prints the user's probes that were never hit, and the commands that never succeeded. */
 static void sum_never(const struct sim_program *program, const struct sim_sums *sums)
 {
     struct command_kinds sorted = sums->kinds;
@@ -375,7 +377,8 @@ static void sum_excuses(const struct sim_program *program, const struct sim_sums
         inner_row(program, sim_excuse_text((enum octo_excuse)excuse), sums->excuses[excuse]);
 }
 
-/* All replicas may make one mistake. */
+/* Whether anything checks the state machine's results. Comparing replicas is not enough, because
+ * all of them may make the same mistake. */
 static bool machine_tested(const struct octo_machine *machine)
 {
     const struct octo_machine_tests *tests = octo_machine_tests();

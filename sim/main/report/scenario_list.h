@@ -4,8 +4,8 @@
 
 #include "sim/main/arguments.h"
 
-/* sim_scenarios_print writes name and summary of every built-in scenario, a line each; with --json
- * an object a line. */
+/* sim_scenarios_print writes the name and summary of every built-in scenario, one per line. With
+ * --json, each line is an object. */
 void sim_scenarios_print(const struct sim_program *program);
 
 #endif

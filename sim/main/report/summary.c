@@ -48,7 +48,7 @@ static void ran_print(FILE *out, const struct sim_outcome *outcome)
     fputc('\n', out);
 }
 
-/* A kind belongs to the first group that has a word with which its name begins. */
+/* A kind of fault belongs to the first group that lists a prefix of its name. */
 static const struct {
     const char *one, *many, *words[5];
 } groups[] = {

@@ -104,7 +104,7 @@ bool sim_confirm_asked(void)
     return getenv(VARIABLE) != NULL;
 }
 
-/* What the program would do after its run is not wanted a second time. */
+/* This exits at once, so that whatever the program does after its run is not repeated. */
 void sim_confirm_answer(const struct octo_verdict *verdict)
 {
     const char *const number = getenv(VARIABLE);

@@ -24,8 +24,8 @@ enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_
 /* sim_repeats_warning returns what a report must say about such a result, or NULL. */
 const char *sim_repeats_warning(enum sim_repeats repeats);
 
-/* sim_confirm_asked says whether sim_confirm has started this process. If so, sim_confirm_answer
- * gives it the verdict and ends the process. Otherwise that does nothing. */
+/* sim_confirm_asked says whether sim_confirm started this process. If so, sim_confirm_answer sends
+ * it the verdict and ends the process. Otherwise sim_confirm_answer does nothing. */
 bool sim_confirm_asked(void);
 void sim_confirm_answer(const struct octo_verdict *verdict);
 

@@ -18,7 +18,7 @@
 
 #define FILL_BYTES     ((size_t)48 << 20)
 #define TEXT_BYTES     65536u
-#define STACK_INTERVAL 64u /* steps between two fillings of the stack */
+#define STACK_INTERVAL 64u /* the stack is refilled after this many steps */
 
 enum { PATTERN_FIRST = 0x00, PATTERN_SECOND = 0xa5, PATTERN_THIRD = 0x3c, PATTERN_LOST = 0xc3 };
 
@@ -90,7 +90,7 @@ static void runner_end(struct runner *runner)
 /* ---- What is compared -------------------------------------------------------------------------
  */
 
-/* After one step; text of the given size follows in the pipe. */
+/* The state after one step. In the pipe, `size` bytes of text follow it. */
 struct moment {
     uint64_t event, hash;
     uint32_t more, size;
@@ -198,7 +198,7 @@ static void results_differ(struct sim_difference *difference, const char *where,
 /* ---- The second process -----------------------------------------------------------------------
  */
 
-/* Makes the run and writes its moments, then its result, to the pipe. */
+/* Performs the run, and writes its moments and then its result to the pipe. */
 static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t seed,
                        const void *apart)
 {
@@ -271,7 +271,8 @@ static bool witness_start(const struct sim_program *program, struct witness *wit
                        (uintptr_t)block->base);
         (void)setenv(WITNESS_VARIABLE, text, 1);
         sim_exec_again(program->argv);
-        /* Without /proc the child goes on as it is: still another process at another address. */
+        /* Without /proc the child continues without exec. It is still another process, with a block
+         * at another address. */
         FILE *pipe = fdopen(ends[1], "wb");
         _exit(pipe == NULL ? SIM_EXIT_HARNESS
                            : witness_run(program, pipe, options->seed, block->base));
@@ -306,7 +307,7 @@ static bool witness_read(struct witness *witness, struct moment *moment, struct 
 static struct runner here;
 static struct capture there;
 
-/* First run, recorded, with the witness beside it. */
+/* Performs and records the first run, and compares it with the witness process step by step. */
 static bool first_and_second(const struct sim_program *program,
                              const struct octo_sim_options *options, const struct sim_block *block,
                              struct history *history, struct octo_plan *recording,
@@ -357,7 +358,7 @@ static bool first_and_second(const struct sim_program *program,
     return good;
 }
 
-/* Runs from history moment `from` (a count of steps) to before `to`, comparing. */
+/* Runs the steps from `from` up to but excluding `to`, and compares each with the history. */
 static bool compare_steps(const struct history *history, size_t from, size_t to,
                           struct moment *differing)
 {
@@ -372,7 +373,7 @@ static bool compare_steps(const struct history *history, size_t from, size_t to,
     return true;
 }
 
-/* The first run again, as far as the difference, for its trace line. */
+/* Repeats the first run up to the difference, to get its trace line. */
 static bool first_lines(const struct sim_program *program, const struct octo_sim_options *options,
                         const struct sim_block *block, struct sim_difference *difference)
 {
@@ -446,7 +447,7 @@ static bool plan_again(const struct sim_program *program, struct octo_plan *reco
     bool good = false;
 
     const bool named = octo_plan_named(recording, scenario != NULL ? scenario : "");
-    octo_assert(named); /* the arguments were looked at */
+    octo_assert(named); /* the arguments were validated */
     FILE *file = open_memstream(&text, &size);
     if (file != NULL) {
         const bool wrote = octo_plan_write(recording, file, sim_build_text());
@@ -462,8 +463,8 @@ static bool plan_again(const struct sim_program *program, struct octo_plan *reco
     return good;
 }
 
-/* What the first run's recording says. A plan takes room in the world's memory, and decides as the
- * seed did. */
+/* Replays the first run's recording, which must decide as the seed did. It uses a new block,
+ * because a plan takes space in the world's memory. */
 static bool fourth(const struct sim_program *program, struct octo_plan *recording,
                    const struct sim_outcome *outcome, struct sim_difference *difference)
 {
@@ -488,7 +489,8 @@ static bool fourth(const struct sim_program *program, struct octo_plan *recordin
         octo_world_destroy(world);
         octo_world_result(world, &result);
         if (outcome->result.verdict.property == OCTO_PROPERTY_NON_VACUOUS)
-            result.verdict = outcome->result.verdict; /* no matter in a plan: docs/failures.md */
+            /* This property does not apply to a plan: see docs/failures.md. */
+            result.verdict = outcome->result.verdict;
         if (!results_equal(&outcome->result, &result))
             results_differ(difference, "replay of its recording", &outcome->result, &result);
     }
@@ -521,7 +523,7 @@ bool sim_determinism_check(const struct sim_program *program,
     outcome->compared = good && !difference->found;
     if (difference->found && outcome->result.verdict.property == OCTO_PROPERTY_NONE) {
         struct octo_verdict *verdict = &outcome->result.verdict;
-        verdict->undecided = true; /* what was seen of one of two runs is no verdict on the seed */
+        verdict->undecided = true; /* If two runs differ, neither gives a verdict on the seed. */
         (void)snprintf(verdict->undecided_why, sizeof verdict->undecided_why,
                        "not deterministic: the %s differs at event %" PRIu64, difference->where,
                        difference->event);

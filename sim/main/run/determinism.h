@@ -1,13 +1,15 @@
-/* --check-determinism: the same seed, four times. Private to sim/main/.
+/* --check-determinism runs the same seed four times. Private to sim/main/.
  *
- *   1  here, recorded
- *   2  in another process (executed anew, so that code and stack lie elsewhere too), in a block at
- *      another address, over memory and stack filled with another pattern
- *   3  here, over a third pattern: saved midway, run on, the block scribbled over, restored, and
- *      run to the end; if the machine has state outside the world, without saving and restoring
- *   4  here, as a replay of what was recorded, written as a text and read again
+ * 1. In this process, with a recording.
+ * 2. In another process, which is executed anew so that its code and stack are at other addresses.
+ *    The block is at another address too, and memory and stack are filled with another pattern.
+ * 3. In this process, with a third pattern. The world is saved midway and continues; then its block
+ *    is overwritten, and it is restored and run to the end. If the state machine has state outside
+ *    the world, it is not saved and restored.
+ * 4. In this process, as a replay of the recording, after that has been written as text and read
+ *    again.
  *
- * The first three are compared after every event, the last one by its result and hash. */
+ * The first three are compared after every event, and the last one by its result and hash. */
 #ifndef OCTO_SIM_MAIN_RUN_DETERMINISM_H
 #define OCTO_SIM_MAIN_RUN_DETERMINISM_H
 
@@ -26,8 +28,9 @@ struct sim_difference {
     char second[SIM_LINE_BYTES];
 };
 
-/* sim_determinism_check makes the four runs of options; block holds all but the second. Fills
- * outcome from the first run. False if the check itself could not be made (it has complained). */
+/* sim_determinism_check performs the four runs. All but the second use `block`. It fills `outcome`
+ * from the first run. If the check itself cannot be performed, it prints an error and returns
+ * false. */
 bool sim_determinism_check(const struct sim_program *program,
                            const struct octo_sim_options *options, const struct sim_block *block,
                            struct sim_outcome *outcome,
@@ -36,8 +39,8 @@ bool sim_determinism_check(const struct sim_program *program,
 void sim_determinism_report(const struct sim_program *program, const struct sim_outcome *outcome,
                             const struct sim_difference *difference);
 
-/* sim_determinism_witness makes the second run and returns true if this process was started for
- * that; *status is then its exit status. Call it once the arguments are known. */
+/* If this process was started for the second run, sim_determinism_witness performs that run, sets
+ * *status to its exit status, and returns true. Call it after the arguments have been parsed. */
 bool sim_determinism_witness(const struct sim_program *program, int *status) OCTO_MUST_USE;
 
 #endif

@@ -89,7 +89,7 @@ static bool is_plain(const char *word)
     return plain > 0 && word[plain] == '\0';
 }
 
-/* A word as a shell reads it, in single quotes. Cut short if it is very long. */
+/* Writes a word for a shell, in single quotes if necessary. A very long word is truncated. */
 static void shell_word(const char *word, char *out, size_t capacity)
 {
     size_t used = 0;
@@ -111,7 +111,7 @@ static void shell_word(const char *word, char *out, size_t capacity)
     out[used] = '\0';
 }
 
-/* The line being written; what does not fit is left out. */
+/* The command line that is being written. It must fit in SIM_REPLAY_BYTES. */
 struct command_text {
     char *out;
     size_t used;
@@ -128,7 +128,7 @@ __attribute__((format(printf, 2, 3))) static void line_add(struct command_text *
     line->used += (size_t)size;
 }
 
-/* Options that the command line would have without any flag are not mentioned. */
+/* Options that have their default values are omitted. */
 void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
                      char *out)
 {

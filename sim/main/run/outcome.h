@@ -1,4 +1,4 @@
-/* What one run came to, and how it is named. Private to sim/main/ and sim/farm/. */
+/* The outcome of one run, and its description as text. Private to sim/main/ and sim/farm/. */
 #ifndef OCTO_SIM_MAIN_RUN_OUTCOME_H
 #define OCTO_SIM_MAIN_RUN_OUTCOME_H
 
@@ -31,21 +31,22 @@ struct sim_outcome {
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* likewise */
     uint64_t wall_ns;
     uint64_t memory_hash; /* of programs, if it was asked for; otherwise 0 */
-    bool stopped;         /* by --until: the run would go on */
+    bool stopped;         /* --until stopped the run before its end */
     bool compared;        /* --check-determinism: all runs were equal */
     bool outside;         /* --check-determinism: the machine has a heap of its own */
-    /* Why a replay did not do what its plan says; empty: it did, or the run is no replay. */
+    /* Why a replay did not follow its plan. It is empty if it did, or if the run is not a
+     * replay. */
     char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
     enum sim_repeats repeats;
     bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */
 };
 
-/* sim_outcome_take asks world how it stands. */
+/* sim_outcome_take fills *outcome from the current state of the world. */
 void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,
                       const struct octo_sim_options *options, uint64_t wall_ns);
 
-/* sim_outcome_make makes one whole run of options in the block. False if there can be no such
- * world. It also fills `pairs`, unless that is NULL. */
+/* sim_outcome_make performs one whole run with these options in the block. It returns false if the
+ * world cannot be created. It also fills `pairs`, unless that is NULL. */
 bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
                       const struct octo_sim_options *options, const struct octo_machine *machine,
                       struct sim_pairs *pairs) OCTO_MUST_USE;
@@ -60,8 +61,8 @@ uint64_t sim_rate(uint64_t count, uint64_t wall_ns);            /* per second */
 
 const char *sim_excuse_text(enum octo_excuse excuse);
 
-/* sim_replay_text writes the command line that repeats a run of options, or of the plan that was
- * given, quoted for a shell. */
+/* sim_replay_text writes the command line that repeats a run with these options, or the plan that
+ * was given, quoted for a shell. */
 #define SIM_REPLAY_BYTES  544u
 /* The command line of a seed ends like this if and only if the run has servers. */
 #define SIM_REPLAY_SERVER " --host server"

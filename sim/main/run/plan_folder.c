@@ -135,7 +135,8 @@ static void attempt_make(const struct octo_machine *machine, const char *path,
     if (!octo_plan_load(plan, path, error)) {
         trial_end(trial, SIM_EXIT_USAGE, error);
     } else if (!octo_plan_fits(plan, machine, error)) {
-        /* The plan is of this state machine, but one of its commands no longer exists. */
+        /* The plan is stale if it is for this state machine, but one of its commands no longer
+         * exists. */
         const bool stale = strcmp(plan->machine, machine->name) == 0;
         trial_end(trial, stale ? SIM_EXIT_STALE : SIM_EXIT_USAGE, error);
     } else {
@@ -196,7 +197,7 @@ static enum result result_of(const struct sim_trial *trial, const struct sim_kno
     return INVALID;
 }
 
-/* A user's text stays on its line. */
+/* Replaces control characters, so that a user's text stays on one line. */
 static void line_print(FILE *out, const char *label, const char *text)
 {
     fprintf(out, "%-11s", label);

@@ -17,12 +17,12 @@ bool sim_plans_find(struct sim_plans *plans, const char *folder) OCTO_MUST_USE;
 void sim_plans_free(struct sim_plans *plans);
 
 struct sim_trial {
-    /* SIM_EXIT_USAGE: the plan is unreadable, or of another state machine. SIM_EXIT_HARNESS: its
-     * replay gave no verdict. */
+    /* SIM_EXIT_USAGE: the plan is unreadable, or is for another state machine. SIM_EXIT_HARNESS:
+     * its replay gave no verdict. */
     enum sim_exit status;
     char signature[OCTO_SIGNATURE_BYTES]; /* with SIM_EXIT_BROKEN */
     char former[OCTO_SIGNATURE_BYTES];
-    char why[OCTO_WHY_BYTES]; /* unless it has passed */
+    char why[OCTO_WHY_BYTES]; /* empty if it passed */
 };
 
 /* sim_plan_try replays a plan in a silent child process, so that no plan affects another. */

@@ -16,11 +16,11 @@
 #define PROGRESS_NS (100 * OCTO_MS)
 #define PREPARE_NS  OCTO_MS /* The report for an interruption may lack the runs of this time. */
 
-/* In shared memory: after a crash, a new process resumes at `seed`. */
+/* This is in shared memory, so that after a crash a new process resumes at `seed`. */
 struct many {
     const struct sim_program *program;
     uint64_t seed;
-    int signal; /* that killed the last run; 0: none */
+    int signal; /* the signal that killed the last run; 0: none */
     struct sim_block block;
     struct sim_sums sums;
     struct sim_groups groups;
@@ -128,7 +128,7 @@ static void confirm(struct many *many)
     outcome->repeats = sim_confirm(command, signature, 0);
 }
 
-/* Prints what is worth a line of its own: every run as JSON, else what did not go well. */
+/* Reports a single run: every run with --json, and otherwise only runs that did not pass. */
 static void report(struct many *many, enum sim_novelty novelty)
 {
     const struct sim_program *program = many->program;
@@ -151,7 +151,7 @@ static void report(struct many *many, enum sim_novelty novelty)
     }
 }
 
-/* What the scenario requires of all runs together. */
+/* Checks the scenario's requirements on all runs together. */
 static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
 {
     const struct octo_scenario *scenario = &program->arguments.scenario;

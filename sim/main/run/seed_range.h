@@ -8,12 +8,13 @@
 struct sim_sums {
     uint64_t server_runs;
     uint64_t runs, ok, broken, undecided, different;
-    uint64_t known;                       /* of the broken ones: --known lists them */
-    uint32_t engine_checks;               /* that any run used */
-    uint64_t calm;                        /* runs in which no fault occurred */
-    bool interrupted;                     /* A signal ends the search during the next seed. */
-    uint64_t last;                        /* seed of the last run made */
-    uint64_t events, virtual_ns, wall_ns; /* wall: from the first run's begin to the last's end */
+    uint64_t known;         /* broken runs that --known lists */
+    uint32_t engine_checks; /* the checks that any run used */
+    uint64_t calm;          /* runs in which no fault occurred */
+    bool interrupted;       /* A signal ends the search during the next seed. */
+    uint64_t last;          /* seed of the last run made */
+    /* wall_ns spans from the start of the first run to the end of the last. */
+    uint64_t events, virtual_ns, wall_ns;
     uint64_t acked, failed, unknown, elections, crashes, restarts;
     uint64_t impaired, lies_told, lies_ended;
     uint64_t faults[OCTO_FAULT_COUNT];
@@ -25,11 +26,10 @@ struct sim_sums {
     struct case_counts cases;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */
     size_t used_bytes;                         /* the most that any run used */
-    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* what the runs together should have shown; "": nothing
-                                            */
+    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* an unmet requirement on all runs together; "": none */
 };
 
-/* sim_many makes the runs, reports them, and returns the exit status. */
+/* sim_many performs the runs, reports them, and returns the exit status. */
 enum sim_exit sim_many(const struct sim_program *program);
 
 #endif

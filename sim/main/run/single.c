@@ -75,7 +75,8 @@ static bool plan_save(const struct sim_program *program, const struct octo_plan 
     return wrote;
 }
 
-/* Lines that met nobody, and a failure that the plan promised and that did not come. */
+/* Reports the plan's lines that never matched, and a result that differs from the one that the plan
+ * expects. */
 static void plan_report(const struct sim_program *program, const struct octo_world *world,
                         const struct octo_plan *plan, const struct sim_outcome *outcome)
 {
@@ -153,7 +154,7 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
             octo_plan_named(recording, arguments->replay != NULL && plan != NULL ? plan->scenario
                                        : arguments->scenario_name != NULL ? arguments->scenario_name
                                                                           : "");
-        octo_assert(named); /* the arguments were looked at, and so was the plan */
+        octo_assert(named); /* the arguments and the plan were validated */
         if (!plan_save(program, recording))
             return SIM_EXIT_USAGE;
     }

@@ -4,7 +4,7 @@
 
 #include "sim/main/run/outcome.h"
 
-/* sim_single makes the run, writes its trace, reports it and returns the exit status. */
+/* sim_single performs the run, writes its trace, reports it and returns the exit status. */
 enum sim_exit sim_single(struct sim_program *program);
 
 #endif

@@ -1,9 +1,9 @@
 /* A run without faults lists the points at which the power can fail. Each point is then tried with
  * several outcomes of the changes that are unsynced there. Every trial is a plan on the calm base,
- * so a failure needs nothing of the sweep to be replayed or minimized.
+ * so a failure can be replayed or minimized without the sweep.
  *
- * The power fails just before an operation. That leaves the files of a power loss just after the
- * previous one, and the program has promised at least as much. */
+ * The power fails just before an operation. That leaves the same files as a power loss just after
+ * the previous operation, and the program has promised at least as much by then. */
 #include "sim/main/run/sweep.h"
 
 #include "oracle/verdict/verdict.h"
@@ -22,8 +22,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SINGLES_MAX 8u /* So many of the newest changes are each lost alone. */
-#define LINES_MAX   3u /* of a trial */
+#define SINGLES_MAX 8u /* This many of the newest changes are each lost individually. */
+#define LINES_MAX   3u /* most lines in a trial's plan */
 #define DOWN_NS     (100 * OCTO_MS)
 
 struct sweep {

@@ -72,7 +72,7 @@ static void take_line(void *context, uint64_t event, const char *text)
     if (watching->trace != NULL)
         trace_line(watching, text);
     if (watching->view != NULL)
-        (void)view_line(watching->view, text, strlen(text)); /* what fails is told at the end */
+        (void)view_line(watching->view, text, strlen(text)); /* a failure is reported at the end */
 }
 
 void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
@@ -130,7 +130,7 @@ static bool write_page(const struct sim_program *program, const struct sim_watch
     if (watching->view != NULL && view_page(watching->view, &about, watching->page))
         return true;
     if (ferror(watching->page) != 0)
-        return true; /* closing it tells */
+        return true; /* close_file reports the error */
     sim_complain(program, "no page: the run is too long for one, or there is no memory");
     return false;
 }

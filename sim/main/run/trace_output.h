@@ -1,4 +1,4 @@
-/* The run's transitions as they come: into a trace file, into a page. Private to sim/main/. */
+/* Streams a run's trace lines to a trace file and to a page. Private to sim/main/. */
 #ifndef OCTO_SIM_MAIN_RUN_TRACE_OUTPUT_H
 #define OCTO_SIM_MAIN_RUN_TRACE_OUTPUT_H
 
@@ -20,16 +20,18 @@ struct sim_watching {
     size_t unflushed; /* bytes */
 };
 
-/* sim_watching_open opens what the command line names. False: said why. */
+/* sim_watching_open opens the files that the command line names. On failure it prints an error and
+ * returns false. */
 bool sim_watching_open(const struct sim_program *program,
                        struct sim_watching *watching) OCTO_MUST_USE;
 
-/* sim_watching_begin: from now on, if anything is wanted. `plan` is the one being replayed, or
- * NULL. */
+/* sim_watching_begin starts to watch the world, if any output is wanted. `plan` is the one being
+ * replayed, or NULL. */
 void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
                         const struct octo_plan *plan);
 
-/* sim_watching_close ends both files. False: one could not be written, and said why. */
+/* sim_watching_close finishes both files. If one could not be written, it prints an error and
+ * returns false. */
 bool sim_watching_close(const struct sim_program *program, struct sim_watching *watching,
                         const struct sim_outcome *outcome) OCTO_MUST_USE;
 

@@ -14,14 +14,15 @@ static void *map(size_t size)
                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (base == MAP_FAILED)
         return NULL;
-    (void)madvise(base, size, MADV_HUGEPAGE); /* a world is all over its few megabytes */
+    (void)madvise(base, size, MADV_HUGEPAGE); /* a world accesses its few megabytes randomly */
     return base;
 }
 
 bool sim_block_map(struct sim_block *block, const struct octo_sim_options *options, uint32_t lines,
                    const void *apart)
 {
-    /* A decoy takes the place that the system would have given, address randomisation or not. */
+    /* A decoy occupies the address that the system would otherwise choose, with or without address
+     * randomisation. */
     void *decoy = apart == NULL ? NULL : map(DECOY_BYTES);
     block->size = octo_world_bytes(options) + octo_plan_room(lines);
     block->base = map(block->size);
@@ -68,7 +69,7 @@ __attribute__((noinline)) void sim_stack_fill(uint8_t pattern)
 {
     uint8_t below[STACK_BYTES];
     memset(below, pattern, sizeof below);
-    __asm__ volatile("" : : "r"(below) : "memory"); /* the compiler must believe that it is read */
+    __asm__ volatile("" : : "r"(below) : "memory"); /* keeps the memset from being removed */
 }
 
 uint64_t sim_clock_ns(void)
