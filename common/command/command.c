@@ -8,7 +8,7 @@
 
 #define HELP_COLUMN    24
 #define HELP_WIDTH     92
-#define FLAG_FIRST     256 /* above every character, so that getopt's '?' and ':' stay apart */
+#define FLAG_FIRST     256 /* above every character, so distinct from getopt's '?' and ':' */
 #define FLAG_HELP      (FLAG_FIRST + (int)COMMAND_FLAGS_MAX)
 #define FLAG_VERSION   (FLAG_HELP + 1)
 #define QUOTED_BYTES   72u
@@ -80,7 +80,7 @@ static enum command_unit unit_of(enum command_flag_kind kind)
                                     : COMMAND_COUNT;
 }
 
-/* What the flag wants, for "wants ..., not '...'". */
+/* Describes the flag's valid values, for "wants ..., not '...'". */
 static void wants_text(const struct command_flag *flag, char *out, size_t bytes)
 {
     char low[32];
@@ -137,7 +137,8 @@ struct table {
     char letters[2 * COMMAND_FLAGS_MAX + 4];
 };
 
-/* getopt's tables. '+' keeps the words in their order, ':' tells a missing value apart. */
+/* Builds getopt's tables. '+' keeps the arguments in order, and ':' reports a missing value
+ * separately. */
 static void table_make(const struct command *command, struct table *table)
 {
     size_t used = 0;

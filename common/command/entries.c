@@ -26,15 +26,15 @@ bool entries_refuse(const struct entries *entries, uint32_t line, const char *fo
 
 #define ADDRESS_HINT " (put an IPv6 address in quotes: \"[::1]:7001\")"
 
-/* Where the reader stands. */
+/* The reader's state. */
 struct reader {
     struct entries *entries;
     size_t texts_used;
-    struct entry next; /* its key has been read */
+    struct entry next; /* the entry whose key has been read */
     char section[ENTRY_KEY_BYTES];
     uint32_t depth; /* mappings that are open */
     bool has_key, in_list, done;
-    bool no_yaml;        /* that is what is wrong */
+    bool no_yaml;        /* the error is a YAML syntax error */
     bool bracket_failed; /* a value starts with '[', and may be an address instead of a list */
     yaml_mark_t bracket;
 };
@@ -146,7 +146,7 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
     return true;
 }
 
-/* In place of a section. */
+/* Handles a list, which is allowed only in place of a section. */
 static bool take_list(struct reader *reader, const yaml_event_t *event)
 {
     const uint32_t line = line_of(event);
@@ -209,7 +209,7 @@ static bool take_event(struct reader *reader, const yaml_event_t *event)
     return true;
 }
 
-/* What the parser cannot even decode it gives no line for. */
+/* The parser reports no line for an encoding error, so this counts the lines itself. */
 static bool refuse_bytes(const struct reader *reader, const yaml_parser_t *parser)
 {
     const char *text = (const char *)parser->input.string.start;

@@ -1,12 +1,11 @@
-/* A file of settings as a list of `key: value` lines.
+/* A settings file as a list of `key: value` lines.
  *
- * YAML, and of it mappings of scalars only, one inside another at most, and, for who wants them,
- * lists of scalars in place of the inner ones. What YAML would let pass and people do not mean is
- * refused: a key given twice, anchors and aliases, tags, a second document, values of more than one
- * line. UTF-8 and, by their mark, UTF-16 files are read. Where YAML sees none,
- * lines that are indented by tabs, or unevenly, are in their section all the same. An unquoted
- * IPv6 address, [::1]:7001, is a text value wherever a list is not allowed.
- */
+ * The format is a subset of YAML: mappings of scalars, nested at most one level, and optionally
+ * lists of scalars in place of the inner mappings. Valid YAML that is usually a mistake is refused:
+ * duplicate keys, anchors and aliases, tags, a second document, and multi-line values. Files may be
+ * UTF-8, or UTF-16 with a byte-order mark. Lines indented with tabs or unevenly still belong to
+ * their section, although YAML rejects them. An unquoted IPv6 address, [::1]:7001, is a text value
+ * wherever a list is not allowed. */
 #ifndef OCTO_COMMON_COMMAND_ENTRIES_H
 #define OCTO_COMMON_COMMAND_ENTRIES_H
 
@@ -21,12 +20,12 @@
 #define ENTRIES_ERROR_BYTES 256u
 
 struct entry {
-    char section[ENTRY_KEY_BYTES]; /* "" at the top */
-    char key[ENTRY_KEY_BYTES];     /* "" of a list's item: its section is the list */
-    char value[ENTRY_VALUE_BYTES]; /* as written; "" of a section */
+    char section[ENTRY_KEY_BYTES]; /* "" at the top level */
+    char key[ENTRY_KEY_BYTES];     /* "" for a list item, whose section is the list */
+    char value[ENTRY_VALUE_BYTES]; /* as written; "" for a section */
     uint32_t line;                 /* from 1 */
     bool is_section, is_item;
-    const char *text; /* the whole value in the long section, of which `value` is the start */
+    const char *text; /* the full value in the long section; `value` is its prefix */
 };
 
 static inline const char *entry_text(const struct entry *entry)
@@ -36,9 +35,9 @@ static inline const char *entry_text(const struct entry *entry)
 
 struct entries {
     const char *file; /* for messages; the caller's */
-    const char *what; /* a file of which is read: "scenario" */
+    const char *what; /* the kind of file, for messages: "scenario" */
     char *error;      /* ENTRIES_ERROR_BYTES, the caller's */
-    bool lists;       /* they may be there */
+    bool lists;       /* lists are allowed */
     /* With `lists`, the values of this section may be long and have several lines. NULL: none. */
     const char *long_section;
     char texts[ENTRIES_TEXT_BYTES];
@@ -46,8 +45,8 @@ struct entries {
     uint32_t count;
 };
 
-/* entries_read fills entries->items from text; file, what, error and lists are set before. False:
- * error says "file:line: what is wrong". */
+/* entries_read fills entries->items from text. Set file, what, error and lists first. If it returns
+ * false, error holds "file:line: what is wrong". */
 bool entries_read(struct entries *entries, const char *text, size_t size)
     __attribute__((warn_unused_result));
 

@@ -35,7 +35,7 @@ enum line_found line_next(struct line *line)
         return word_next(line);
     opterr = 0;
     optopt = 0;
-    optind = line->next; /* 0 has glibc begin anew, whoever parsed before */
+    optind = line->next; /* 0 resets glibc's state from any earlier parse */
     line->flag = getopt_long(line->argc, line->argv, line->letters, line->options, NULL);
     line->next = optind;
     line->value = optarg;

@@ -46,7 +46,7 @@ bool command_switch(const char *word, bool *on)
 
 /* ---- Numbers with units ---------------------------------------------------------------------- */
 
-#define DECIMALS_MAX 6 /* of the largest unit they still fit */
+#define DECIMALS_MAX 6 /* more could overflow with the largest unit */
 
 struct measure {
     const char *name;
@@ -65,7 +65,8 @@ static const struct measure *measures(enum command_unit unit)
     return unit == COMMAND_TIME ? times : unit == COMMAND_BYTES ? sizes : counts;
 }
 
-/* Decimals behind a point: `part` of `scale`. What follows them; NULL if they are none, or many. */
+/* Reads the digits after a decimal point as the fraction `part` / `scale`. Returns the text after
+ * them, or NULL if there are none or too many. */
 static const char *decimals(const char *word, uint64_t *part, uint64_t *scale)
 {
     const char *rest = command_digits(word, part);
@@ -141,7 +142,7 @@ char *command_quote(const char *word, char *out, size_t bytes)
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
-/* Where a file is that need not exist: its folder, resolved, and its name. */
+/* Locates a file that need not exist, by its directory's stat and its name. */
 static bool place(const char *path, struct stat *folder, const char **name)
 {
     char text[PATH_MAX];

@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* command_digits reads a whole decimal number without sign and blanks. Returns what follows the
- * digits, NULL if there are none or the number does not fit. */
+/* command_digits reads a decimal integer without sign or spaces. It returns the text after the
+ * digits, or NULL if there are none or the number overflows. */
 const char *command_digits(const char *word, uint64_t *value);
 
 /* command_number reads a word that is such a number and nothing else, from minimum to maximum. */
@@ -25,26 +25,26 @@ bool command_switch(const char *word, bool *on);
 
 /* What a number counts. */
 enum command_unit {
-    COMMAND_COUNT = 1, /* nothing behind it */
+    COMMAND_COUNT = 1, /* no unit */
     COMMAND_TIME = 2,  /* ns, us, ms, s, m, h: in nanoseconds */
     COMMAND_BYTES = 3, /* B, KiB, MiB, GiB: in bytes */
 };
 
-/* command_measure reads a number with its unit ("150ms", "0.5 s", "64MiB") that is whole in the
- * unit's base. False if it is none, or does not fit. command_measure_text writes one in its largest
- * unit that is exact. */
+/* command_measure reads a number with its unit ("150ms", "0.5 s", "64MiB"), which must be a whole
+ * number of base units. It returns false if the word is invalid or overflows. command_measure_text
+ * writes a value in the largest unit that is exact. */
 bool command_measure(const char *word, enum command_unit unit, uint64_t *value);
 void command_measure_text(enum command_unit unit, uint64_t value, char *out, size_t bytes);
 
 /* command_unit_text: "a whole number", "a time (ns, us, ms, s, m, h)", "a size (B, KiB ...)". */
 const char *command_unit_text(enum command_unit unit);
 
-/* command_quote copies a user's word for one line of a message: control characters become '?', and
- * what is too long ends in "...". Returns out. bytes is at least 8. */
+/* command_quote copies user input for a one-line message: control characters become '?', and long
+ * text is truncated with "...". Returns out. bytes is at least 8. */
 char *command_quote(const char *word, char *out, size_t bytes);
 
-/* command_same_file: whether two paths are of one file, or would be if both were written. A device
- * or a pipe is the same as nothing: it can be written twice. */
+/* command_same_file returns whether two paths name the same file, or would once it is created. A
+ * device or a pipe never counts as the same, because it can be written twice. */
 bool command_same_file(const char *a, const char *b);
 
 #endif

@@ -7,8 +7,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* By default a string is UTF-8, and a byte that is not becomes U+FFFD. Released outputs differ in
- * these ways. */
+/* By default a string is UTF-8, and an invalid byte becomes U+FFFD. These flags preserve the
+ * escaping of released outputs that differ from that. */
 #define OCTO_JSON_LATIN_1    (1u << 0) /* Each byte above 126 is a character, written as \u00HH. */
 #define OCTO_JSON_HEX_QUOTES (1u << 1) /* '"' and '\' are written as \u0022 and \u005c. */
 #define OCTO_JSON_HEX_INPUT  (1u << 2) /* \xHH in the input is a character, written as \u00HH. */
@@ -57,8 +57,8 @@ void octo_json_close(struct octo_json *object);
 /* octo_json_line ends the outermost object, and the line. */
 void octo_json_line(struct octo_json *object);
 
-/* octo_utf8_size is the size of the character that text begins with, 1 to 4; 0 if it is no
- * well-formed UTF-8. Text ends with a zero byte. */
+/* octo_utf8_size returns the size of the first character of a NUL-terminated text, 1 to 4, or 0 if
+ * it is not well-formed UTF-8. */
 size_t octo_utf8_size(const char *text);
 
 #endif

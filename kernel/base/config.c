@@ -3,7 +3,7 @@
 #include "kernel/limits.h"
 
 #define INTERVAL_MAX (24 * 3600 * OCTO_SECOND) /* keeps sums of times far from overflow */
-#define BYTES_MAX    (1u << 30)                /* and sums of sizes */
+#define BYTES_MAX    (1u << 30)                /* does the same for sums of sizes */
 #define COUNT_MAX    (1u << 24)
 
 /* What a message needs besides one command: its header, its fields and the entry's header. */
@@ -105,7 +105,7 @@ void octo_config_small(struct octo_config *config, uint64_t cluster_id, octo_nod
                        uint32_t node_count, uint32_t operation_count)
 {
     const uint32_t operations = (uint32_t)octo_min_u64(operation_count, OPERATIONS_MAX);
-    const uint32_t entries = operations + operations / 2 + 1024; /* retries and no-ops among them */
+    const uint32_t entries = operations + operations / 2 + 1024; /* allows for retries and no-ops */
 
     *config = (struct octo_config){
         .cluster_id = cluster_id,

@@ -1,19 +1,19 @@
-/* Whether a disk answers at all: what is asked of it when a sector has failed for long. Private to
+/* Probes that test whether a disk responds at all, after a sector has failed repeatedly. Private to
  * kernel/.
  *
- * A sector that fails for ever, on a disk that answers elsewhere, is damage: there may be a copy.
- * Of a disk that answers nowhere nothing is known, and it is waited for. */
+ * A sector that keeps failing while the disk responds elsewhere counts as damaged, and another copy
+ * may replace it. If the disk responds nowhere, nothing is known, and the node waits for it. */
 #ifndef OCTO_KERNEL_BASE_DISK_PROBE_H
 #define OCTO_KERNEL_BASE_DISK_PROBE_H
 
 #include "kernel/config.h"
 #include "kernel/event.h"
 
-#define OCTO_READ_FAILURES_MAX  32u /* of one sector, in a row: then the disk is asked elsewhere */
-#define OCTO_READ_FAILURES_NEXT 8u  /* of one that follows such a sector, and without a pause */
+#define OCTO_READ_FAILURES_MAX  32u /* consecutive failures of a sector before a probe */
+#define OCTO_READ_FAILURES_NEXT 8u  /* the same for the next sector, retried without delay */
 
-/* octo_probe_op is the read that asks: of another place for each number, since any one of them may
- * fail for a reason of its own. `failed` is what was tried. */
+/* octo_probe_op returns a probe read. Each number selects another location, since any one of them
+ * may fail for a reason of its own. `failed` is the read that failed. */
 static inline struct octo_disk_op octo_probe_op(const struct octo_config *config,
                                                 const struct octo_disk_op *failed, uint32_t number)
 {

@@ -1,4 +1,4 @@
-/* What an entry may be, and the chain that ties it to its prefix. */
+/* The names of entry kinds, and the chain hash that ties an entry to its prefix. */
 #include "kernel/base/entry.h"
 
 #define XXH_INLINE_ALL
@@ -6,7 +6,7 @@
 
 /* docs/formats.md, "Chain": term, kind, client, client sequence, and a log time if there is one. */
 #define CHAIN_HEADER_BYTES (32u + OCTO_LOG_TIME_BYTES)
-#define CHAIN_ONCE_BYTES   512u /* up to here in one piece: a stream takes longer to begin */
+#define CHAIN_ONCE_BYTES   512u /* hashed in one call up to this size: streaming starts slowly */
 
 const char *octo_entry_kind_text(enum octo_entry_kind kind)
 {
@@ -54,7 +54,7 @@ uint64_t octo_entry_chain(uint64_t previous, const struct octo_entry *entry)
     if (entry->size > CHAIN_ONCE_BYTES - CHAIN_HEADER_BYTES)
         return chain_long(previous, entry);
     const uint32_t header_bytes = chain_header(bytes, entry);
-    if (entry->size > 0) /* not memcpy: gcc 12 makes `rep movs` of one that it knows to be short */
+    if (entry->size > 0) /* not memcpy: gcc 12 would emit `rep movs` for a short one */
         memmove(bytes + header_bytes, entry->command, entry->size);
     return XXH3_64bits_withSeed(bytes, header_bytes + entry->size, previous);
 }

@@ -7,8 +7,8 @@
 #include "kernel/members.h"
 #include "kernel/node.h"
 
-/* octo_entry_ok: whether the fields but for index, term and chain are as docs/formats.md says of
- * the entry's kind. */
+/* octo_entry_ok returns whether the fields other than index, term and chain are valid for the
+ * entry's kind (docs/formats.md). */
 static inline bool octo_entry_ok(const struct octo_entry *entry)
 {
     const bool client = entry->client != 0;
@@ -37,8 +37,8 @@ static inline bool octo_entry_ok(const struct octo_entry *entry)
     return false;
 }
 
-/* octo_entry_payload is the size of an entry's payload on disk and wire: of its log time, if it
- * carries one, and of its command. */
+/* octo_entry_payload returns an entry's payload size on disk and on the wire: its log time, if it
+ * has one, plus its command. */
 static inline uint32_t octo_entry_payload(enum octo_entry_kind kind, uint32_t size)
 {
     return octo_entry_dated(kind) ? size + OCTO_LOG_TIME_BYTES : size;

@@ -25,7 +25,8 @@ struct octo_limits octo_limits_of(const struct octo_config *config)
     };
 }
 
-/* No session, no result; a machine can be made in the memory, and no more. */
+/* The placeholder limits: almost no sessions or results, and just enough memory to initialize a
+ * state machine. */
 static struct octo_limits none(const struct octo_config *config)
 {
     return (struct octo_limits){

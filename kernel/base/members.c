@@ -1,7 +1,7 @@
 /* Members of a cluster: docs/formats.md, "Members". */
 #include "kernel/members.h"
 
-#define SLOTS ((2u << OCTO_NODES_MAX) - 2) /* all that there are, as bits */
+#define SLOTS ((2u << OCTO_NODES_MAX) - 2) /* all slots, as a bit set */
 
 enum {
     AT_VOTERS = 0,
@@ -37,10 +37,10 @@ bool octo_members_majority(const struct octo_members *members, uint32_t set)
            (members->outgoing == 0 || half_majority(members->outgoing, set));
 }
 
-/* Of the half's values, in falling order, the one that more than half have reached. */
+/* Returns the highest value that a majority of the voters in `half` has reached. */
 static uint64_t half_reach(uint32_t half, const uint64_t *values)
 {
-    uint64_t sorted[1 + OCTO_NODES_MAX]; /* behind one that none is above */
+    uint64_t sorted[1 + OCTO_NODES_MAX]; /* descending, after a sentinel */
     size_t count = 0;
 
     sorted[0] = UINT64_MAX;
@@ -124,7 +124,7 @@ static enum octo_err abouts_complete(struct octo_members *members, const struct 
     return OCTO_ERR_OK;
 }
 
-/* What becomes of the voters and learners; both are as before when there is nothing to be done. */
+/* Computes the new voters and learners. Both stay unchanged if there is nothing to do. */
 static enum octo_err roles_change(const struct octo_members *members,
                                   const struct octo_members_change *change, uint32_t *voters,
                                   uint32_t *learners)
@@ -214,7 +214,7 @@ uint32_t octo_members_encode(const struct octo_members *members, uint8_t at[OCTO
     return size;
 }
 
-/* Reads the next member; its size, 0 if there is none. */
+/* Reads the next member, and returns its size, or 0 if it is invalid. */
 static uint32_t member_decode(const uint8_t *at, uint32_t size, struct octo_member *member)
 {
     if (size < OCTO_MEMBER_HEADER_BYTES)

@@ -1,5 +1,5 @@
-/* The effects of one step. Room is a matter of octo_effects_limits: lacking it is a broken
- * invariant, not an error, and is asserted. */
+/* The effects of one step. octo_effects_limits guarantees enough capacity, so running out is a
+ * broken invariant and is asserted. */
 #include "kernel/base/step.h"
 
 static struct octo_effect *effect_add(struct octo_step *step, enum octo_effect_kind kind)
@@ -99,7 +99,7 @@ void octo_step_reply(struct octo_step *step, octo_client_id client, uint64_t seq
                      uint32_t size)
 {
     octo_assert(result != NULL || size == 0);
-    /* A result may also lie in the node's block: then there is nothing to keep. */
+    /* A result may also lie in the node's block; then there is nothing to keep. */
     if (size > 0)
         (void)bytes_keep(step->effects, result, size);
     struct octo_effect *effect = effect_add(step, OCTO_EFFECT_REPLY);

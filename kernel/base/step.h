@@ -1,12 +1,14 @@
-/* Inside one step: what every kernel module needs to know and to say. Private to kernel/. */
+/* The context of one step, and the functions with which kernel modules emit effects. Private to
+ * kernel/. */
 #ifndef OCTO_KERNEL_BASE_STEP_H
 #define OCTO_KERNEL_BASE_STEP_H
 
 #include "kernel/config.h"
 #include "kernel/event.h"
 
-/* Who is changing the directory and will sync it. One at a time: a DIR_SYNC that fails takes with
- * it the changes of everybody else, whose own DIR_SYNC may then succeed over nothing. */
+/* The module that is changing the directory and will sync it. There is only one at a time: a failed
+ * DIR_SYNC also discards other modules' changes, and their own DIR_SYNC may then succeed without
+ * them. */
 enum octo_directory_user {
     OCTO_DIRECTORY_FREE = 0,
     OCTO_DIRECTORY_LOG = 1,
@@ -25,11 +27,11 @@ struct octo_step {
     octo_time_ns wall;                /* the host's wall clock; 0: it has none */
     uint32_t *probes;                 /* OCTO_MARK_COUNT counters of the node */
     uint64_t *next_op;                /* the node's counter of disk operations */
-    struct octo_directory *directory; /* likewise; NULL: nobody else is there */
-    bool halfway;                     /* the event is a success of the log that ends no batch */
-    bool unfinished;                  /* work is left for the next step, whatever its event */
-    /* The entries that a leader has encoded last, in the effects' bytes: its peers mostly get the
-     * same ones. It sends when its log is what the step leaves. */
+    struct octo_directory *directory; /* the node's directory lock; NULL: no other user */
+    bool halfway;    /* the event is a successful log write or sync that ends no batch */
+    bool unfinished; /* work is left for the next step, whatever its event */
+    /* The entries that a leader encoded last, in the effects' bytes; most peers get the same ones.
+     * The leader sends only after the step's last change to its log. */
     struct octo_encoded {
         octo_index first; /* 0: none yet */
         const uint8_t *bytes;
@@ -37,15 +39,15 @@ struct octo_step {
     } encoded;
 };
 
-/* Each of these appends one effect and asserts that there is room. */
+/* Each of these appends one effect, and asserts that it fits. */
 void octo_step_trace(struct octo_step *step, enum octo_trace_kind kind, uint64_t a, uint64_t b,
                      uint64_t c, uint64_t d);
 /* octo_step_disk gives op its id, never used before in this incarnation (K3), and returns it. */
 uint64_t octo_step_disk(struct octo_step *step, const struct octo_disk_op *op);
 
-/* octo_step_directory_take: from its first change to its DIR_SYNC a user has the directory for
- * itself; false if another has it. Taking it again is no harm; giving back what somebody else has
- * neither. */
+/* octo_step_directory_take gives a user exclusive use of the directory, from its first change to
+ * its DIR_SYNC. It returns false if another user holds it. Taking it twice is harmless, and so is
+ * giving it back without holding it. */
 static inline bool octo_step_directory_take(struct octo_step *step, enum octo_directory_user user)
 {
     if (step->directory == NULL)
@@ -65,8 +67,8 @@ static inline void octo_step_directory_give(struct octo_step *step, enum octo_di
 
 void octo_step_halt(struct octo_step *step, enum octo_err reason);
 
-/* octo_step_bytes returns room for up to size bytes in the effects, for a message or a result that
- * is about to be built; octo_step_send and octo_step_reply then keep what they name of it. */
+/* octo_step_bytes returns space for up to `size` bytes in the effects, in which to build a message
+ * or a result. octo_step_send and octo_step_reply then keep the part that they are passed. */
 uint8_t *octo_step_bytes(struct octo_step *step, uint32_t size);
 void octo_step_send(struct octo_step *step, octo_node_id to, const uint8_t *bytes, uint32_t size);
 void octo_step_reply(struct octo_step *step, octo_client_id client, uint64_t sequence,

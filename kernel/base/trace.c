@@ -1,4 +1,4 @@
-/* Names of trace records and marks, from the tables in trace.h. */
+/* Names of trace records and coverage probes, from the tables in trace.h. */
 #include "kernel/trace.h"
 
 static const char *const probe_texts[OCTO_MARK_COUNT] = {

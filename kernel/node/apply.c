@@ -1,4 +1,4 @@
-/* What committed entries do, in log order and alike on every node. */
+/* Applies committed entries, in log order and identically on every node. */
 #include "kernel/node/state.h"
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -33,7 +33,7 @@ struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_ver
         octo_step_probe(step, OCTO_MARK_SESSION_GONE);
         return (struct octo_outcome){.status = OCTO_ERR_SESSION_GONE};
     }
-    octo_assert(false); /* it is to be applied */
+    octo_assert(false); /* a NEW command must be applied instead */
     return (struct octo_outcome){.status = OCTO_ERR_OK};
 }
 
@@ -50,8 +50,8 @@ static struct octo_outcome command_execute(struct octo_node *node, struct octo_s
     return (struct octo_outcome){.result = result.bytes, .size = result.size};
 }
 
-/* Applies a command at most once, however often the log holds it (thesis 6.3); one of a session
- * that is gone never. */
+/* Applies a command at most once, however often the log holds it (thesis 6.3). A command whose
+ * session is gone is never applied. */
 static struct octo_outcome command_apply(struct octo_node *node, struct octo_step *step,
                                          const struct octo_entry *entry)
 {
@@ -91,13 +91,13 @@ static void session_apply(struct octo_node *node, struct octo_step *step,
                           err == OCTO_ERR_SESSIONS_FULL ? 0 : client);
 }
 
-/* Whether this node has room for the limits that an entry brings. */
+/* Checks that this node has the capacity for the limits in an entry. */
 static enum octo_err limits_judge(struct octo_node *node, const struct octo_entry *entry)
 {
     struct octo_limits limits;
 
     if (octo_limits_decode(entry->command, &limits) != OCTO_ERR_OK)
-        return OCTO_ERR_OK; /* no leader writes it: without effect, everywhere alike */
+        return OCTO_ERR_OK; /* no leader writes this; every node ignores it */
     const enum octo_err err = octo_limits_room(&limits, &node->config);
     if (err != OCTO_ERR_OK)
         node->wanted = limits;
@@ -112,7 +112,7 @@ static void limits_apply(struct octo_node *node, struct octo_step *step,
     if (octo_limits_decode(entry->command, &limits) != OCTO_ERR_OK)
         return;
     const enum octo_err err = octo_sessions_raise(node->sessions, &limits);
-    octo_assert(err == OCTO_ERR_OK); /* limits_judge */
+    octo_assert(err == OCTO_ERR_OK); /* checked by limits_judge */
     limits = *octo_sessions_limits(node->sessions);
     octo_allocator_grow(node->machine.allocator, octo_limits_memory(&limits));
     octo_step_probe(step, OCTO_MARK_LIMITS_RAISED);
@@ -125,7 +125,7 @@ static void limits_apply(struct octo_node *node, struct octo_step *step,
 static void entry_apply(struct octo_node *node, struct octo_step *step,
                         const struct octo_entry *entry)
 {
-    /* Only who appended it in this term has a client waiting. */
+    /* Only the leader that appended the entry in this term has a client waiting. */
     const bool awaited =
         node->raft.role == OCTO_ROLE_LEADER && entry->term == octo_wal_term(node->wal);
 
@@ -230,7 +230,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
     uint32_t count = 0;
 
     if (octo_snapshots_holds(node->snapshots))
-        return OCTO_ERR_OK; /* until its bytes are out, or in */
+        return OCTO_ERR_OK; /* until the snapshot has been serialized or restored */
     const octo_index end = apply_end(node, step);
     octo_time_ns clock = stopwatch_read(node, step);
     while (node->applied < end && count < node->config.apply_max && !node->work.spent) {

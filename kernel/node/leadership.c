@@ -1,4 +1,4 @@
-/* Who looks after the cluster asks for another leader, and is told what came of it. */
+/* Handles an operator's requests for a leadership change, and reports their outcomes. */
 #include "kernel/node/state.h"
 
 static enum octo_err refusal(const struct octo_node *node, const struct octo_event *event)
@@ -42,7 +42,7 @@ void octo_node_campaign(struct octo_node *node, struct octo_step *step,
     octo_step_lead(step, event->lead.id, err, node->raft.leader);
 }
 
-/* NOT_READY: it is not over yet. */
+/* Returns NOT_READY while the transfer is in progress. */
 static enum octo_err outcome(const struct octo_node *node, const struct octo_step *step)
 {
     const struct octo_handover *handover = &node->handover;

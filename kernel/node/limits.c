@@ -1,9 +1,9 @@
-/* How the limits rise: a leader that has more room than they take asks the others, and when every
- * node has, appends what all have room for. Who has restarted with more room may have told of less
- * before, and the other way round: only answers to a round that was begun for this count.
+/* Raising the limits. A leader whose capacity exceeds the limits polls the other nodes, and appends
+ * the limits that all of them can support. A restart may have changed a node's capacity in either
+ * direction, so only answers to a round begun for this purpose count.
  *
- * The first limits of a log that has none yet are awaited by every client: who does not answer in
- * time has no say. If it turns out to have less room it halts, and says of what it needs more. */
+ * Every client waits for the first limits of a new log, so nodes that do not answer in time are
+ * ignored. If such a node has less capacity, it halts and reports which setting is too small. */
 #include "kernel/node/state.h"
 
 #define ASK_AGAIN 30u /* heartbeats */
@@ -23,7 +23,7 @@ static struct octo_limits limits_least(struct octo_limits a, const struct octo_c
     return a;
 }
 
-/* The limits that would follow from what nodes have room for. */
+/* Returns the limits that would follow from the nodes' capacity. */
 static struct octo_limits limits_raised(const struct octo_limits *present,
                                         const struct octo_limits *room)
 {
@@ -39,7 +39,8 @@ static struct octo_limits limits_raised(const struct octo_limits *present,
     return raised;
 }
 
-/* What all have room for that are waited for; false as long as one of these has not said. */
+/* Lowers *room to the capacities that members have reported. With `all`, returns false until every
+ * member has reported. */
 static bool limits_told(const struct octo_node *node, bool all, struct octo_limits *room)
 {
     const uint32_t members = octo_members_all(&node->raft.members);
@@ -88,7 +89,7 @@ void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)
     struct octo_limits raised = limits_raised(present, &room);
     if (octo_limits_equal(&raised, present))
         return;
-    /* What an earlier entry makes of the limits must be known first. */
+    /* Any earlier entry that changes the limits must be applied first. */
     if (node->raft.role != OCTO_ROLE_LEADER || node->raft.commit < node->raft.term_first ||
         node->applied < octo_max_u64(node->raft.term_first, node->limits_index) ||
         octo_snapshots_restoring(node->snapshots)) {

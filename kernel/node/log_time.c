@@ -1,8 +1,8 @@
-/* Log time at the machine: what apply and query are told, and the entry that is committed when
- * something falls due on an idle cluster. */
+/* Log time as the state machine sees it: the time passed to apply and query, and the entry that is
+ * committed when a timer falls due on an idle cluster. */
 #include "kernel/node/state.h"
 
-/* Whatever a machine wants to say then nobody reads: the room is given back. */
+/* Fires the state machine's timer. No client reads the result, so its buffer is released. */
 static void machine_call(struct octo_node *node, struct octo_step *step)
 {
     const uint32_t used = step->effects->bytes_used;
@@ -20,7 +20,7 @@ static void machine_call(struct octo_node *node, struct octo_step *step)
 void octo_node_time_apply(struct octo_node *node, struct octo_step *step,
                           const struct octo_entry *entry)
 {
-    if (entry->time > node->machine.time) { /* a peer may be wrong: time never falls all the same */
+    if (entry->time > node->machine.time) { /* time never decreases, even if a peer is wrong */
         node->machine.time = entry->time;
         node->time_at = step->now;
     }
@@ -44,19 +44,19 @@ void octo_node_time_tick(struct octo_node *node, struct octo_step *step)
     if (due == 0 || time == 0 || octo_snapshots_restoring(node->snapshots))
         return;
     if (node->applied < log->last && octo_log_time(log, log->last) >= due)
-        return; /* an entry that brings it about is on its way */
+        return; /* an entry that will fire the timer is in flight */
     if (time < due) {
         octo_step_deadline(step, step->now + (due - time));
         return;
     }
     const struct octo_entry tick = {.kind = OCTO_ENTRY_TICK};
     if (octo_raft_propose(&node->raft, step, &tick, true) !=
-        OCTO_ERR_OK) /* no room: snapshots make some */
+        OCTO_ERR_OK) /* snapshots will free space */
         octo_step_deadline(step, step->now + node->config.disk_retry_ns);
 }
 
-/* What has not been applied has not happened: a query sees nothing fall due before the entry that
- * says so is committed, or a later leader with a slower clock might deny it again. */
+/* A query must not see a timer expire before the entry that fires it is committed. Otherwise a
+ * later leader with a slower clock might contradict the result. */
 struct octo_machine_context octo_node_time_ask(const struct octo_node *node)
 {
     struct octo_machine_context context = node->machine;

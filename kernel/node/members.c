@@ -14,9 +14,9 @@
 
 /* ---- Judging --------------------------------------------------------------------------------- */
 
-/* Whether the others can read such an entry. Once there was one they can. Before, a majority has to
- * have said so, and nobody the contrary: who is away for good must not keep itself from being
- * replaced. */
+/* Checks that the other nodes can read a MEMBERS entry. They can if there has been one before.
+ * Otherwise a majority must have reported support, and no node the opposite. A node that is
+ * permanently down must not block its own replacement. */
 static enum octo_err formats_judge(const struct octo_node *node)
 {
     uint32_t able = octo_members_bit(node->raft.slot);
@@ -34,7 +34,7 @@ static enum octo_err formats_judge(const struct octo_node *node)
     return octo_members_majority(&node->raft.members, able) ? OCTO_ERR_OK : OCTO_ERR_NOT_READY;
 }
 
-/* Why this node cannot begin any change now; OK if it can. */
+/* Returns why this node cannot begin a change now, or OK if it can. */
 static enum octo_err turn_judge(const struct octo_node *node)
 {
     const struct octo_raft *raft = &node->raft;
@@ -45,8 +45,8 @@ static enum octo_err turn_judge(const struct octo_node *node)
         return OCTO_ERR_NOT_READY;
     if (raft->role != OCTO_ROLE_LEADER)
         return OCTO_ERR_NOT_LEADER;
-    /* Another leader may have begun a change that this one does not know of. When an entry of this
-     * term is committed, it can no longer be (Ongaro 2015, D1). */
+    /* Another leader may have begun a change that this one does not know of. Once an entry of this
+     * term is committed, that change can no longer commit (Ongaro 2015, D1). */
     if (raft->commit < raft->term_first)
         return OCTO_ERR_NOT_READY;
     if (raft->members.outgoing != 0 || raft->members.index > raft->commit)
@@ -173,7 +173,7 @@ __attribute__((noinline)) static void probe_follow(struct octo_node *node, struc
         leads ? voters_judge(node, &probe->next, probe->round, &nodes) : OCTO_ERR_NOT_LEADER;
 
     if (err != OCTO_ERR_OK && leads && step->now < probe->until) {
-        if (step->now - probe->asked_at >= node->config.heartbeat_ns) { /* It may be lost. */
+        if (step->now - probe->asked_at >= node->config.heartbeat_ns) { /* The probe may be lost. */
             (void)octo_raft_confirm(&node->raft);
             probe->asked_at = step->now;
         }
@@ -201,7 +201,7 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
         err = octo_members_change(&node->raft.members, event->members.change,
                                   octo_config_slots(&node->config), &next);
     if (err == OCTO_ERR_OK && octo_raft_succeeded(&node->raft, &next))
-        err = OCTO_ERR_CHANGING; /* it has removed itself, and has its slot until it hands over */
+        err = OCTO_ERR_CHANGING; /* it has removed itself, and keeps its slot until it hands over */
     if (err == OCTO_ERR_OK && (octo_node_outdated(node) & (next.voters | next.learners)) != 0)
         err = OCTO_ERR_OLD_RELEASE;
     /* The result is joint exactly if the voters change. */
@@ -225,7 +225,7 @@ void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
     struct octo_members members;
 
     if (!octo_raft_members_entry(entry, &members))
-        return; /* no leader writes it: without effect, everywhere alike */
+        return; /* no leader writes this; every node ignores it */
     node->members = members;
     octo_raft_members_settle(&node->raft, step, &members);
 }
@@ -241,7 +241,7 @@ static bool joint_finish(struct octo_node *node, struct octo_step *step)
     octo_members_finish(&raft->members, &next);
     if (members_propose(node, step, &next) == OCTO_ERR_OK)
         return true;
-    octo_step_deadline(step, step->now + node->config.heartbeat_ns); /* as soon as there is room */
+    octo_step_deadline(step, step->now + node->config.heartbeat_ns); /* retry when there is space */
     return false;
 }
 

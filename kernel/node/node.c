@@ -1,24 +1,21 @@
-/* One node, composed: the durable log below, consensus beside it, sessions and the machine on top.
+/* One node, composed of the durable log, consensus, sessions and the state machine.
  *
- * Every step has the same shape:
+ * Every step has the same order: handle one event, release the promises that became durable,
+ * commit, apply, answer reads, send, flush.
  *
- *     one event ──> its handler ──> promises that became due ──> commit ──> apply ──> answer
- *     reads ──> send ──> flush
- *
- * But three of a batch's four completions are news to nobody but the log: where the step before has
- * left no work, and its deadline has not come, they go no further. What may wait for any next step
- * (a snapshot to begin, a standing to tell) then waits for the batch's end. A node that gathers
- * has no use for this: its turn's TIMER does all at once.
- */
+ * Three of a batch's four disk completions concern only the log. They skip the rest of the step if
+ * the previous step left no work and its deadline has not come. Work that can wait for any step,
+ * such as beginning a snapshot or reporting a status, then waits for the end of the batch. With
+ * config.gathers this shortcut is unnecessary, because the TIMER of each event-loop iteration does
+ * all the work at once. */
 #include "kernel/node/state.h"
 #include "kernel/wire/wire.h"
 
-/* What the log may emit in one step: its disk operations and their traces. */
+/* The most effects that the log emits in one step: its disk operations and their traces. */
 #define WAL_ITEMS 48u
 
-/* Of the node itself: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to who
- * asked for another leader before, three about a change of members, four about a crash, and
- * SLOW_APPLY. */
+/* The node's own effects: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to an
+ * earlier transfer request, three for a membership change, four for a crash, and SLOW_APPLY. */
 #define NODE_ITEMS 14u
 
 /* ---- Memory and limits ----------------------------------------------------------------------- */
@@ -38,7 +35,7 @@ size_t octo_node_bytes(const struct octo_config *config)
 
 static void limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
 {
-    /* Each command that is applied is traced and answered; a retry is answered beside them. */
+    /* Each applied command is traced and answered; one retry may be answered in addition. */
     *items = WAL_ITEMS + NODE_ITEMS + 2 * (uint64_t)config->apply_max;
     *bytes = ((uint64_t)config->apply_max + 1) * config->result_bytes_max;
     octo_raft_limits(config, items, bytes);
@@ -109,7 +106,7 @@ void octo_node_destroy(struct octo_node *node, const struct octo_machine *machin
     octo_snapshots_state_destroy(node->snapshots, machine);
 }
 
-/* The step's last words: what is due on the disk, and when to come back. */
+/* Ends a step: emits the disk operations that are due, and sets the next deadline. */
 static void node_disk(struct octo_node *node, struct octo_step *step)
 {
     (void)octo_snapshots_take_directory(node->snapshots, step);
@@ -221,8 +218,8 @@ static void node_halt(struct octo_node *node, struct octo_step *step, enum octo_
     step->effects->deadline = OCTO_NEVER;
 }
 
-/* The log is read and durable. The machine has the state of the snapshot, if there is one, and
- * applies the log anew, as far as a leader says that it is committed. */
+/* The log is recovered and durable. The state machine holds the snapshot's state, if there is one,
+ * and reapplies the log as far as a leader reports it committed. */
 static void node_start(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
@@ -237,7 +234,7 @@ static void node_start(struct octo_node *node, struct octo_step *step)
     octo_node_crash_start(node, step);
 }
 
-/* Whether the log is usable, starting or halting the node when that has just changed. */
+/* Returns whether the log is usable, and starts or halts the node if that has just changed. */
 static bool node_running(struct octo_node *node, struct octo_step *step)
 {
     if (node->raft.fatal != OCTO_ERR_OK) {
@@ -301,8 +298,9 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     if (node->raft.role == OCTO_ROLE_HALTED)
         return;
     octo_assert((event->kind == OCTO_EVENT_BOOT) != node->booted);
-    octo_assert(octo_snapshots_chunk(node->snapshots) == NULL); /* of an event that is over */
-    /* All that follows from a command can wait for the turn's TIMER, and is done once for many. */
+    /* a chunk never outlives its event */
+    octo_assert(octo_snapshots_chunk(node->snapshots) == NULL);
+    /* The rest of the work for a command waits for the iteration's TIMER, which batches it. */
     if (event->kind == OCTO_EVENT_REQUEST && node->config.gathers &&
         node->raft.role != OCTO_ROLE_STARTING) {
         octo_node_request(node, &step, event);
@@ -342,7 +340,7 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     octo_node_snapshot_consider(node, &step);
     octo_node_reads_follow(node, &step);
     octo_node_lead_follow(node, &step);
-    /* The chunk of a snapshot is the event's own bytes: it leaves in this step or never. */
+    /* A snapshot chunk points into the event, so it is sent in this step or never. */
     if (node->config.gathers && event->kind != OCTO_EVENT_TIMER &&
         octo_snapshots_chunk(node->snapshots) == NULL) {
         octo_step_deadline(&step, step.now);
@@ -388,14 +386,14 @@ __attribute__((noinline)) static void floor_look(const struct octo_wal *wal,
     }
 }
 
-/* Field by field: the simulator looks after every step, and gcc 12 gathers all of a literal in
- * registers first. */
+/* Assigns field by field: the simulator calls this after every step, and gcc 12 would first load a
+ * whole compound literal into registers. */
 void octo_node_look(const struct octo_node *node, struct octo_node_view *view)
 {
     const struct octo_wal *wal = node->wal;
     const struct octo_log *log = octo_wal_log(wal);
 
-    if (node->raft.role == OCTO_ROLE_STARTING) { /* what is in memory so far is not believed yet */
+    if (node->raft.role == OCTO_ROLE_STARTING) { /* recovery is incomplete */
         *view = (struct octo_node_view){.role = OCTO_ROLE_STARTING};
         return;
     }

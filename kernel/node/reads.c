@@ -1,19 +1,17 @@
-/* Linearizable reads (thesis 6.4), and the end of a lead.
+/* Linearizable reads (thesis 6.4), and the loss of leadership.
  *
- *     READ event ──> waits for a confirm round that begins from now on  ─┐
- *                    and for the state to hold the read index           ─┴─> READ effect: query now
+ * A READ event waits for a confirm round that begins after it arrived, and for the state to reach
+ * its read index. A READ effect then tells the host to run the query.
  *
- * No entry is written for a read, and all that wait share a round; while the leader has a lease
- * there is none to wait for. A follower waits for its leader to say the read index instead of a
- * round.
- */
+ * A read writes no entry, and all waiting reads share a round. A leader with a lease needs no
+ * round. A follower instead waits for the read index from its leader. */
 #include "kernel/node/state.h"
 
 struct octo_read {
     uint64_t id;
-    uint64_t round;   /* of the confirm round that it waits for, or of the question to the leader */
-    octo_index index; /* all that was committed when it came is at or below this one; 0: the leader
-                         has not said yet */
+    uint64_t round; /* the confirm round, or read index request, that it waits for */
+    /* Read index: at least the commit index when it arrived. 0: the leader has not answered yet. */
+    octo_index index;
 };
 
 static uint32_t reads_max(const struct octo_config *config)
@@ -28,7 +26,7 @@ size_t octo_node_reads_bytes(const struct octo_config *config)
 
 void octo_node_reads_limits(const struct octo_config *config, uint64_t *items)
 {
-    *items += reads_max(config) + 2; /* all that wait, one that is refused, ABANDONED */
+    *items += reads_max(config) + 2; /* all waiting reads, one refusal, ABANDONED */
 }
 
 void octo_node_reads_init(struct octo_node *node, struct octo_arena *arena)
@@ -54,7 +52,7 @@ static struct octo_read read_take(struct octo_node *node)
 
 /* ---- The event ------------------------------------------------------------------------------- */
 
-/* Why a read cannot wait here; OK if it can. */
+/* Returns why this node cannot accept a read, or OK if it can. */
 static enum octo_err read_refusal(const struct octo_node *node, const struct octo_step *step,
                                   const struct octo_event *event)
 {
@@ -68,12 +66,12 @@ static enum octo_err read_refusal(const struct octo_node *node, const struct oct
     if (raft->role != OCTO_ROLE_LEADER && !follows)
         return OCTO_ERR_NOT_LEADER;
     if (octo_limits_none(octo_sessions_limits(node->sessions), &node->config))
-        return OCTO_ERR_NOT_READY; /* how long an answer may be is not said yet */
+        return OCTO_ERR_NOT_READY; /* the result size limit is not known yet */
     if (raft->withholds)
         return OCTO_ERR_NOT_READY;
     if (node->reads_count == reads_max(&node->config))
         return OCTO_ERR_FULL;
-    /* Its log had no room for the entry that opens its term: it knows no read index. */
+    /* A leader whose log had no space for its term's first entry has no read index. */
     return !follows && raft->term_first > octo_wal_last(node->wal) ? OCTO_ERR_FULL : OCTO_ERR_OK;
 }
 
@@ -116,7 +114,8 @@ static void reads_abandon(struct octo_node *node, struct octo_step *step)
     }
 }
 
-/* Whether it is known what the read at this place has to see: all before it are, too. */
+/* Whether the read index of the read at this queue position is confirmed. If so, so are those of
+ * all earlier reads. */
 static bool read_confirmed(struct octo_node *node, const struct octo_step *step, uint32_t number)
 {
     struct octo_read *read = read_at(node, number);
@@ -141,7 +140,7 @@ static void reads_serve(struct octo_node *node, struct octo_step *step)
             octo_step_probe(step, OCTO_MARK_READ_LEASED);
         octo_step_read(step, read.id, node->applied, octo_node_time_ask(node).time);
     }
-    /* Those behind one that waits are told apart, too, before the next answer comes. */
+    /* Give later reads their read index too, before the leader's next answer replaces it. */
     for (uint32_t i = 0; node->reads_follow && i < node->reads_count; i++) {
         if (!read_confirmed(node, step, i))
             break;
@@ -166,7 +165,7 @@ __attribute__((noinline)) static void reads_follow(struct octo_node *node, struc
     if (read_confirmed(node, step, 0))
         octo_step_probe(step, OCTO_MARK_READ_WAITED_APPLY);
     else if (octo_raft_confirm_waits(&node->raft))
-        octo_step_deadline(step, step->now); /* its lease has ended: it asks after all */
+        octo_step_deadline(step, step->now); /* the lease has ended, so a round is needed */
 }
 
 void octo_node_reads_follow(struct octo_node *node, struct octo_step *step)

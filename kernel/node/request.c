@@ -1,4 +1,4 @@
-/* What clients and hosts ask for: commands, and sessions to send them in. */
+/* Handles requests from clients and hosts: commands, and opening and closing sessions. */
 #include "kernel/node/state.h"
 
 void octo_node_refuse(struct octo_step *step, enum octo_err err, enum octo_event_kind event)
@@ -6,12 +6,12 @@ void octo_node_refuse(struct octo_step *step, enum octo_err err, enum octo_event
     octo_step_trace(step, OCTO_TRACE_REFUSE, (uint64_t) - (int64_t)err, event, 0, 0);
 }
 
-/* Why nothing can be asked of this node now; OK if it can. */
+/* Returns why this node cannot take requests now, or OK if it can. */
 static enum octo_err node_refusal(const struct octo_node *node)
 {
     if (node->raft.role == OCTO_ROLE_STARTING)
         return OCTO_ERR_NOT_READY;
-    if (octo_snapshots_restoring(node->snapshots)) /* nor may the sessions be asked */
+    if (octo_snapshots_restoring(node->snapshots)) /* the sessions are incomplete too */
         return OCTO_ERR_NOT_READY;
     if (node->raft.role != OCTO_ROLE_LEADER)
         return OCTO_ERR_NOT_LEADER;
@@ -24,14 +24,14 @@ static enum octo_err node_refusal(const struct octo_node *node)
 
 /* ---- Proposals -----------------------------------------------------------------------------
  *
- * A command, or an OPEN, that waits in this leader's log to be applied need not be appended again
- * for a retry: the answer comes when it is applied. The log itself says what waits. It is found by
- * lists of the entries of one hash, the newest first; what is applied, or of another term, ends
- * one. A list that another term has left behind leads into other ones at worst, and always down.
- */
+ * A retried command or OPEN is not appended again if it already awaits application in this leader's
+ * log: it is answered when that entry is applied. Entries are found through hash chains, newest
+ * first, and compared in the log itself. A chain ends at an entry that is applied or from another
+ * term. A stale link from another term at worst leads into another chain, and always to a lower
+ * index. */
 struct octo_proposals {
-    octo_index *newest; /* of each hash */
-    octo_index *before; /* of each entry, by its index modulo log_entries_max; 0: none */
+    octo_index *newest; /* newest entry in each hash bucket */
+    octo_index *before; /* previous entry in the bucket, by index % log_entries_max; 0: none */
 };
 
 static uint32_t hashes_count(const struct octo_config *config)
@@ -62,13 +62,13 @@ void octo_node_proposals_init(struct octo_node *node, struct octo_arena *arena)
     node->proposals = proposals;
 }
 
-/* A session's commands have places side by side: the table is larger than a cache. */
+/* A session's commands use adjacent buckets, because the table is larger than the CPU cache. */
 static octo_index *proposal_newest(const struct octo_node *node, const struct octo_entry *entry)
 {
     const uint64_t hash = octo_mix(entry->client) + entry->sequence;
     const uint32_t mask = hashes_count(&node->config) - 1;
 
-    __builtin_prefetch(&node->proposals->newest[(hash + 1) & mask], 1); /* for its next one */
+    __builtin_prefetch(&node->proposals->newest[(hash + 1) & mask], 1); /* for its next command */
     return &node->proposals->newest[hash & mask];
 }
 
@@ -77,7 +77,7 @@ static octo_index *proposal_before(const struct octo_node *node, octo_index inde
     return &node->proposals->before[index % node->config.log_entries_max];
 }
 
-/* A command is dated when it is appended, and its kind says so. */
+/* Appending gives a command a log time and changes its kind, so only CALL and OPEN are compared. */
 static bool same_proposal(const struct octo_entry *a, const struct octo_entry *b)
 {
     return a->client == b->client && a->sequence == b->sequence &&
@@ -85,7 +85,7 @@ static bool same_proposal(const struct octo_entry *a, const struct octo_entry *b
            (a->kind == OCTO_ENTRY_OPEN) == (b->kind == OCTO_ENTRY_OPEN);
 }
 
-/* In the list that begins at index. */
+/* Whether the entry is in the hash chain that begins at index. */
 static bool proposal_waits(const struct octo_node *node, const struct octo_entry *entry,
                            octo_index index)
 {
@@ -102,8 +102,7 @@ static bool proposal_waits(const struct octo_node *node, const struct octo_entry
     return false;
 }
 
-/* Has the entry appended, unless it is there already. OK: the answer will come when it is applied.
- */
+/* Appends the entry, unless it is already in the log. OK: it is answered when it is applied. */
 static enum octo_err propose(struct octo_node *node, struct octo_step *step,
                              const struct octo_entry *entry, bool frees)
 {
@@ -130,8 +129,9 @@ static bool request_valid(const struct octo_node *node, const struct octo_event 
            event->request.size <= node->config.command_bytes_max;
 }
 
-/* What the sessions say of a request. They are as of what is applied: only that a session is gone
- * is true for ever, and what an entry after that may change is left to the command's own entry. */
+/* Looks a request up in the sessions, which reflect only the applied entries. Only the loss of a
+ * session is permanent. A verdict that a later entry may change is left to the command's own
+ * entry. */
 static enum octo_session_verdict request_look(const struct octo_node *node,
                                               const struct octo_event *event,
                                               const uint8_t **result, uint32_t *size)
@@ -142,16 +142,15 @@ static enum octo_session_verdict request_look(const struct octo_node *node,
         event->request.sequence, result, size);
 
     if (verdict == OCTO_SESSION_GONE && client > OCTO_CLIENT_OPENED + node->applied)
-        return OCTO_SESSION_NEW; /* the entry that opens it may be on its way here, or another
-                                    leader's */
+        return OCTO_SESSION_NEW; /* its OPEN entry may be unapplied, or another leader's */
     if (verdict == OCTO_SESSION_FULL &&
         !octo_sessions_full(node->sessions, octo_raft_time(&node->raft, node->now)))
-        return OCTO_SESSION_NEW; /* an expired one makes room for it */
+        return OCTO_SESSION_NEW; /* an expired session will free a slot */
     return verdict;
 }
 
-/* A leader's answer to a valid request: at once from the session, or OCTO_ERR_OK with no result and
- * *appended when the answer will come with its application. */
+/* Returns a leader's answer to a valid request: either at once from the session, or OCTO_ERR_OK
+ * with no result and *appended set, if the answer will come when the entry is applied. */
 static struct octo_outcome request_judge(struct octo_node *node, struct octo_step *step,
                                          const struct octo_event *event, bool *appended)
 {
@@ -200,7 +199,7 @@ OCTO_FLAT void octo_node_request(struct octo_node *node, struct octo_step *step,
 
 /* ---- Sessions -------------------------------------------------------------------------------- */
 
-/* OK: the answer will come with the entry. */
+/* OK: the request is answered when its entry is applied. */
 static enum octo_err session_judge(struct octo_node *node, struct octo_step *step,
                                    const struct octo_event *event)
 {

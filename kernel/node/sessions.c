@@ -1,11 +1,11 @@
-/* Sessions have places in an array, found by an open-addressing index of at most half load, and
- * stand in one of two lists: those that opened themselves in the order in which they appeared, the
- * opened ones in the order of their last use, so that the next to expire is the first.
+/* Sessions are stored in an array, and found through an open-addressing index that is at most half
+ * full. Each is in one of two lists: implicit sessions in order of creation, and opened ones in
+ * order of last use, so that the first expires next.
  *
- * A long result begins at position p of an endless stream and stands at ring[p % P], where P is
- * what this node has room for: R or more. It runs on past P rather than around the corner, so that
- * it is contiguous; the ring has bytes for one more result for that. A later result touches its
- * bytes only if it ends beyond p + P, and by then the rule (sessions.h) has dropped it. */
+ * A long result begins at position p of an endless stream and is stored at ring[p % P], where P >=
+ * R is this node's capacity. To stay contiguous it runs on past P instead of wrapping; the ring has
+ * space for one extra result. A later result overwrites its bytes only if it ends beyond p + P, and
+ * by then the rule in sessions.h has dropped it. */
 #include "kernel/node/sessions_state.h"
 
 #define LONG_BYTES      256u                  /* share of the ring per session */
@@ -114,7 +114,7 @@ static uint32_t home_of(const struct octo_sessions *sessions, octo_client_id cli
     return (uint32_t)((client * GOLDEN >> 32) * (sessions->index_mask + 1ull) >> 32);
 }
 
-/* Where the session stands in the index, or the empty slot where it belongs. */
+/* Returns the session's slot in the index, or the empty slot where it belongs. */
 static uint32_t slot_of(const struct octo_sessions *sessions, octo_client_id client, bool opened)
 {
     uint32_t at = home_of(sessions, client);
@@ -128,7 +128,7 @@ static uint32_t slot_of(const struct octo_sessions *sessions, octo_client_id cli
     return at;
 }
 
-/* Empties a slot. What stands behind it moves up if its way from home led past the hole, or it
+/* Empties a slot. A later item moves into the hole if its probe sequence passed through it, or it
  * would not be found again (Knuth, 6.4, algorithm R). */
 static void slot_free(struct octo_sessions *sessions, uint32_t hole)
 {
@@ -220,7 +220,7 @@ static bool is_gone(const struct octo_sessions *sessions, const struct session *
     return session->opened && session->used < sessions->gone_before;
 }
 
-/* The session that is there and lives; 0 if it is gone. */
+/* Returns the session's number, or 0 if it is absent or has expired. */
 static inline uint32_t living_find(const struct octo_sessions *sessions, octo_client_id client,
                                    bool opened)
 {
@@ -229,7 +229,7 @@ static inline uint32_t living_find(const struct octo_sessions *sessions, octo_cl
     return number != 0 && is_gone(sessions, session_at(sessions, number)) ? 0 : number;
 }
 
-/* What was gone stays gone when session_idle_ns is raised. */
+/* Expired sessions stay expired when session_idle_ns is raised. */
 static octo_time_ns gone_before_at(const struct octo_sessions *sessions, octo_time_ns time)
 {
     const octo_time_ns idle = sessions->limits.session_idle_ns;
@@ -330,7 +330,7 @@ enum octo_session_verdict octo_sessions_look(const struct octo_sessions *session
     return OCTO_SESSION_DUPLICATE;
 }
 
-/* A long result takes the next bytes of the stream, and drops what is too far behind. */
+/* Allocates the next bytes of the stream for a long result, and drops results that are too old. */
 static uint64_t stream_take(struct octo_sessions *sessions, uint32_t size)
 {
     const uint64_t position = sessions->stream;
@@ -426,7 +426,7 @@ void octo_sessions_check(const struct octo_sessions *sessions)
             octo_assert(session->previous == previous);
             octo_assert(session->used >= used);
             if (sessions->restore.missing == 0 || sessions->restore.at != at)
-                session_check(sessions, at); /* else it is half restored */
+                session_check(sessions, at); /* unless it is half restored */
             count++;
             used = session->used;
             previous = at;

@@ -4,7 +4,7 @@
 #define HEADER_BYTES  SESSION_IMAGE_HEADER_BYTES
 #define SESSION_BYTES SESSION_IMAGE_BYTES
 
-/* Of version 1. */
+/* Size of a session in version 1. */
 #define OLD_SESSION_BYTES 40u
 
 #define PART_END UINT32_MAX
@@ -16,8 +16,7 @@ static uint32_t kept_bytes(const struct octo_sessions *sessions, const struct se
     return session_result_kept(sessions, session) ? session->size : 0;
 }
 
-/* The session after this one (0: the first), as they stand in the image; PART_END after the last.
- */
+/* Returns the next session in image order (after 0: the first), or PART_END after the last. */
 static uint32_t session_after(const struct octo_sessions *sessions, uint32_t number)
 {
     uint32_t next = number != 0 ? session_at(sessions, number)->next : sessions->lists[false].first;
@@ -42,7 +41,7 @@ uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions, uint8_t
     return bytes;
 }
 
-/* Version 1 has the limits that it was written under instead of what follows from them. */
+/* Version 1 stores the limits in force instead of the values derived from them. */
 static void old_header_put(const struct octo_sessions *sessions, uint8_t *head)
 {
     const uint32_t ring = session_ring_bytes(&sessions->limits);
@@ -88,7 +87,7 @@ static void session_put(const struct octo_sessions *sessions, const struct sessi
     octo_put_u16(head + 46, session->opened);
 }
 
-/* Copies what is left of source from *at on and what fits; true when all of it is out. */
+/* Copies as much of source as fits, from *at on. Returns true when all of it is copied. */
 static bool part_copy(const uint8_t *source, uint32_t size, uint32_t *at, struct octo_buffer *out)
 {
     const uint32_t run = (uint32_t)octo_min_u64(size - *at, out->capacity - out->size);
@@ -100,8 +99,8 @@ static bool part_copy(const uint8_t *source, uint32_t size, uint32_t *at, struct
     return *at == size;
 }
 
-/* The cursor: the part in its upper half (0 the header, else a session's number), in its lower one
- * the bytes of the part that are out. */
+/* The cursor's upper half is the part (0: the header, otherwise a session's number). Its lower half
+ * is the number of bytes of that part already written. */
 bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t version, uint64_t *cursor,
                             struct octo_buffer *out)
 {
@@ -183,7 +182,7 @@ static enum octo_err header_take(struct octo_sessions *sessions, uint8_t version
     return err;
 }
 
-/* Reads a session's head; false if its flags are none. */
+/* Reads a session's header. Returns false if its flags are invalid. */
 static bool head_read(uint8_t version, const uint8_t *head, struct session *session, uint32_t *kept)
 {
     *session = (struct session){
@@ -204,7 +203,7 @@ static bool head_read(uint8_t version, const uint8_t *head, struct session *sess
     return octo_get_u16(head + 46) <= 1;
 }
 
-/* Whether the table can have come to hold it, after those that are there. */
+/* Whether a valid table could hold this session after those restored so far. */
 static bool session_ok(const struct octo_sessions *sessions, const struct session *session,
                        uint32_t kept)
 {
@@ -254,7 +253,7 @@ static enum octo_err session_take(struct octo_sessions *sessions, uint8_t versio
     return sessions->restore.missing > 0 ? OCTO_ERR_OK : session_complete(sessions);
 }
 
-/* Takes result bytes of the last session; how many. */
+/* Consumes result bytes of the last session, and returns how many. */
 static uint32_t result_take(struct octo_sessions *sessions, const uint8_t *bytes, uint32_t size)
 {
     struct session_restore *restore = &sessions->restore;
@@ -266,7 +265,7 @@ static uint32_t result_take(struct octo_sessions *sessions, const uint8_t *bytes
     return run;
 }
 
-/* Takes bytes of a head, and the head when it is whole; how many in *used. */
+/* Consumes bytes of a header (*used of them), and processes it once it is complete. */
 static enum octo_err head_take(struct octo_sessions *sessions, uint8_t version,
                                const uint8_t *bytes, uint32_t size, uint32_t *used)
 {

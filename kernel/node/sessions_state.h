@@ -1,4 +1,4 @@
-/* What the session table is made of. Private to sessions.c and sessions_image.c. */
+/* The session table's data structures. Private to sessions.c and sessions_image.c. */
 #ifndef OCTO_KERNEL_NODE_SESSIONS_STATE_H
 #define OCTO_KERNEL_NODE_SESSIONS_STATE_H
 
@@ -13,7 +13,7 @@ struct session {
     uint64_t position; /* long result: where it begins in the stream */
     octo_time_ns used; /* opened: log time of its last use */
     uint32_t size;     /* of its result */
-    uint32_t next;     /* in its list, or among the free places: number, 0: none */
+    uint32_t next;     /* number of the next session in its list or the free list; 0: none */
     uint32_t previous;
     bool opened;
     uint8_t short_result[SESSION_SHORT_BYTES];
@@ -27,11 +27,11 @@ struct session_list {
 #define SESSION_IMAGE_HEADER_BYTES 32u
 #define SESSION_IMAGE_BYTES        48u
 
-/* A snapshot that is being read: its pieces may end anywhere. */
+/* The state of a restore from a snapshot, whose chunks may end at any byte. */
 struct session_restore {
-    bool headed;      /* the header is in */
+    bool headed;      /* the header has been read */
     uint32_t count;   /* sessions that the header announced */
-    uint32_t have;    /* bytes of head */
+    uint32_t have;    /* bytes collected in `head` */
     uint32_t missing; /* result bytes of session `at` */
     uint32_t at;
     uint8_t head[SESSION_IMAGE_BYTES];
@@ -40,18 +40,18 @@ struct session_restore {
 struct octo_sessions {
     struct session_restore restore;
     struct octo_limits limits; /* in force */
-    octo_time_ns time;         /* by the log */
+    octo_time_ns time;         /* log time */
     octo_time_ns gone_before;  /* opened sessions last used before it are gone */
     uint64_t stream;           /* bytes of long results recorded so far */
-    uint64_t kept_from;        /* in the stream: what begins before is dropped */
+    uint64_t kept_from;        /* long results that begin before this stream offset are dropped */
     uint32_t count;
-    struct session_list lists[2]; /* by `opened`: in order of appearance; of the last use */
-    uint32_t freed;               /* the first free place that was taken before; 0: none */
-    uint32_t touched;             /* places that were ever taken: 1 .. touched */
+    struct session_list lists[2]; /* [0]: in order of creation; [1], opened: by last use */
+    uint32_t freed;               /* head of the free list; 0: empty */
+    uint32_t touched;             /* slots 1 .. touched have been used at some time */
 
-    uint32_t room; /* places */
+    uint32_t room; /* capacity in sessions */
     uint32_t index_mask;
-    uint32_t ring_bytes; /* of this node's ring: at least what the rule needs */
+    uint32_t ring_bytes; /* size of this node's ring, at least R */
     uint32_t result_room;
     uint32_t *index; /* session number, 0 if empty */
     struct session *sessions;
@@ -69,7 +69,7 @@ static inline bool session_result_kept(const struct octo_sessions *sessions,
     return session->size <= SESSION_SHORT_BYTES || session->position >= sessions->kept_from;
 }
 
-/* session_result is where its result stands, or is to stand. */
+/* session_result returns where the session's result is, or will be, stored. */
 static inline uint8_t *session_result(const struct octo_sessions *sessions, struct session *session)
 {
     if (session->size <= SESSION_SHORT_BYTES)
@@ -80,10 +80,10 @@ static inline uint8_t *session_result(const struct octo_sessions *sessions, stru
 /* session_ring_bytes is R of kernel/node/sessions.h. */
 uint32_t session_ring_bytes(const struct octo_limits *limits);
 
-/* session_find gives the session's number, 0 if it is not there; it may be gone all the same. */
+/* session_find returns the session's number, or 0 if it is absent. It may have expired. */
 uint32_t session_find(const struct octo_sessions *sessions, octo_client_id client, bool opened);
 
-/* session_add takes a free place (asserted), at the end of its list, for one that is not there. */
+/* session_add puts a new session into a free slot (asserted), at the end of its list. */
 uint32_t session_add(struct octo_sessions *sessions, octo_client_id client, bool opened);
 
 #endif

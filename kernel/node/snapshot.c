@@ -25,9 +25,9 @@ void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step)
     }
 }
 
-/* Where the log in memory may begin when all up to `snapshot` is in one. Below that some entries
- * are kept for slow followers, but never more than a quarter of what memory holds without growth:
- * or the log would be as full after a snapshot as before. */
+/* Returns where the log in memory may begin once a snapshot covers all up to `snapshot`. Some
+ * earlier entries are kept for slow followers, but at most a quarter of the log's capacity without
+ * growth. Otherwise the log could be as full after a snapshot as before. */
 static octo_index log_begin(const struct octo_node *node, octo_index snapshot)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
@@ -55,7 +55,8 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
     case OCTO_SNAPSHOT_NO_NEWS:
         break;
     case OCTO_SNAPSHOT_SAVED:
-        if (kept != 0 && octo_log_has(octo_wal_log(node->wal), kept)) /* with the log after it */
+        /* and keep the log after it */
+        if (kept != 0 && octo_log_has(octo_wal_log(node->wal), kept))
             octo_wal_retain(node->wal, kept, step->now);
         octo_wal_compact(node->wal, step, position->index,
                          octo_min_u64(log_begin(node, position->index), node->applied));
@@ -88,8 +89,8 @@ static uint64_t staggered(uint64_t threshold, uint32_t phase)
     return threshold - threshold * phase / (4 * PHASES);
 }
 
-/* Whether the log in memory runs full, and a snapshot up to `applied` would give some room. Either
- * may be so in entries or in bytes: long commands fill it long before it has many. */
+/* Whether the log in memory is filling up, and a snapshot up to `applied` would free enough of it.
+ * Both are measured in entries and in bytes, since a few long commands can fill it. */
 static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_index applied,
                         uint32_t phase)
 {
@@ -100,24 +101,24 @@ static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_in
            octo_log_span(log, snapshot, applied) > log->bytes_max / 16;
 }
 
-/* Whether the leader's entries find no room, and nothing that is under way will make any. A new
- * leader commits nothing before its no-op, which stands behind them: so all that is committed has
- * to leave memory, be it little. The rest fits, as it does at the leader. */
+/* Whether the leader's entries do not fit, and no work in progress will free space. A new leader
+ * commits nothing before its no-op, which follows those entries. So all committed entries must
+ * leave memory, however few they are. The rest then fits, as it does on the leader. */
 static bool log_jammed(const struct octo_node *node, const struct octo_log *log)
 {
     return node->raft.crowded && node->raft.role == OCTO_ROLE_FOLLOWER &&
            node->applied == node->raft.commit && octo_wal_durable(node->wal) == log->last;
 }
 
-/* Nodes of one phase take theirs at the same indexes, the multiples of so many entries: of these
- * all have the same file, and whoever leads next can go on with what a follower has a part of. */
+/* Nodes in the same phase take snapshots at the same indexes, every snapshot_entries entries. Their
+ * files are then identical, so the next leader can resume a partial transfer to a follower. */
 octo_index octo_node_snapshot_next(struct octo_node *node, const struct octo_step *step)
 {
     const uint32_t entries = node->config.snapshot_entries;
 
     if (entries == 0)
         return OCTO_NEVER;
-    if (node->applied >= node->snapshot_next) { /* else no step has to divide */
+    if (node->applied >= node->snapshot_next) { /* avoids a division in most steps */
         const uint64_t early = (uint64_t)entries * phase_of(node, step) / PHASES;
         node->snapshot_next = ((node->applied + early) / entries + 1) * entries - early;
     }
@@ -165,9 +166,9 @@ static bool transfer_goes_first(struct octo_node *node, const struct octo_step *
     return !asked || step->now < node->snapshot_waits_until;
 }
 
-/* Takes one when the log is long enough, or when it was asked for, when space for the log runs out,
- * or when a peer has refused the present one, be it of the same state. Not while somebody is being
- * sent that, who would have to begin anew, unless it is about space, or of no use. */
+/* Takes a snapshot if the log is long enough, one was requested, log space is running out, or a
+ * peer has refused the current one (even if the state is unchanged). In the first two cases it
+ * waits while the current one is being sent, because the receiver would have to start over. */
 void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_machine *machine = step->effects->machine;
@@ -179,9 +180,9 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
     const bool doubted = octo_snapshots_doubted(node->snapshots);
     if (!octo_snapshots_idle(node->snapshots, step->now))
         return;
-    octo_assert(node->applied >= newest); /* behind it only while it is restored: not idle */
+    octo_assert(node->applied >= newest); /* lower only during a restore, which is not idle */
     const bool jammed = log_jammed(node, log);
-    if (jammed && log->base.index < newest) { /* first what was kept for slow followers */
+    if (jammed && log->base.index < newest) { /* first drop what slow followers might need */
         octo_wal_compact(node->wal, step, newest, newest);
         node->raft.crowded = false;
         return;

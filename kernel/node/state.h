@@ -1,4 +1,4 @@
-/* What a node is made of. Private to node.c and its parts, node_*.c. */
+/* A node's data structures. Private to node.c and the other files of kernel/node/. */
 #ifndef OCTO_KERNEL_NODE_STATE_H
 #define OCTO_KERNEL_NODE_STATE_H
 
@@ -12,11 +12,11 @@
 struct octo_proposals;
 struct octo_read;
 
-/* Somebody waits to hear of another leader. */
+/* A pending request for a leadership transfer. */
 struct octo_handover {
-    uint64_t id;     /* 0: nobody does */
-    octo_node_id to; /* 0: whoever leads then */
-    octo_term term;  /* of this node's lead */
+    uint64_t id;     /* 0: none is pending */
+    octo_node_id to; /* 0: any node */
+    octo_term term;  /* the term in which this node led */
     octo_time_ns until;
 };
 
@@ -64,10 +64,10 @@ struct octo_crash {
 struct octo_node {
     struct octo_config config;
     struct octo_limits limits;   /* in force before the first entry; later: octo_sessions_limits */
-    struct octo_limits wanted;   /* what this node has no room for, if that is why it halted */
-    bool unfit;                  /* it is */
-    struct octo_members members; /* as of `applied`; while a snapshot is restored, its */
-    bool newer; /* an entry was applied that the first release cannot read; likewise */
+    struct octo_limits wanted;   /* the limits that exceed this node's capacity, if `unfit` */
+    bool unfit;                  /* the node halted for lack of capacity */
+    struct octo_members members; /* as of `applied`; during a restore, the snapshot's */
+    bool newer; /* the state includes an entry that the first release cannot read */
     struct octo_raft raft;
     struct octo_wal *wal; /* these pointers stay within the block (K2) */
     struct octo_snapshots *snapshots;
@@ -80,7 +80,7 @@ struct octo_node {
     uint64_t seed;
     struct octo_commit_record recalled; /* The BOOT event brought this. */
     octo_time_ns now;                   /* of the last event */
-    octo_time_ns deadline; /* of the last whole step; 0: the next one has to be whole */
+    octo_time_ns deadline; /* of the last full step; 0: the next step must be a full one */
     octo_time_ns time_at;  /* when machine.time last rose */
     uint64_t next_op;      /* id of the next disk operation */
     struct octo_directory directory;
@@ -90,14 +90,14 @@ struct octo_node {
     uint64_t limits_round;     /* confirm round that tells whether the limits may rise; 0: none */
     octo_index limits_index;   /* of the last LIMITS entry that this leader appended */
     octo_time_ns limits_after; /* when to ask again */
-    octo_time_ns limits_asked; /* when that round was asked for */
-    uint64_t change_token;     /* of the change of members that is under way; 0: nobody waits */
+    octo_time_ns limits_asked; /* when that round was requested */
+    uint64_t change_token;     /* token of the membership change in progress; 0: none */
     octo_term led;             /* the term that this node led when the last step ended; 0: none */
-    struct octo_read *reads;   /* a ring: those that wait, in the order in which they came */
+    struct octo_read *reads;   /* a ring of waiting reads, in arrival order */
     uint32_t reads_first;
     uint32_t reads_count;
-    bool reads_follow;         /* they wait for the leader's read index: this node follows */
-    octo_index snapshot_asked; /* a snapshot of at least this is wanted */
+    bool reads_follow;         /* this node is a follower, and they await the leader's read index */
+    octo_index snapshot_asked; /* a snapshot up to at least this index is requested */
     octo_time_ns snapshot_waits_until; /* This is 0 unless that waits for a transfer. */
     octo_index snapshot_next;          /* octo_node_snapshot_next as last computed */
     struct octo_handover handover;
@@ -109,26 +109,29 @@ struct octo_node {
     } released; /* The host has been told of these streams up to here (release.c). */
 };
 
-/* log_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
- * calls the machine if that is due. octo_node_time_set: it is that of a snapshot.
- * octo_node_time_tick, at the end of a whole step: has an entry committed if the machine is due and
- * none is on its way, or says when to come back. octo_node_time_ask: what a query is told. */
+/* log_time.c.
+ * - octo_node_time_apply advances log time to that of the entry about to be applied, and calls the
+ *   state machine if its timer is due.
+ * - octo_node_time_set sets log time from a snapshot.
+ * - octo_node_time_tick runs at the end of a full step. It proposes an entry if the timer is due
+ *   and none is in flight, or sets a deadline.
+ * - octo_node_time_ask returns the context for a query. */
 void octo_node_time_apply(struct octo_node *node, struct octo_step *step,
                           const struct octo_entry *entry);
 void octo_node_time_set(struct octo_node *node, const struct octo_step *step, octo_time_ns time);
 void octo_node_time_tick(struct octo_node *node, struct octo_step *step);
 struct octo_machine_context octo_node_time_ask(const struct octo_node *node);
 
-/* What became of a command. */
+/* The outcome of a command. */
 struct octo_outcome {
     enum octo_err status;
     const uint8_t *result;
     uint32_t size;
 };
 
-/* octo_node_apply applies what is committed, a page at a time: `applied` alone says how far that
- * came (B26). ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the limits rise above what this node has
- * room for; it must halt. */
+/* octo_node_apply applies committed entries, a page at a time; only `applied` tracks its progress.
+ * ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the limits rise above this node's capacity, and it must
+ * halt. */
 enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step) OCTO_MUST_USE;
 
 /* octo_node_crash_boot takes the host's record, and octo_node_crash_start reads it once the log is
@@ -154,19 +157,19 @@ static inline octo_time_ns octo_node_apply_at(const struct octo_node *node)
 struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_verdict verdict,
                                    const uint8_t *result, uint32_t size);
 
-/* What octo_node_request remembers: its size, and its making. */
+/* These size and initialize the table of proposals that octo_node_request keeps. */
 size_t octo_node_proposals_bytes(const struct octo_config *config);
 void octo_node_proposals_init(struct octo_node *node, struct octo_arena *arena);
 
-/* octo_node_request and octo_node_session take these events. octo_node_refuse traces that an event
- * made no sense. */
+/* octo_node_request and octo_node_session handle those events. octo_node_refuse traces an invalid
+ * event. */
 void octo_node_request(struct octo_node *node, struct octo_step *step,
                        const struct octo_event *event);
 void octo_node_session(struct octo_node *node, struct octo_step *step,
                        const struct octo_event *event);
 void octo_node_refuse(struct octo_step *step, enum octo_err err, enum octo_event_kind event);
 
-/* octo_node_limits_consider has a leader raise the limits when every node has room for more. */
+/* octo_node_limits_consider has a leader raise the limits when every node has the capacity. */
 void octo_node_limits_consider(struct octo_node *node, struct octo_step *step);
 
 /* octo_node_version_judge returns OLD_MACHINE if the code cannot apply a VERSION entry, and
@@ -179,20 +182,20 @@ void octo_node_version_apply(struct octo_node *node, struct octo_step *step,
 void octo_node_upgrade(struct octo_node *node, const struct octo_step *step);
 void octo_node_versions_consider(struct octo_node *node, struct octo_step *step);
 
-/* octo_node_change takes a MEMBERS event. octo_node_members_apply: so does an entry. _consider,
- * after what is committed was applied, has a leader go on with a change: a joint state is finished,
- * who asked is answered, and a leader that is no voter any more steps down. */
+/* octo_node_change handles a MEMBERS event, and octo_node_members_apply a MEMBERS entry.
+ * octo_node_members_consider runs after applying, and continues a change on the leader: it finishes
+ * a joint configuration, answers the request, and steps down if it is no longer a voter. */
 void octo_node_change(struct octo_node *node, struct octo_step *step,
                       const struct octo_event *event);
 void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
                              const struct octo_entry *entry);
 void octo_node_members_consider(struct octo_node *node, struct octo_step *step);
 
-/* octo_node_snapshot_boot finds the snapshot that the waiting log goes on from, and tells it.
- * octo_node_snapshot_follow takes up one that counts from now on: the log before it may go, but for
- * what slow followers may still want and what is not applied yet. octo_node_snapshot_next: of the
- * next one, if nothing calls for it before: a step applies no further. octo_node_snapshot_consider
- * takes a new one where that is due. */
+/* octo_node_snapshot_boot finds the snapshot that the log continues from, and passes it to the
+ * waiting log. octo_node_snapshot_follow handles a new current snapshot: the log before it may be
+ * compacted, except for entries that slow followers may need or that are not applied yet.
+ * octo_node_snapshot_next returns the index of the next scheduled snapshot; a step applies no
+ * further. octo_node_snapshot_consider takes a snapshot if one is due. */
 void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step);
 void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step);
 octo_index octo_node_snapshot_next(struct octo_node *node, const struct octo_step *step);
@@ -201,16 +204,17 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
 /* octo_node_release names a piece of unused memory in the effects, if there is one. */
 void octo_node_release(struct octo_node *node, struct octo_step *step);
 
-/* octo_node_transfer and octo_node_campaign take these events; octo_node_lead_follow answers the
- * first when it is over. */
+/* octo_node_transfer and octo_node_campaign handle those events. octo_node_lead_follow answers a
+ * transfer request when the transfer ends. */
 void octo_node_transfer(struct octo_node *node, struct octo_step *step,
                         const struct octo_event *event);
 void octo_node_campaign(struct octo_node *node, struct octo_step *step,
                         const struct octo_event *event);
 void octo_node_lead_follow(struct octo_node *node, struct octo_step *step);
 
-/* octo_node_read takes a READ event. octo_node_reads_follow answers the reads that waited for what
- * this step brought, and says that the node no longer leads: after all that may change its role. */
+/* octo_node_read handles a READ event. octo_node_reads_follow answers the reads that this step has
+ * unblocked, and reports a loss of leadership. It runs after everything that may change the
+ * role. */
 size_t octo_node_reads_bytes(const struct octo_config *config);
 void octo_node_reads_limits(const struct octo_config *config, uint64_t *items);
 void octo_node_reads_init(struct octo_node *node, struct octo_arena *arena);
@@ -218,7 +222,8 @@ void octo_node_read(struct octo_node *node, struct octo_step *step, const struct
 void octo_node_reads_follow(struct octo_node *node, struct octo_step *step);
 void octo_node_reads_check(const struct octo_node *node);
 
-/* As octo_raft_outdated; without wall clocks only what was applied shows that all were heard. */
+/* Like octo_raft_outdated. Without wall clocks, only the applied entries show that all members have
+ * been heard from. */
 static inline uint32_t octo_node_outdated(const struct octo_node *node)
 {
     return node->newer ? 0 : octo_raft_outdated(&node->raft);

@@ -123,7 +123,7 @@ static void poll_conclude(struct octo_node *node, struct octo_step *step,
     const uint32_t own = step->effects->machine->version;
     const uint32_t in_force = node->machine.version;
 
-    /* What earlier entries make of the version must be known first. */
+    /* Any earlier entry that changes the version must be applied first. */
     if (node->applied < octo_max_u64(raft->term_first, upgrade->index) ||
         octo_snapshots_restoring(node->snapshots))
         return;

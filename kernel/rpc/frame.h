@@ -21,13 +21,12 @@
 _Static_assert(FRAME_HEADER_BYTES <= OCTO_RPC_HEADER_BYTES, "hosts leave room for it");
 
 enum frame_kind {
-    FRAME_HELLO = 1,  /* asks for a ticket */
-    FRAME_TICKET = 2, /* gives one */
+    FRAME_HELLO = 1,  /* requests a ticket */
+    FRAME_TICKET = 2, /* issues a ticket */
     FRAME_ASK = 3,
     FRAME_TELL = 4,
     FRAME_END = 5,
-    FRAME_VOID =
-        6, /* the ticket is of another incarnation, or none; place and number as they came */
+    FRAME_VOID = 6, /* the ticket is outdated or unknown; echoes place and number */
     FRAME_KINDS = 7,
 };
 
@@ -40,11 +39,12 @@ struct frame {
     uint32_t size;
 };
 
-/* rpc_frame_encode writes a frame, whose bytes may stand at their place in out already, and returns
- * its size. */
+/* rpc_frame_encode writes a frame and returns its size. The payload may already be in place in
+ * `out`. */
 uint32_t rpc_frame_encode(const struct frame *frame, uint64_t cluster_id, uint8_t *out);
 
-/* rpc_frame_decode reads one; frame->bytes points into bytes. False: it is none. */
+/* rpc_frame_decode reads a frame; frame->bytes points into bytes. Returns false if it is
+ * invalid. */
 bool rpc_frame_decode(const uint8_t *bytes, uint32_t size, uint64_t cluster_id,
                       struct frame *frame) OCTO_MUST_USE;
 

@@ -100,7 +100,7 @@ static enum octo_err request_check(const struct octo_rpc *rpc,
     return request->size > peer->bytes_max ? OCTO_ERR_RANGE : OCTO_ERR_OK;
 }
 
-/* A number that did not leave this node is used for the next one. */
+/* A request number is reused if its frame was not sent. */
 static enum octo_err request_send(struct octo_rpc *rpc, const struct octo_rpc_link *link,
                                   const struct octo_rpc_request *request, struct frame *frame)
 {
@@ -222,7 +222,8 @@ enum octo_err octo_rpc_answer(struct octo_rpc *rpc, const struct octo_rpc_link *
 
 /* ---- What comes ------------------------------------------------------------------------------ */
 
-/* Tells the asker that its ticket is no good, unless the request is new. */
+/* Returns true if the request is new and its ticket is valid. An invalid ticket is answered with
+ * VOID. */
 static bool admitted(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_node_id from,
                      const struct frame *frame)
 {
@@ -240,7 +241,7 @@ static bool admitted(struct octo_rpc *rpc, const struct octo_rpc_link *link, oct
         break;
     }
     rpc->counts.outdated++;
-    (void)rpc_send(rpc, link, from, &void_frame); /* lost: its deadline comes */
+    (void)rpc_send(rpc, link, from, &void_frame); /* if lost, the request expires */
     return false;
 }
 
@@ -289,7 +290,7 @@ static void take_tell(struct octo_rpc *rpc, octo_node_id from, const struct fram
     };
 }
 
-/* An answer, or word that there is none. */
+/* Ends a request with its response, or with the reason why there is none. */
 static void take_end(struct octo_rpc *rpc, octo_node_id from, const struct frame *frame,
                      enum octo_rpc_end end)
 {
@@ -310,7 +311,7 @@ void octo_rpc_received(struct octo_rpc *rpc, const struct octo_rpc_link *link, o
                        octo_node_id from, const uint8_t *bytes, uint32_t size)
 {
     struct frame frame;
-    octo_assert(rpc->event.kind == 0); /* octo_rpc_next was called until it had nothing more */
+    octo_assert(rpc->event.kind == 0); /* the host has drained octo_rpc_next */
     if (from < 1 || from > OCTO_NODE_ID_MAX ||
         !rpc_frame_decode(bytes, size, rpc->config.cluster_id, &frame)) {
         rpc->counts.refused++;
@@ -343,7 +344,7 @@ void octo_rpc_received(struct octo_rpc *rpc, const struct octo_rpc_link *link, o
     case FRAME_KINDS:
         break;
     }
-    octo_assert(false); /* rpc_frame_decode knows no others */
+    octo_assert(false); /* rpc_frame_decode accepts no other kinds */
 }
 
 bool octo_rpc_next(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_time_ns now,

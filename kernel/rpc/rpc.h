@@ -29,7 +29,7 @@ OCTO_C_BEGIN
 #define OCTO_RPC_HANDLERS_MAX 1024u  /* Handler numbers are less than this. */
 #define OCTO_RPC_AT_ONCE_MAX  65536u /* This bounds requests_max and tasks_max. */
 #define OCTO_RPC_BYTES_MAX    (1u << 29)
-#define OCTO_RPC_HEADER_BYTES 48u /* A frame adds this many bytes to its payload. */
+#define OCTO_RPC_HEADER_BYTES 48u /* A frame adds at most this many bytes to its payload. */
 
 /* The table lists the outcomes of a request. After EXPIRED, LOST or STOPPED, the outcome is
  * indeterminate: the handler may have run or may still run. After any other outcome except

@@ -1,12 +1,12 @@
-/* Who may ask whom: tickets, and the numbers that have come by them.
+/* Tickets, which authorize requests, and the request numbers received under each.
  *
- * A node that restarts draws another incarnation, and gives tickets that it never gave before: what
- * was sent to its former life is void. A ticket is offered to the life that said hello, and takes
- * the place of the one in force when it is first used: a hello of a former life that comes late, or
- * again, changes nothing. */
+ * A restarted node has a new incarnation and issues tickets that it never issued before, so frames
+ * sent to its previous incarnation are void. A ticket is offered to the incarnation that sent
+ * HELLO, and replaces the one in force only on its first use. A late or duplicate HELLO from an
+ * earlier incarnation therefore changes nothing. */
 #include "kernel/rpc/state.h"
 
-#define PAUSE_LEAST (20 * OCTO_MS) /* until the next hello to a node that has not answered */
+#define PAUSE_LEAST (20 * OCTO_MS) /* first delay before HELLO is retried */
 #define PAUSE_MOST  OCTO_SECOND
 
 /* ---- To ask others --------------------------------------------------------------------------- */
@@ -23,7 +23,7 @@ void octo_rpc_up(struct octo_rpc *rpc, octo_time_ns now, octo_node_id node, bool
     struct peer *const peer = &rpc->peers[octo_slot(node)];
     octo_assert(node >= 1 && node <= OCTO_NODE_ID_MAX);
     if (peer->node != node && peer->node != 0)
-        rpc_lost(rpc, peer->node); /* a later node has its slot */
+        rpc_lost(rpc, peer->node); /* a newer node has taken its slot */
     peer->node = node;
     peer->up = up;
     hello_soon(peer, now); /* it may be another incarnation */
@@ -39,7 +39,7 @@ void tickets_given(struct octo_rpc *rpc, octo_node_id from, const struct frame *
 {
     struct peer *const peer = &rpc->peers[octo_slot(from)];
     if (!peer->up || peer->reached || frame->ticket != rpc->incarnation)
-        return; /* late, again, or for a former life of this node */
+        return; /* late, duplicate, or for an earlier incarnation of this node */
     if (peer->incarnation != 0 && peer->incarnation != frame->extra)
         rpc_lost(rpc, from);
     peer->ticket = frame->number;
@@ -65,7 +65,7 @@ void tickets_tick(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_t
             continue;
         peer->hello_at = now + peer->hello_pause;
         peer->hello_pause = octo_min_u64(2 * peer->hello_pause, PAUSE_MOST);
-        (void)rpc_send(rpc, link, peer->node, &hello); /* lost: there is a next one */
+        (void)rpc_send(rpc, link, peer->node, &hello); /* if lost, it is retried */
     }
 }
 
@@ -106,7 +106,7 @@ void tickets_hello(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_
         .number = grant->ticket,
         .extra = rpc->incarnation,
     };
-    (void)rpc_send(rpc, link, from, &ticket); /* lost: it says hello again */
+    (void)rpc_send(rpc, link, from, &ticket); /* if lost, the peer repeats HELLO */
 }
 
 static void see(struct grant *grant, uint64_t number)

@@ -30,11 +30,11 @@ enum frame_kind {
 };
 
 #define FRAME_HEADER_BYTES 24u
-#define FRAME_OFFER_BYTES  (FRAME_HEADER_BYTES + 68u) /* and the name */
-#define FRAME_PIECE_BYTES  (FRAME_HEADER_BYTES + 16u) /* and the piece */
+#define FRAME_OFFER_BYTES  (FRAME_HEADER_BYTES + 68u) /* plus the name */
+#define FRAME_PIECE_BYTES  (FRAME_HEADER_BYTES + 16u) /* plus the piece */
 #define FRAME_STATE_BYTES  (FRAME_HEADER_BYTES + 40u)
 
-/* The sender's name of a shipment, among all that it ever had. */
+/* The sender's ID for a shipment, unique across its restarts. */
 struct frame_name {
     uint64_t start;
     uint32_t generation;
@@ -45,18 +45,19 @@ struct frame {
     enum frame_kind kind;
     struct frame_name name;
     enum octo_ship_end end; /* STOP, OVER */
-    uint32_t piece_bytes;   /* OFFER: at most; STATE, PIECE: as the receiver wants them */
+    uint32_t piece_bytes;   /* OFFER: the maximum; STATE, PIECE: the receiver's choice */
 
     struct octo_ship_offer offer; /* OFFER: its name points into the frame; node is 0 */
     bool hashed;                  /* OFFER: digest is known */
     uint8_t digest[OCTO_SHIP_DIGEST_BYTES];
 
-    uint32_t asked; /* OFFER, STATE: number of the question, from 1 */
+    uint32_t asked; /* OFFER, STATE: number of the status query, from 1 */
 
-    uint64_t epoch; /* STATE: another one whenever the receiver begins anew; 0: it has not begun,
-                       and all that follows is 0 */
-    uint64_t base;  /* pieces that it has, from the first */
-    uint64_t limit; /* it has room for those before */
+    /* STATE: changes whenever the receiver starts over. 0: it has not started, and the following
+     * fields are 0. */
+    uint64_t epoch;
+    uint64_t base;  /* number of leading pieces that the receiver has */
+    uint64_t limit; /* end of the receive window, as a piece index */
     uint64_t got;   /* bit i: it has piece base + i, too */
 
     uint64_t index; /* PIECE */
@@ -64,11 +65,12 @@ struct frame {
     uint32_t size;
 };
 
-/* ship_frame_encode writes a frame to out and returns its size. A piece's bytes stand there
- * already, at FRAME_PIECE_BYTES. */
+/* ship_frame_encode writes a frame to out and returns its size. A piece's bytes must already be
+ * there, at FRAME_PIECE_BYTES. */
 uint32_t ship_frame_encode(const struct frame *frame, uint8_t *out);
 
-/* ship_frame_decode reads one; false: it makes no sense. Every number is within its range. */
+/* ship_frame_decode reads a frame and checks the range of every field. Returns false if it is
+ * invalid. */
 bool ship_frame_decode(const uint8_t *bytes, uint32_t size, struct frame *frame) OCTO_MUST_USE;
 
 #endif

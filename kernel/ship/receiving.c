@@ -1,4 +1,4 @@
-/* A shipment that comes from another node. */
+/* An incoming shipment. */
 #include "kernel/ship/state.h"
 
 static uint64_t buffer_bit(const struct octo_ship *ship, uint64_t index)
@@ -19,13 +19,13 @@ static uint32_t piece_size(const struct receiving *receiving, uint64_t index)
     return (uint32_t)octo_min_u64(receiving->offer.size - from, receiving->piece_bytes);
 }
 
-/* Pieces before this have room, or had. */
+/* Returns the end of the receive window, as a piece index. */
 static uint64_t room_end(const struct octo_ship *ship, const struct receiving *receiving)
 {
     return octo_min_u64(receiving->oldest + ship->options.window_pieces, receiving->count);
 }
 
-/* From nothing, or from the pieces that were there before. */
+/* Starts a new epoch, from nothing or from `part` existing pieces. */
 static void begin(struct octo_ship *ship, struct receiving *receiving, uint64_t part)
 {
     receiving->epoch = octo_mix(octo_mix(ship->options.start) + ++ship->epochs) | 1;
@@ -85,8 +85,8 @@ static bool same_content(const struct octo_ship_offer *a, const struct octo_ship
            (a->name_bytes == 0 || memcmp(a->name, b->name, a->name_bytes) == 0);
 }
 
-/* Which one a frame is about; NULL: none that goes on. An OFFER of a sender that has started anew
- * goes on with what an earlier one began. */
+/* Returns the active shipment that a frame refers to, or NULL. An OFFER from a restarted sender
+ * resumes its earlier shipment of the same content. */
 static struct receiving *find(const struct octo_ship *ship, octo_node_id from,
                               const struct frame *frame)
 {
@@ -110,7 +110,8 @@ static struct receiving *find(const struct octo_ship *ship, octo_node_id from,
     return twin;
 }
 
-/* The sender has another shipment in that place: it gave this one up, and the word was lost. */
+/* The sender has reused this table entry, so it abandoned the old shipment and its STOP was
+ * lost. */
 static void find_left(struct octo_ship *ship, octo_node_id from, const struct frame_name *name)
 {
     for (uint32_t i = 0; i < ship->options.receiving_max; i++) {
@@ -122,7 +123,8 @@ static void find_left(struct octo_ship *ship, octo_node_id from, const struct fr
     }
 }
 
-/* What the sender did not hear of; or what it did not say lately. */
+/* Returns true if the shipment has ended. The outcome of the latest one is resent, because the
+ * sender missed it; frames for older ones are stale. */
 static bool has_ended(struct octo_ship *ship, octo_node_id from, const struct frame_name *name)
 {
     const struct ended *const ended = &ship->ended[octo_slot(from)][name->place];
@@ -142,7 +144,7 @@ static void begin_offered(struct octo_ship *ship, octo_time_ns now, octo_node_id
 
     while (receiving < end && receiving->state != RECEIVING_FREE)
         receiving++;
-    if (receiving == end) { /* it asks again */
+    if (receiving == end) { /* the table is full; the sender will retry */
         ship_answer(ship, from, FRAME_STATE, &frame->name, OCTO_SHIP_END_NONE);
         return;
     }
@@ -261,7 +263,8 @@ static uint32_t job_of(const struct octo_ship *ship, const struct receiving *rec
            (uint32_t)(index % ship->options.window_pieces);
 }
 
-/* The next piece in order is hashed, and written unless it was there before. */
+/* Hashes the next pieces in order, and writes each unless it belongs to the existing partial
+ * data. */
 static bool take_piece(const struct octo_ship *ship, struct receiving *receiving,
                        struct octo_ship_event *event)
 {
@@ -304,7 +307,7 @@ static bool fetch_piece(const struct octo_ship *ship, struct receiving *receivin
     return true;
 }
 
-/* All is written, and the sender has told its hash. */
+/* Compares the hashes, once all data is written and the sender has sent its hash. */
 static bool judge(struct octo_ship *ship, struct receiving *receiving,
                   struct octo_ship_event *event)
 {
@@ -319,7 +322,7 @@ static bool judge(struct octo_ship *ship, struct receiving *receiving,
         event->job = JOB_KEEP + (uint32_t)(receiving - ship->receivings);
         return true;
     }
-    if (receiving->part > 0) /* of another content, or damaged */
+    if (receiving->part > 0) /* the partial data was other content, or damaged */
         begin(ship, receiving, 0);
     else
         ship_receiving_end(ship, receiving, OCTO_SHIP_ALTERED);
@@ -351,7 +354,7 @@ void ship_receiving_done(struct octo_ship *ship, uint32_t job, bool good)
     while (receiving->oldest < receiving->base &&
            (receiving->busy & buffer_bit(ship, receiving->oldest)) == 0)
         receiving->oldest++;
-    /* Room for a good part of the window: the sender may wait for it. */
+    /* A quarter of the window has opened, and the sender may be waiting for that. */
     if (room_end(ship, receiving) >= receiving->told_limit + (ship->options.window_pieces + 3) / 4)
         receiving->tell = true;
 }
@@ -419,7 +422,7 @@ octo_time_ns ship_receiving_due(const struct octo_ship *ship, const struct recei
         receiving->keeps ? OCTO_NEVER : receiving->heard + ship->options.silence_ns;
 
     if (receiving->end != OCTO_SHIP_END_NONE)
-        return OCTO_NEVER; /* the host still reads or writes */
+        return OCTO_NEVER; /* the host is still reading or writing */
     if (!ship_up(ship, node))
         return silent;
     const octo_time_ns next = receiving->tell ? 0 : receiving->tell_at;

@@ -1,4 +1,4 @@
-/* A shipment on its way to another node. */
+/* An outgoing shipment. */
 #include "kernel/ship/state.h"
 
 static struct frame_name name_of(const struct octo_ship *ship, const struct sending *sending)
@@ -18,7 +18,7 @@ static uint64_t *order_of(struct sending *sending, uint64_t index)
     return &sending->orders[index % OCTO_SHIP_WINDOW_MAX];
 }
 
-/* The receiver does not have it. */
+/* Whether the receiver lacks this piece. */
 static bool is_missing(const struct sending *sending, uint64_t index)
 {
     return index >= sending->base && (index - sending->base >= OCTO_SHIP_WINDOW_MAX ||
@@ -57,7 +57,7 @@ static bool is_reading(const struct sending *sending)
 
 /* ---- What the receiver says ------------------------------------------------------------------ */
 
-/* The receiver begins, for the first time or anew. */
+/* Adopts a new epoch of the receiver. */
 static void begin(struct sending *sending, const struct frame *frame)
 {
     sending->epoch = frame->epoch;
@@ -69,7 +69,7 @@ static void begin(struct sending *sending, const struct frame *frame)
     memset(sending->orders, 0, sizeof sending->orders);
 }
 
-/* False: it says nothing new. */
+/* Applies a STATE of the current epoch. Returns false if it reports no progress. */
 static bool go_on(struct sending *sending, const struct frame *frame)
 {
     const uint64_t gained = frame->base - sending->base;
@@ -84,7 +84,7 @@ static bool go_on(struct sending *sending, const struct frame *frame)
     return news;
 }
 
-/* What was sent before the question, and was not there when it was answered, is lost. */
+/* A piece is lost if it was sent before the query and is missing in the answer. */
 static void find_lost(struct sending *sending)
 {
     for (uint64_t i = sending->base; i < sending->limit; i++) {
@@ -105,13 +105,13 @@ static void state(const struct octo_ship *ship, octo_time_ns now, struct sending
     if (frame->piece_bytes > ship->options.piece_bytes)
         return;
     if (frame->epoch != sending->epoch) {
-        /* A word of an earlier beginning, that was overtaken, answers no question that was asked
-         * since this one. */
+        /* Ignore a delayed STATE from an earlier epoch. It cannot answer a query that was sent
+         * after this epoch began. */
         if (frame->asked <= sending->epoch_asked)
             return;
         begin(sending, frame);
     } else if (frame->base < sending->base) {
-        return; /* overtaken */
+        return; /* out of date */
     } else {
         news = go_on(sending, frame);
     }
@@ -127,11 +127,11 @@ void ship_sending_frame(struct octo_ship *ship, octo_time_ns now, octo_node_id f
                         const struct frame *frame)
 {
     if (frame->name.start != ship->options.start || frame->name.place >= ship->options.sending_max)
-        return; /* of an earlier life: the receiver waits for the same offer from this one */
+        return; /* for an earlier incarnation; the receiver awaits the same offer from this one */
     struct sending *const sending = &ship->sendings[frame->name.place];
     const bool last = sending->generation == frame->name.generation && sending->offer.node == from;
     if (!last || sending->end != OCTO_SHIP_END_NONE) {
-        /* It did not hear how this ended. */
+        /* The receiver missed the end of this shipment. */
         if (frame->kind == FRAME_STATE)
             ship_answer(ship, from, FRAME_STOP, &frame->name,
                         last ? ship_end_there(sending->end) : OCTO_SHIP_GIVEN_UP);
@@ -144,7 +144,7 @@ void ship_sending_frame(struct octo_ship *ship, octo_time_ns now, octo_node_id f
 
 /* ---- Reading and hashing --------------------------------------------------------------------- */
 
-/* Pieces go on when all before them were hashed. */
+/* Hashes the pieces that were read, in order, and releases them for sending. */
 static void hash_read(struct sending *sending)
 {
     for (uint32_t i = 0; i < SLOTS; i++) {
@@ -157,14 +157,14 @@ static void hash_read(struct sending *sending)
             (void)crypto_generichash_update(
                 &sending->hash, bytes + (sending->hashed - slot->offset), end - sending->hashed);
             sending->hashed = end;
-            i = UINT32_MAX; /* one that was looked at may follow */
+            i = UINT32_MAX; /* restart: an earlier slot may be next */
         }
         slot->state = slot->send ? SLOT_READY : SLOT_FREE;
     }
     if (sending->hashed == sending->offer.size && !sending->digested) {
         (void)crypto_generichash_final(&sending->hash, sending->digest, sizeof sending->digest);
         sending->digested = true;
-        sending->ask = true; /* the receiver wants to know it */
+        sending->ask = true; /* send the hash to the receiver */
     }
 }
 
@@ -182,8 +182,8 @@ static bool read_piece(struct sending *sending, struct slot *slot, uint64_t from
     return true;
 }
 
-/* What was lost, first; then what was never read, as far as the receiver has room. False: nothing.
- */
+/* Reads lost pieces first, and then new ones within the receive window. Returns false if there are
+ * none. */
 static bool read_next(struct sending *sending, struct slot *slot)
 {
     for (uint64_t i = sending->base; i < sending->limit; i++) {
@@ -198,7 +198,8 @@ static bool read_next(struct sending *sending, struct slot *slot)
     const bool missing = is_missing(sending, index);
     if (missing && index >= sending->limit)
         return false;
-    /* Within a piece only after the receiver has changed their size: then it is read again. */
+    /* `read` lies inside a piece only after the receiver has changed the piece size. That piece is
+     * then read again for sending. */
     const bool whole = sending->read == index * sending->piece_bytes;
     const uint64_t from = sending->read;
     sending->read = piece_end(sending, index);
@@ -232,7 +233,7 @@ static void ask(struct octo_ship *ship, struct sending *sending, struct octo_shi
               ship_frame_encode(&frame, ship->frame));
 }
 
-/* A piece that is ready, and still wanted; SLOTS: none. */
+/* Returns the slot of a piece that is ready and still needed, or SLOTS. */
 static uint32_t ready(struct sending *sending)
 {
     for (uint32_t i = 0; i < SLOTS; i++) {
@@ -337,7 +338,7 @@ octo_time_ns ship_sending_due(const struct octo_ship *ship, const struct sending
     octo_time_ns due = sending->heard + ship->options.silence_ns;
 
     if (sending->end != OCTO_SHIP_END_NONE)
-        return OCTO_NEVER; /* the host still reads */
+        return OCTO_NEVER; /* the host is still reading */
     if (!ship_up(ship, node))
         return due;
     due = octo_min_u64(due, sending->ask

@@ -1,9 +1,9 @@
-/* The tables, whose turn it is, and answers that belong to no shipment. */
+/* The tables of shipments, round-robin scheduling, and replies that need no active shipment. */
 #include "kernel/ship/state.h"
 
-#define RETRY_NS    OCTO_MS        /* until a frame is tried again that found no room */
-#define BURST_NS    (10 * OCTO_MS) /* what a rate allows may be used so much later */
-#define LOOKS       4u             /* within silence_ns, so that a sleep is noticed */
+#define RETRY_NS    OCTO_MS        /* delay before a frame is retried after a full queue */
+#define BURST_NS    (10 * OCTO_MS) /* unused rate allowance carries over this long */
+#define LOOKS       4u             /* wake-ups per silence_ns, to detect a pause of this process */
 #define PLACE_BITS  8u
 #define OPTIONS_MAX (OCTO_NEVER / 4)
 
@@ -65,7 +65,7 @@ static size_t take(uint8_t *block, size_t *used, size_t size, uint8_t **at)
     return *used;
 }
 
-/* Measures (block NULL), or fills in where everything is. */
+/* Returns the block's size. Unless block is NULL, it also lays out the block. */
 static size_t layout(uint8_t *block, const struct octo_ship_options *options)
 {
     const size_t frame = FRAME_PIECE_BYTES + (size_t)options->piece_bytes;
@@ -246,7 +246,7 @@ void octo_ship_up(struct octo_ship *ship, octo_time_ns now, octo_node_id node)
     ship->retry_at[octo_slot(node)] = now;
     for (uint32_t i = 0; i < ship->options.sending_max; i++) {
         if (ship->sendings[i].used && ship->sendings[i].offer.node == node)
-            ship->sendings[i].ask = true; /* what was on its way may be lost */
+            ship->sendings[i].ask = true; /* frames in flight may have been lost */
     }
 }
 
@@ -318,7 +318,7 @@ void ship_answer(struct octo_ship *ship, octo_node_id to, enum frame_kind kind,
         (struct answer){.to = to, .frame = {.kind = kind, .name = *name, .end = end, .asked = 1}};
 }
 
-/* Those to a node that is away are left out. */
+/* Sends the next queued reply. Replies to disconnected nodes are dropped. */
 static bool answer_next(struct octo_ship *ship, octo_time_ns now, struct octo_ship_event *event)
 {
     while (ship->answer_count > 0) {
@@ -338,8 +338,8 @@ static bool answer_next(struct octo_ship *ship, octo_time_ns now, struct octo_sh
 
 /* ---- What there is to do --------------------------------------------------------------------- */
 
-/* A process that slept finds what came meanwhile only after its timers: its own sleep is nobody's
- * silence. */
+/* A process that was paused sees its timers before the frames that arrived meanwhile. Its own pause
+ * must not count as a peer's silence. */
 static void forgive(struct octo_ship *ship, octo_time_ns now)
 {
     const octo_time_ns slept = now - ship->seen;

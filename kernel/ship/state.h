@@ -1,8 +1,7 @@
-/* An octo_ship from the inside. Private to kernel/ship/.
+/* The internal state of an octo_ship. Private to kernel/ship/.
  *
- * Files: frames.c (bytes), sending.c and receiving.c (a shipment of either direction), ship.c (the
- * tables, whose turn it is, answers that belong to no shipment any more).
- */
+ * Files: frames.c (encoding), sending.c and receiving.c (one shipment in each direction), ship.c
+ * (the tables, scheduling, and replies that outlive their shipment). */
 #ifndef OCTO_KERNEL_SHIP_STATE_H
 #define OCTO_KERNEL_SHIP_STATE_H
 
@@ -12,7 +11,7 @@
 
 #define SLOTS            4u /* pieces that are read for one shipment at a time */
 #define ANSWERS          64u
-#define PROBE_DOUBLES    8u /* the longest pause between questions, in probe_ns */
+#define PROBE_DOUBLES    8u /* longest pause between status queries, in probe_ns */
 #define ORDER_TO_SEND    0u
 #define ORDER_ON_ITS_WAY UINT64_MAX /* it is being read */
 
@@ -20,15 +19,15 @@
 
 enum slot_state {
     SLOT_FREE = 0,
-    SLOT_READING, /* by the host */
-    SLOT_READ,    /* it waits for its turn to be hashed */
+    SLOT_READING, /* the host is reading it */
+    SLOT_READ,    /* it waits for earlier pieces to be hashed */
     SLOT_READY,   /* it waits to be sent */
 };
 
 struct slot {
     enum slot_state state;
-    bool send;      /* it is not read for the hash alone */
-    uint64_t epoch; /* the receiver's, when it was begun */
+    bool send;      /* false: it is read only for the hash */
+    uint64_t epoch; /* the receiver's epoch when the read began */
     uint64_t index, offset;
     uint32_t size;
     uint8_t *frame; /* the piece's bytes are at FRAME_PIECE_BYTES */
@@ -36,27 +35,27 @@ struct slot {
 
 struct sending {
     bool used;
-    enum octo_ship_end end; /* NONE: it goes on */
-    uint32_t generation;    /* how many shipments have had this place */
+    enum octo_ship_end end; /* NONE: in progress */
+    uint32_t generation;    /* number of shipments that have used this table entry */
     struct octo_ship_offer offer;
     uint8_t name[OCTO_SHIP_NAME_MAX];
 
-    bool ask;             /* how far the receiver is */
-    uint32_t asked;       /* how often so far */
-    uint64_t asked_order; /* of the last piece that was sent before the last question */
+    bool ask;             /* a status query is due */
+    uint32_t asked;       /* number of status queries sent */
+    uint64_t asked_order; /* `order` of the last piece sent before the last query */
     octo_time_ns ask_at, pause, heard;
 
-    /* What the receiver has said. */
-    uint64_t epoch; /* 0: nothing */
+    /* The state that the receiver has reported. */
+    uint64_t epoch; /* 0: no report yet */
     uint32_t epoch_asked;
     uint32_t piece_bytes;
     uint64_t base, limit, got;
 
-    uint64_t order;                        /* pieces sent so far; the next one's is one more */
-    uint64_t orders[OCTO_SHIP_WINDOW_MAX]; /* of piece i at i % WINDOW_MAX, i from base on */
+    uint64_t order;                        /* pieces sent so far, which numbers each send */
+    uint64_t orders[OCTO_SHIP_WINDOW_MAX]; /* send number of piece i >= base, at i % WINDOW_MAX */
 
-    /* All of it is read once, in order, for the hash, whatever else is read again. */
-    uint64_t read, hashed; /* so many bytes; read: or on their way here */
+    /* All data is read once, in order, for the hash, regardless of rereads for retransmission. */
+    uint64_t read, hashed; /* byte counts; `read` includes reads in flight */
     bool digested;
     uint8_t digest[OCTO_SHIP_DIGEST_BYTES];
     crypto_generichash_state hash;
@@ -69,16 +68,16 @@ enum receiving_state {
     RECEIVING_FREE = 0,
     RECEIVING_OFFERED,
     RECEIVING_PIECES,
-    RECEIVING_KEEPS, /* the host makes it last */
+    RECEIVING_KEEPS, /* the host is making it durable */
 };
 
 struct receiving {
     enum receiving_state state;
     enum octo_ship_end end;
-    bool told;  /* the host knows of it */
-    bool tell;  /* the sender has to hear how far it is */
-    bool again; /* the part that was there is of no use: from nothing, when all jobs are done */
-    bool keeps; /* KEEP was asked for, and not answered */
+    bool told;  /* the host has received OFFERED */
+    bool tell;  /* a STATE frame is due */
+    bool again; /* the partial data is unusable: start over when all jobs are done */
+    bool keeps; /* a KEEP job is outstanding */
     uint32_t generation;
     struct octo_ship_offer offer;
     uint8_t name[OCTO_SHIP_NAME_MAX];
@@ -87,15 +86,17 @@ struct receiving {
     octo_time_ns tell_at, pause, heard;
 
     uint64_t epoch;
-    uint32_t piece_bytes; /* most, until it is accepted */
-    uint64_t count;       /* pieces */
-    uint64_t part;        /* so many were there before */
-    uint64_t fetched;     /* of them, read back or on their way here */
-    uint64_t base;        /* hashed */
-    uint64_t oldest;      /* all before are written */
+    uint32_t piece_bytes; /* an upper bound until it is accepted */
+    uint64_t count;       /* total number of pieces */
+    uint64_t part;        /* pieces that the receiver already had */
+    uint64_t fetched;     /* of those, the number read back or being read */
+    uint64_t base;        /* pieces hashed */
+    uint64_t oldest;      /* all earlier pieces are written */
     uint64_t told_limit;
     uint64_t here,
-        busy; /* bit i % window_pieces: piece i is in its buffer; the host has the buffer */
+        /* Bit i % window_pieces of `here`: piece i is in its buffer; of `busy`: the host is using
+         * that buffer. */
+        busy;
     uint8_t *buffers;
 
     bool digested;
@@ -105,16 +106,16 @@ struct receiving {
 
 /* ---- All of it ------------------------------------------------------------------------------- */
 
-/* How the last shipment ended that a sender had at one of its places: it may not have heard of it.
- */
+/* The outcome of the last shipment from one entry of a sender's table, which the sender may have
+ * missed. */
 struct ended {
     uint64_t start;
     uint32_t generation;
     uint8_t end;
 };
 
-/* A frame that belongs to no shipment here. If there is no room for one it is left out: whoever it
- * is for asks again. */
+/* A queued frame that needs no active shipment. If the queue is full it is dropped, and the peer
+ * asks again. */
 struct answer {
     octo_node_id to;
     struct frame frame;
@@ -133,14 +134,14 @@ struct octo_ship {
     struct octo_ship_options options;
     struct sending *sendings;
     struct receiving *receivings;
-    uint32_t turn;                             /* the place that is looked at first */
-    octo_node_id up[OCTO_NODES_MAX + 1];       /* by slot: whom frames reach; 0: nobody */
-    uint64_t epochs;                           /* so far */
-    octo_time_ns retry_at[OCTO_NODES_MAX + 1]; /* by slot: there was no room for a frame */
-    octo_time_ns rate_at;                      /* the next piece may go */
-    octo_time_ns seen;                         /* octo_ship_next was called last */
+    uint32_t turn;                             /* the table entry to serve first, round-robin */
+    octo_node_id up[OCTO_NODES_MAX + 1];       /* by slot: the connected node; 0: none */
+    uint64_t epochs;                           /* number of epochs begun */
+    octo_time_ns retry_at[OCTO_NODES_MAX + 1]; /* by slot: retry time after a full queue */
+    octo_time_ns rate_at;                      /* earliest time for the next piece */
+    octo_time_ns seen;                         /* time of the last octo_ship_next */
     struct ended ended[OCTO_NODES_MAX + 1]
-                      [OCTO_SHIP_TABLE_MAX]; /* by the sender's slot and place */
+                      [OCTO_SHIP_TABLE_MAX]; /* by the sender's slot and table entry */
     struct answer answers[ANSWERS];
     uint32_t answer_first, answer_count;
     enum sent sent;
@@ -149,7 +150,8 @@ struct octo_ship {
     uint8_t frame[OCTO_SHIP_FRAME_MIN];
 };
 
-/* Jobs are numbered: reads for what is sent, reads and writes of what comes, and KEEP. */
+/* Job numbers: first reads for outgoing shipments, then reads and writes for incoming ones, then
+ * KEEP. */
 #define JOB_RECEIVING (OCTO_SHIP_TABLE_MAX * SLOTS)
 #define JOB_KEEP      (JOB_RECEIVING + OCTO_SHIP_TABLE_MAX * OCTO_SHIP_WINDOW_MAX)
 #define JOB_END       (JOB_KEEP + OCTO_SHIP_TABLE_MAX)
@@ -161,9 +163,12 @@ static inline bool ship_up(const struct octo_ship *ship, octo_node_id node)
 
 /* ---- Calls between the files ----------------------------------------------------------------- */
 
-/* ship.c. ship_send fills the event for a frame at `bytes`; ship_sends: frames to the node go now.
- * ship_answer keeps a frame for later: of kind STATE, STOP or OVER. ship_copy keeps an offer, its
- * name at `name`. ship_end_there is what the other side calls such an end. */
+/* ship.c.
+ * - ship_send fills a SEND event for the frame at `bytes`.
+ * - ship_sends returns whether frames can be sent to the node now.
+ * - ship_answer queues a STATE, STOP or OVER frame.
+ * - ship_copy copies an offer, and stores its name in `name`.
+ * - ship_end_there returns an outcome as the other side sees it. */
 void ship_send(struct octo_ship *ship, struct octo_ship_event *event, enum sent sent,
                octo_node_id to, const uint8_t *bytes, uint32_t size);
 bool ship_sends(const struct octo_ship *ship, octo_time_ns now, octo_node_id to);
@@ -174,9 +179,11 @@ void ship_copy(struct octo_ship_offer *offer, uint8_t name[OCTO_SHIP_NAME_MAX],
 enum octo_ship_end ship_end_there(enum octo_ship_end end);
 octo_shipment ship_number(const struct octo_ship *ship, uint32_t place);
 
-/* sending.c, receiving.c. _next: what the host has to do for this shipment; _frame: from the other
- * side; ship_sending_stop, ship_receiving_end: it ends here, with ENDED to follow; _due: when
- * something has to be done. */
+/* sending.c, receiving.c.
+ * - _next returns the host's next event for this shipment.
+ * - _frame handles a frame from the other side.
+ * - ship_sending_stop and ship_receiving_end end it locally; ENDED follows.
+ * - _due returns its next deadline. */
 bool ship_sending_next(struct octo_ship *ship, uint32_t place, octo_time_ns now,
                        struct octo_ship_event *event);
 void ship_sending_frame(struct octo_ship *ship, octo_time_ns now, octo_node_id from,

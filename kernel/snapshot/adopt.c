@@ -2,23 +2,23 @@
 #include "kernel/base/hash.h"
 #include "kernel/snapshot/state.h"
 
-#define SIZE_BYTES     8u  /* the size of the kernel's part begins the content */
-#define SESSIONS_BYTES 32u /* the head of a session table; all zeros: an empty one */
+#define SIZE_BYTES     8u  /* the content begins with the size of the kernel's part */
+#define SESSIONS_BYTES 32u /* a session table's header; all zeros: an empty table */
 #define MEMBERS_AT     (SIZE_BYTES + OCTO_LIMITS_BYTES)
 #define HEAD_BYTES_MIN (MEMBERS_AT + SESSIONS_BYTES)
 #define HEAD_BYTES     (HEAD_BYTES_MIN + OCTO_SNAPSHOT_MEMBERS_BYTES_MAX)
 
 struct adopt {
-    /* What is read. */
+    /* Input. */
     struct octo_hash_stream read;
     uint64_t read_bytes;
     bool has_members;
     uint8_t head[HEAD_BYTES]; /* as it was read */
-    uint64_t sessions;        /* bytes of the content in front of the machine's; 0: not known yet */
+    uint64_t sessions;        /* content bytes before the state machine's; 0: not known yet */
     uint8_t raw[OCTO_BLOCK_RAW_MAX];
 
-    /* What is written. */
-    const struct octo_adoption *adoption; /* NULL: nothing */
+    /* Output. */
+    const struct octo_adoption *adoption; /* NULL: no output */
     struct octo_hash_stream written;
     uint64_t written_bytes;
     uint64_t seed;
@@ -183,7 +183,8 @@ static enum octo_err blocks_take(struct adopt *adopt, const uint8_t *file, uint6
         err = content_take(adopt, block.raw, facts);
         if (err != OCTO_ERR_OK)
             return err;
-        /* Blocks end where they did: a machine gets back whole what it wrote at a time. */
+        /* Block boundaries are preserved, so the state machine restores the chunks that it
+         * wrote. */
         if (adopt->adoption != NULL && !block_give(adopt))
             return OCTO_ERR_IO;
     }
@@ -203,7 +204,7 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
     *facts = (struct octo_snapshot_facts){.bytes = OCTO_SNAPSHOT_HEADER_BYTES};
     if (size < OCTO_SNAPSHOT_HEADER_BYTES)
         return OCTO_ERR_TRUNCATED;
-    facts->cluster = octo_get_u64(file + 16); /* whoever's it is */
+    facts->cluster = octo_get_u64(file + 16); /* accept any cluster */
     enum octo_err err = octo_snapshot_header_decode(file, facts->cluster, &header);
     if (err != OCTO_ERR_OK)
         return err;

@@ -1,4 +1,4 @@
-/* Boot: which snapshot counts, and order in the directory. */
+/* Boot: chooses the current snapshot, and cleans up the directory. */
 #include "kernel/snapshot/state.h"
 
 void octo_snapshots_boot(struct octo_snapshots *snapshots, struct octo_step *step)
@@ -56,7 +56,7 @@ static void tidy_next(struct octo_snapshots *snapshots)
     octo_snapshot_prepare(snapshots);
 }
 
-/* Reads the newest file that was not looked at yet; there may be none. */
+/* Reads the newest file that has not been tried yet, if there is one. */
 static void candidate_next(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     enum octo_err err = OCTO_ERR_OK;
@@ -73,13 +73,13 @@ static void candidate_next(struct octo_snapshots *snapshots, struct octo_step *s
         octo_snapshot_fail(snapshots, err);
 }
 
-/* Of several files the one counts that is of the highest index, and of equal ones that with the
- * highest number. The number alone does not tell: a name may be durable that a sync failed for, or
- * that was removed without one; it is not in the page cache, where a process that was killed left
- * no trace of it, so numbers are given again that a power loss brings back. */
+/* The current snapshot is the file with the highest index, and among equals the highest number. The
+ * number alone is not enough: a name may be durable although its sync failed, or although it was
+ * removed without a sync. After a process is killed the page cache does not show that name, so its
+ * number is reused, and a power loss can bring the old file back. */
 static void files_order(struct octo_snapshots *snapshots)
 {
-    for (uint32_t i = 1; i < snapshots->file_count; i++) { /* stable: numbers rise already */
+    for (uint32_t i = 1; i < snapshots->file_count; i++) { /* stable: numbers already ascend */
         const uint32_t number = snapshots->files[i];
         const octo_index of = snapshots->of[i];
         uint32_t at = i;
@@ -93,7 +93,7 @@ static void files_order(struct octo_snapshots *snapshots)
     }
 }
 
-/* Verifies the next file; after the last one it is known which counts. */
+/* Verifies the next file. After the last one, the current snapshot is known. */
 static void choose_next(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     if (snapshots->candidate == 0) {
@@ -105,7 +105,7 @@ static void choose_next(struct octo_snapshots *snapshots, struct octo_step *step
     octo_snapshot_boot_set(snapshots, OCTO_SNAPSHOT_CHOOSE);
     const enum octo_err err = octo_snapshot_scan_begin(
         snapshots, step, snapshots->files[snapshots->candidate - 1], false);
-    octo_assert(err == OCTO_ERR_OK); /* only a restoring one can fail */
+    octo_assert(err == OCTO_ERR_OK); /* only a restoring scan can fail */
 }
 
 static void choose_goes_on(struct octo_snapshots *snapshots, struct octo_step *step,
@@ -117,7 +117,7 @@ static void choose_goes_on(struct octo_snapshots *snapshots, struct octo_step *s
 
     if (verdict == OCTO_SCAN_GOES_ON)
         return;
-    if (verdict == OCTO_SCAN_REFUSED) { /* it may be the one that counts */
+    if (verdict == OCTO_SCAN_REFUSED) { /* it may be the current snapshot */
         octo_snapshot_fail(snapshots, err);
         return;
     }
@@ -137,10 +137,10 @@ static void listed(struct octo_snapshots *snapshots, struct octo_step *step,
     if (event->disk.result != OCTO_ERR_OK) {
         octo_step_probe(step, OCTO_MARK_READ_FAILED);
         octo_snapshot_refused(step, event->disk.result, OCTO_DISK_LIST);
-        (void)octo_snapshot_retry(snapshots, step); /* for ever: the disk is waited for */
+        (void)octo_snapshot_retry(snapshots, step); /* retry forever, until the disk responds */
         return;
     }
-    if (count > OCTO_SNAPSHOT_FILES_MAX) { /* not of this code's making, and the last are cut off */
+    if (count > OCTO_SNAPSHOT_FILES_MAX) { /* this code never leaves that many */
         octo_snapshot_fail(snapshots, OCTO_ERR_RANGE);
         return;
     }
@@ -162,9 +162,9 @@ static void listed(struct octo_snapshots *snapshots, struct octo_step *step,
         candidate_next(snapshots, step);
 }
 
-/* The candidate is whole, and the state is its. A process that was killed may have left its name in
- * the page cache only, after a DIR_SYNC that failed: then no other one makes it durable. So it gets
- * a new name, and counts when that is durable (K8). */
+/* The candidate is intact, and its state is restored. A killed process may have left its name only
+ * in the page cache after a failed DIR_SYNC, and no later sync would make it durable. So the file
+ * is renamed, and becomes current when the new name is durable (K8). */
 static void loaded(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     const struct octo_snapshot_scan *scan = &snapshots->scan;
@@ -207,7 +207,7 @@ static void load_goes_on(struct octo_snapshots *snapshots, struct octo_step *ste
     }
 }
 
-/* Renaming, and syncing that, until it is durable: the node cannot begin on less. */
+/* Repeats the rename and its sync until they succeed. The node cannot start before that. */
 static void keep_goes_on(struct octo_snapshots *snapshots, struct octo_step *step,
                          enum octo_err err)
 {
@@ -228,7 +228,7 @@ static void keep_goes_on(struct octo_snapshots *snapshots, struct octo_step *ste
     }
 }
 
-/* What cannot be put in order now is left to the next boot. */
+/* A file that cannot be cleaned up now is left to the next boot. */
 static void tidied(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
     if (err != OCTO_ERR_OK)

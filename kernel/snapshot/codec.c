@@ -31,8 +31,8 @@ _Static_assert(BLOCK_DATA == OCTO_BLOCK_HEADER_BYTES, "the block of docs/formats
 
 #define LAST_STORED 16u /* number of raw bytes, and their hash */
 
-/* From version 2 on the eight bytes before the checksum are part of the seed: one version does not
- * rot into another. */
+/* From version 2 on, the eight bytes before the checksum are part of the seed, so that corruption
+ * cannot turn one version into another. */
 static uint64_t header_checksum(const uint8_t *at, uint64_t cluster)
 {
     const uint64_t before = at[HEADER_VERSION] == 1 ? 0 : octo_get_u64(at);
@@ -117,7 +117,8 @@ size_t octo_block_work_bytes(void)
     return octo_align_up(sizeof(LZ4_stream_t), 64);
 }
 
-/* The eight bytes before the checksum are part of the seed: a block stands for its place only. */
+/* The eight bytes before the checksum are part of the seed, so a block is valid only in its
+ * position. */
 static uint64_t block_checksum(const uint8_t *at, uint32_t stored, uint64_t seed)
 {
     return octo_hash(at + BLOCK_STORED, (size_t)(BLOCK_DATA - BLOCK_STORED) + stored,
@@ -149,7 +150,7 @@ uint32_t octo_block_encode(uint8_t *at, uint32_t number, const uint8_t *raw, uin
 {
     octo_assert(size > 0);
     octo_assert(size <= OCTO_BLOCK_RAW_MAX);
-    /* Room for one byte less than there is to say: what does not get shorter is not compressed. */
+    /* The output limit is size - 1, so data that does not shrink is stored uncompressed. */
     int stored = LZ4_compress_fast_extState(work, (const char *)raw, (char *)at + BLOCK_DATA,
                                             (int)size, (int)size - 1, 1);
     if (stored <= 0) {
@@ -174,7 +175,7 @@ static bool sizes_ok(uint32_t stored, uint32_t raw)
     return stored > 0 && stored <= raw && raw <= OCTO_BLOCK_RAW_MAX;
 }
 
-/* The raw bytes of a block whose checksum matches. */
+/* Extracts the raw bytes of a block whose checksum matches. */
 static enum octo_err block_open(const uint8_t *data, uint32_t stored, uint8_t *raw,
                                 struct octo_block *block)
 {

@@ -10,26 +10,29 @@
 #include "kernel/wal/log.h"
 
 struct octo_snapshot_header {
-    struct octo_position position; /* of the last entry applied */
+    struct octo_position position; /* the last entry applied */
     uint32_t machine_version;      /* The state machine's bytes are in this version. */
     /* If `versioned` is not set, the version in force is machine_version. */
     uint32_t in_force;
     bool versioned;
-    uint8_t version; /* decoded: of the file's content, 1 to 3 */
-    bool first;      /* as the first release has it: version 1 */
-    bool members;    /* the content says who the members are: version 3 */
+    uint8_t version; /* version of the file's content, 1 to 3; set by decoding */
+    bool first;      /* the first release's format, version 1 */
+    bool members;    /* the content includes the members: version 3 */
 };
 
 /* octo_snapshot_header_encode writes OCTO_SNAPSHOT_HEADER_BYTES bytes at `at`. */
 void octo_snapshot_header_encode(uint8_t *at, uint64_t cluster,
                                  const struct octo_snapshot_header *header);
 
-/* octo_snapshot_header_decode reads as many. CHECKSUM: damaged, or another cluster's. VERSION: of a
- * format that this code does not know. MALFORMED: no such thing is ever written. */
+/* octo_snapshot_header_decode reads a header.
+ * - CHECKSUM: it is damaged, or from another cluster.
+ * - VERSION: its format is unknown.
+ * - MALFORMED: no node writes such a header. */
 enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
                                           struct octo_snapshot_header *header) OCTO_MUST_USE;
 
-/* octo_snapshot_seed is what ties blocks to their file: of an encoded header. */
+/* octo_snapshot_seed returns, from an encoded header, the checksum seed that ties blocks to their
+ * file. */
 static inline uint64_t octo_snapshot_seed(const uint8_t *header)
 {
     return octo_get_u64(header + 8);
@@ -38,12 +41,12 @@ static inline uint64_t octo_snapshot_seed(const uint8_t *header)
 #define OCTO_BLOCK_BYTES_MAX  (OCTO_BLOCK_HEADER_BYTES + OCTO_BLOCK_RAW_MAX)
 #define OCTO_BLOCK_LAST_BYTES (OCTO_BLOCK_HEADER_BYTES + 16u)
 
-/* What the compressor works in: so many bytes, aligned to 64. */
+/* Returns the size of the compressor's work memory, which must be aligned to 64 bytes. */
 size_t octo_block_work_bytes(void);
 
-/* octo_block_encode writes block `number` at `at`, which has room for size bytes rounded up to 8
- * and a header, and returns what it takes. size is 1 .. OCTO_BLOCK_RAW_MAX. Bytes that lz4 does not
- * make fewer are stored as they are. */
+/* octo_block_encode writes block `number` at `at`, and returns its encoded size. `at` must have
+ * space for a header plus `size` rounded up to 8. size is 1 .. OCTO_BLOCK_RAW_MAX. Data that lz4
+ * does not shrink is stored uncompressed. */
 uint32_t octo_block_encode(uint8_t *at, uint32_t number, const uint8_t *raw, uint32_t size,
                            uint64_t seed, void *work);
 
@@ -52,10 +55,10 @@ uint32_t octo_block_encode_last(uint8_t *at, uint32_t number, uint64_t raw_bytes
                                 uint64_t seed);
 
 struct octo_block {
-    uint32_t bytes;     /* in the file, header and padding included */
-    uint32_t raw;       /* bytes that it stands for; 0: it is the last */
-    uint64_t checksum;  /* of what is in the file, its place and the header's */
-    uint64_t raw_bytes; /* the last: of the whole snapshot */
+    uint32_t bytes;     /* size in the file, including header and padding */
+    uint32_t raw;       /* uncompressed size; 0 in the last block */
+    uint64_t checksum;  /* covers the stored bytes, the block number and the file header */
+    uint64_t raw_bytes; /* last block only: the snapshot's uncompressed size */
     uint64_t raw_hash;
 };
 

@@ -1,5 +1,5 @@
-/* The raw bytes of a snapshot: limits, members and session table, preceded by their size, and the
- * machine. */
+/* A snapshot's uncompressed content: the limits, members and session table, preceded by their size,
+ * and then the state machine. */
 #include "kernel/snapshot/state.h"
 
 void octo_snapshot_stream_begin(struct octo_snapshots *snapshots)
@@ -60,7 +60,7 @@ static enum octo_err machine_write(struct octo_snapshots *snapshots, const struc
     content->machine->version = header->in_force;
     content->version->recorded = header->versioned;
     content->version->used = true;
-    /* The first release's format has no place for a second version. */
+    /* The first release's format has no field for a second version. */
     *content->newer = *content->newer || header->in_force < octo_machine_oldest(machine);
     if (last && header->machine_version < machine->version)
         step->probes[OCTO_MARK_SNAPSHOT_OLDER]++;
@@ -69,7 +69,7 @@ static enum octo_err machine_write(struct octo_snapshots *snapshots, const struc
 
 /* ---- Out ------------------------------------------------------------------------------------- */
 
-/* The part MEMBERS; none if they are those that the cluster was formatted with. */
+/* Encodes the part MEMBERS, which is empty if the members are still the initial ones. */
 static uint32_t members_bytes(const struct octo_members *members,
                               uint8_t at[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX])
 {
@@ -151,7 +151,7 @@ bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct oc
             stream->cursor = 0;
             if (stream->part == OCTO_SNAPSHOT_PART_MACHINE && octo_snapshot_freeze(snapshots, step))
                 break;
-        } else if (out.size == 0) { /* a machine's next piece may need all of a buffer */
+        } else if (out.size == 0) { /* the next piece may need a whole buffer */
             octo_assert(*size > 0);
             break;
         }
@@ -173,7 +173,7 @@ void octo_snapshots_state_destroy(struct octo_snapshots *snapshots,
         machine->destroy(snapshots->content.machine);
 }
 
-/* Everything empty, under these limits. */
+/* Resets the whole state to empty, under these limits. */
 static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct octo_step *step,
                                  const struct octo_limits *limits)
 {
@@ -206,7 +206,7 @@ enum octo_err octo_snapshot_state_clear(struct octo_snapshots *snapshots,
     return state_clear(snapshots, step, snapshots->content.limits);
 }
 
-/* Takes bytes of a head of `size` bytes; true when it is whole. */
+/* Consumes bytes of a header of `size` bytes. Returns true when it is complete. */
 static bool head_take(struct octo_snapshot_stream *stream, uint32_t size, const uint8_t *raw,
                       uint32_t raw_size, uint32_t *used)
 {
@@ -219,7 +219,7 @@ static bool head_take(struct octo_snapshot_stream *stream, uint32_t size, const 
     return true;
 }
 
-/* Version 1 has no limits of its own: what it needs to know of them is in its session table. */
+/* Version 1 has no LIMITS part; its session table holds the limits. */
 static enum octo_err size_take(struct octo_snapshots *snapshots)
 {
     struct octo_snapshot_stream *stream = &snapshots->stream;
@@ -243,7 +243,7 @@ static enum octo_err limits_take(struct octo_snapshots *snapshots, const struct 
     return err == OCTO_ERR_OK ? state_clear(snapshots, step, &limits) : err;
 }
 
-/* Takes bytes of the members: first those that say how many there are, then all. */
+/* Consumes bytes of the members: first the header with their size, then the rest. */
 static enum octo_err members_take(struct octo_snapshots *snapshots, const uint8_t *raw,
                                   uint32_t size, uint32_t *used)
 {
@@ -275,7 +275,7 @@ static enum octo_err sessions_take(struct octo_snapshots *snapshots, const uint8
                                    uint32_t size)
 {
     const struct octo_snapshot_content *content = &snapshots->content;
-    const uint8_t version = snapshots->scan.header.version == 1 ? 1 : 2; /* of the table */
+    const uint8_t version = snapshots->scan.header.version == 1 ? 1 : 2; /* the table's version */
     const enum octo_err err =
         octo_sessions_restore(content->sessions, version, raw, size, snapshots->stream.left == 0);
 
@@ -285,7 +285,7 @@ static enum octo_err sessions_take(struct octo_snapshots *snapshots, const uint8
     return err;
 }
 
-/* Takes bytes of the present part; how many in *used. */
+/* Consumes bytes of the current part, and sets *used to their number. */
 static enum octo_err part_write(struct octo_snapshots *snapshots, const struct octo_step *step,
                                 const uint8_t *raw, uint32_t size, uint32_t *used)
 {

@@ -5,7 +5,8 @@
  * The log then grows by about a quarter of the state during a snapshot. */
 #define WORK_PER_LOGGED 8u
 
-/* With clients waiting, syncs are this many times smaller, because the log's queue behind them. */
+/* With clients waiting, syncs are this many times smaller, because the log's syncs queue behind
+ * them. */
 #define PACED_SYNC_PARTS 8u
 
 /* ---- The frozen version ---------------------------------------------------------------------- */

@@ -1,8 +1,9 @@
 /* A node with an empty state, such as a new member, loads a snapshot while it receives it.
  *
  * Each piece is loaded while the disk writes it. The file is still synced and read back before it
- * counts, and the loaded state is installed only if it has the same content. In every other case
- * the state becomes empty again, which loses nothing, and the file is loaded in the usual way. */
+ * becomes current, and the loaded state is installed only if it has the same content. In every
+ * other case the state becomes empty again, which loses nothing, and the file is loaded in the
+ * usual way. */
 #include "kernel/snapshot/state.h"
 
 static void state_empty(struct octo_snapshots *snapshots, struct octo_step *step)

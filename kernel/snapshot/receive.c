@@ -1,12 +1,11 @@
-/* Receiving a snapshot. Chunks come in any order and go to the disk in the file's:
+/* Receiving a snapshot. Chunks arrive in any order, and are written to the disk in file order.
  *
- *     0          offset          held          pieces            file_bytes
- *     │ on the disk │ in `stored`  │  (missing)   │ in `stored` │ ... │
- *                   └──────────── the ring, at most ────────────┘
+ * The bytes before `offset` are on the disk. The ring `stored` holds those from `offset` to `held`,
+ * and any pieces after the first gap, up to one ring size past `offset`.
  *
- * A leader of a later term goes on where the one before was, if it has the same file: a reception
- * is of a content, not of a sender. Leaders that do not say what the content is send one chunk at a
- * time, and begin anew. */
+ * A reception is identified by the file's content, not by its sender. So a later leader that has
+ * the same file resumes where the previous one stopped. Leaders that do not send the content hash
+ * send one chunk at a time, and start over. */
 #include "kernel/snapshot/state.h"
 
 static uint64_t ring_bytes(const struct octo_snapshots *snapshots)
@@ -23,7 +22,7 @@ static void piece_remove(struct octo_snapshot_reception *reception, uint32_t at)
             (reception->piece_count - at) * sizeof reception->pieces[0]);
 }
 
-/* False: too many gaps; it is to be sent again. */
+/* Returns false if there are too many gaps; the piece must then be resent. */
 static bool piece_add(struct octo_snapshot_reception *reception, struct octo_snapshot_piece piece)
 {
     struct octo_snapshot_piece *pieces = reception->pieces;
@@ -59,7 +58,7 @@ static void ring_put(struct octo_snapshots *snapshots, uint64_t offset, const ui
     memcpy(snapshots->stored, bytes + first, size - first);
 }
 
-/* Takes the bytes of a chunk that are not here yet, if there is room for all of it. */
+/* Stores the new bytes of a chunk, if all of it fits. */
 static void chunk_take(struct octo_snapshots *snapshots, const struct octo_snapshot_chunk *chunk)
 {
     struct octo_snapshot_job *job = &snapshots->job;
@@ -96,7 +95,7 @@ bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_
 /* ---- Beginning --------------------------------------------------------------------------------
  */
 
-/* Whether a reception waits for its next chunk, and nothing else goes on. */
+/* Whether a reception is waiting for its next chunk, with no other work in progress. */
 static bool waits(const struct octo_snapshots *snapshots)
 {
     const struct octo_snapshot_job *job = &snapshots->job;
@@ -111,8 +110,8 @@ bool octo_snapshot_reception_stale(const struct octo_snapshots *snapshots, octo_
            now - snapshots->job.reception.heard_at > 4 * snapshots->config->election_timeout_ns;
 }
 
-/* Whether a reception may begin: nothing else goes on, but for the making of the spare and for a
- * reception that waits for its next chunk. */
+/* Whether a reception may begin: no other work is in progress, except preparing the spare or a
+ * reception that is waiting for its next chunk. */
 static bool begins(const struct octo_snapshots *snapshots, octo_time_ns now)
 {
     if (snapshots->stage != OCTO_SNAPSHOTS_READY || now < snapshots->again_at)
@@ -123,7 +122,7 @@ static bool begins(const struct octo_snapshots *snapshots, octo_time_ns now)
            snapshots->work == OCTO_SNAPSHOT_ALLOCATE;
 }
 
-/* The first chunk says what the file is. */
+/* Validates the file header in the first chunk. */
 static enum octo_err first_check(const struct octo_snapshots *snapshots,
                                  const struct octo_step *step,
                                  const struct octo_snapshot_chunk *chunk)
@@ -141,7 +140,7 @@ static enum octo_err first_check(const struct octo_snapshots *snapshots,
     return octo_snapshot_version_judge(snapshots, step, &header);
 }
 
-/* Whether it is this file that is being received. */
+/* Whether the chunk belongs to the file that is being received. */
 static bool receives(const struct octo_snapshots *snapshots,
                      const struct octo_snapshot_chunk *chunk)
 {
@@ -184,7 +183,7 @@ enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct oc
     job->reception.heard_at = step->now;
     if (job->complete)
         return OCTO_ERR_OK;
-    if (chunk->content == 0) { /* one at a time: all before it is written */
+    if (chunk->content == 0) { /* one chunk at a time: all earlier bytes must be written */
         if (chunk->offset != job->offset || chunk->offset != job->reception.held)
             return OCTO_ERR_OK;
         if (chunk->last)

@@ -1,5 +1,4 @@
-/* Reading a snapshot file from its beginning: every block is verified, and restored if that is what
- * it is read for. */
+/* Reads a snapshot file from its beginning, verifies every block, and optionally restores it. */
 #include "kernel/snapshot/state.h"
 
 enum octo_err octo_snapshot_scan_begin(struct octo_snapshots *snapshots, struct octo_step *step,
@@ -31,9 +30,9 @@ static uint32_t read_length(const struct octo_snapshots *snapshots, octo_time_ns
     return (uint32_t)octo_min_u64(octo_min_u64(wanted, space), config->read_bytes);
 }
 
-/* After a failure less is asked for, down to a sector: what stands before one that cannot be read
- * is sound, and may be all that is needed. What is only verified was just written, or is to be
- * compared with others: there the disk's own word counts, and not what is remembered of it. */
+/* After a failure the scan requests less, down to a sector: the data before an unreadable sector is
+ * intact, and may be all that is needed. A file that is only verified was just written, or is being
+ * compared with others, so those reads bypass caches. */
 void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
@@ -60,8 +59,8 @@ void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step
         octo_step_deadline(step, step->now);
 }
 
-/* What begins at scan->offset is damaged, or seems to be: a read may bring what is not there, so it
- * is believed when a second one says the same. */
+/* The data at scan->offset appears damaged. A read may return wrong bytes, so the damage is
+ * accepted only when a second read confirms it. */
 static enum octo_scan_verdict damage(struct octo_snapshots *snapshots)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
@@ -106,7 +105,7 @@ static enum octo_scan_verdict header_read(struct octo_snapshots *snapshots, stru
     return OCTO_SCAN_GOES_ON;
 }
 
-/* A block that is intact goes where it belongs. */
+/* Hashes an intact block, and restores it if the scan restores. */
 static enum octo_scan_verdict block_take(struct octo_snapshots *snapshots, struct octo_step *step,
                                          const struct octo_block *block, enum octo_err *err)
 {
@@ -118,7 +117,7 @@ static enum octo_scan_verdict block_take(struct octo_snapshots *snapshots, struc
     scan->content = octo_max_u64(octo_mix(scan->content ^ block->checksum), 1);
     if (last &&
         (block->raw_bytes != scan->raw_bytes || block->raw_hash != octo_hash_end(&snapshots->hash)))
-        return OCTO_SCAN_DAMAGED; /* no block is; so it was written so */
+        return OCTO_SCAN_DAMAGED; /* no block is damaged, so it was written wrongly */
     verified(scan, step, block->bytes);
     scan->block++;
     if (scan->restores)
@@ -128,8 +127,8 @@ static enum octo_scan_verdict block_take(struct octo_snapshots *snapshots, struc
     return last ? OCTO_SCAN_WHOLE : OCTO_SCAN_GOES_ON;
 }
 
-/* A few bytes can stand for very many. Once the step has done twice its share, the rest is dropped
- * and read again in a smaller piece; a preload keeps it for the next step. */
+/* A few compressed bytes can expand to very many. Once the step has done twice its budget, the rest
+ * is dropped and reread in a smaller piece; a preload keeps it for the next step. */
 enum octo_scan_verdict octo_snapshot_scan_blocks(struct octo_snapshots *snapshots,
                                                  struct octo_step *step, enum octo_err *err)
 {
@@ -194,8 +193,8 @@ static bool overlaps(const struct octo_snapshots *snapshots)
            scan->have + config->snapshot_chunk_bytes <= octo_snapshot_buffer_bytes(config);
 }
 
-/* A read that failed is tried again. A sector that fails for ever, on a disk that answers
- * elsewhere, is damage. */
+/* A failed read is retried. A sector that keeps failing while the disk responds elsewhere counts as
+ * damaged. */
 static void read_failed(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
@@ -208,7 +207,7 @@ static void read_failed(struct octo_snapshots *snapshots, struct octo_step *step
     scan->probing = single && scan->failures >= OCTO_READ_FAILURES_MAX;
 }
 
-/* The answer to a probe. If there is none, the sector has another try, and so on. */
+/* Handles a probe's result. If the probe failed, the sector is retried, and so on. */
 static enum octo_scan_verdict probed(struct octo_snapshots *snapshots, struct octo_step *step,
                                      const struct octo_event *event)
 {
@@ -250,7 +249,7 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
     scan->failures = 0;
     scan->probes.answered = false;
     const uint32_t length = (uint32_t)octo_min_u64(event->disk.length, scan->asked);
-    if (length == 0) /* only that proves that the file ends */
+    if (length == 0) /* only an empty read proves the end of the file */
         return damage(snapshots);
     memcpy(snapshots->stored + scan->have, event->disk.data, length);
     scan->have += length;

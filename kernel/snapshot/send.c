@@ -1,5 +1,5 @@
-/* Chunks of a snapshot, read for peers: of the newest, or of the one before, if somebody was being
- * sent that. */
+/* Reads snapshot chunks for peers: from the newest snapshot, or from the previous one if its
+ * transfer is still in progress. */
 #include "kernel/base/disk_probe.h"
 #include "kernel/snapshot/state.h"
 
@@ -61,8 +61,8 @@ void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *st
     snapshots->sent_at = step->now;
 }
 
-/* Whether the first bytes of a file say what it is. A peer refuses them if they do not, and with no
- * word: it cannot tell a file that rotted from a message that nobody should send. */
+/* Whether the file's header is intact. A peer silently rejects a bad one, because it cannot tell a
+ * corrupted file from an invalid message. */
 static bool header_sound(const struct octo_snapshots *snapshots,
                          const struct octo_snapshot_file *file, const uint8_t *bytes)
 {
@@ -97,7 +97,7 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
         send->again_at = step->now + snapshots->config->disk_retry_ns;
         octo_step_probe(step, OCTO_MARK_READ_FAILED);
         octo_snapshot_refused(step, event->disk.result, OCTO_DISK_READ);
-        if (++send->failures == OCTO_READ_FAILURES_MAX) { /* it will never be whole there */
+        if (++send->failures == OCTO_READ_FAILURES_MAX) { /* the peer can never get it all */
             send->failures = 0;
             octo_snapshots_doubt(snapshots, step, send->number);
         }

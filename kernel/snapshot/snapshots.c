@@ -1,4 +1,4 @@
-/* Snapshots: memory, what the parts share, and the way of an event to the work that it is for. */
+/* Snapshots: memory, shared helpers, and the dispatch of events to the current work. */
 #include "kernel/snapshot/state.h"
 
 /* One operation and its refusal, BEGUN, SAVED or INSTALLED, FAILED, NO_SPACE, and one to spare. */
@@ -132,7 +132,7 @@ void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *st
 {
     const bool booting = snapshots->stage == OCTO_SNAPSHOTS_BOOTING;
 
-    snapshots->chunk_read = false; /* its bytes were those of the event */
+    snapshots->chunk_read = false; /* its bytes belonged to the event */
     if (snapshots->work == OCTO_SNAPSHOT_REST && step->now < snapshots->again_at)
         octo_step_deadline(step, snapshots->again_at);
     if (octo_snapshot_preload_drive(snapshots, step))

@@ -8,22 +8,22 @@
 #include "kernel/snapshot/snapshot.h"
 
 #define OCTO_SNAPSHOT_FILES_MAX 64u  /* in the directory; this code leaves four at most */
-#define OCTO_SNAPSHOT_FAILURES  100u /* in a row, of what a node cannot go on without */
+#define OCTO_SNAPSHOT_FAILURES  100u /* consecutive failures of an essential operation */
 
-/* What the operation in flight, or the next one, is for. At boot: */
+/* The purpose of the operation in flight, or of the next one, during boot. */
 enum octo_snapshot_boot {
     OCTO_SNAPSHOT_LIST = 1,
-    OCTO_SNAPSHOT_CHOOSE,    /* of several: verifying each, for what it is of */
-    OCTO_SNAPSHOT_LOAD,      /* reading the newest file that may be valid, restoring it */
-    OCTO_SNAPSHOT_KEEP,      /* its name may never have been durable: it gets another */
-    OCTO_SNAPSHOT_KEEP_SYNC, /* and counts when that one is */
+    OCTO_SNAPSHOT_CHOOSE,    /* verify each of several files, to learn its index */
+    OCTO_SNAPSHOT_LOAD,      /* read and restore the newest file that may be valid */
+    OCTO_SNAPSHOT_KEEP,      /* rename it, since its name may never have been durable */
+    OCTO_SNAPSHOT_KEEP_SYNC, /* sync the new name, which makes it current */
     OCTO_SNAPSHOT_TIDY,      /* the others become the spare, or are removed */
 };
 
-/* And later. */
+/* The same after boot. */
 enum octo_snapshot_work {
     OCTO_SNAPSHOT_REST = 0,
-    OCTO_SNAPSHOT_CREATE, /* the spare; also when there is no snapshot to write */
+    OCTO_SNAPSHOT_CREATE, /* create the spare, even with no snapshot to write */
     OCTO_SNAPSHOT_ALLOCATE,
     OCTO_SNAPSHOT_WRITE,
     OCTO_SNAPSHOT_SYNC_PART, /* of what has been written so far */
@@ -32,13 +32,13 @@ enum octo_snapshot_work {
     OCTO_SNAPSHOT_RENAME,
     OCTO_SNAPSHOT_RENAME_SYNC,
     OCTO_SNAPSHOT_RESTORE,
-    OCTO_SNAPSHOT_RECYCLE, /* the one before becomes the spare */
+    OCTO_SNAPSHOT_RECYCLE, /* the previous snapshot becomes the spare */
     OCTO_SNAPSHOT_DISCARD, /* a file that is suspect is removed */
 };
 
-/* The raw bytes of a snapshot come from these places in turn, and go there when it is restored. */
+/* The parts of a snapshot's uncompressed content, in order. */
 enum octo_snapshot_part {
-    OCTO_SNAPSHOT_PART_SIZE = 0, /* of limits and session table */
+    OCTO_SNAPSHOT_PART_SIZE = 0, /* size of the limits, members and session table */
     OCTO_SNAPSHOT_PART_LIMITS,
     OCTO_SNAPSHOT_PART_MEMBERS, /* version 3 only */
     OCTO_SNAPSHOT_PART_SESSIONS,
@@ -46,14 +46,14 @@ enum octo_snapshot_part {
     OCTO_SNAPSHOT_PART_END,
 };
 
-/* The part MEMBERS: index of their entry, size of what follows, and that. */
+/* The part MEMBERS: the index of their entry, the size of the encoded members, and those bytes. */
 #define OCTO_SNAPSHOT_MEMBERS_HEAD      16u
 #define OCTO_SNAPSHOT_MEMBERS_BYTES_MAX (OCTO_SNAPSHOT_MEMBERS_HEAD + OCTO_MEMBERS_BYTES_MAX)
 
 struct octo_snapshot_stream {
     uint32_t part;                                 /* enum octo_snapshot_part */
     uint32_t have;                                 /* restore: bytes of head */
-    uint64_t cursor;                               /* writing: of the part */
+    uint64_t cursor;                               /* writing: position in the part */
     uint64_t left;                                 /* restore: bytes of the session table to come */
     uint32_t members;                              /* restore: size of the part */
     uint8_t head[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX]; /* the size, then the limits, then the members */
@@ -62,8 +62,8 @@ struct octo_snapshot_stream {
 enum octo_scan_verdict {
     OCTO_SCAN_GOES_ON = 1,
     OCTO_SCAN_WHOLE = 2,   /* valid; scan.offset is its size */
-    OCTO_SCAN_DAMAGED = 3, /* or not there, or not to be read */
-    OCTO_SCAN_REFUSED = 4, /* intact, but this node cannot have it: *err */
+    OCTO_SCAN_DAMAGED = 3, /* damaged, missing or unreadable */
+    OCTO_SCAN_REFUSED = 4, /* intact, but this node cannot use it; see *err */
 };
 
 /* A file that is being read from its beginning, verified, and restored if that is wanted. */
@@ -73,20 +73,20 @@ struct octo_snapshot_scan {
     bool preloads;     /* The bytes are in `incoming`, and cannot be read again. */
     bool headed;       /* the header was read */
     bool reread;       /* the block that comes next was damaged when it was first read */
-    bool probing;      /* the present operation asks whether the disk answers at all */
-    uint32_t asked;    /* bytes, by the present one */
-    uint32_t enough;   /* this many gave the last step all its work; 0: it could take more */
-    uint32_t failures; /* of reads, in a row */
+    bool probing;      /* the current operation tests whether the disk responds at all */
+    uint32_t asked;    /* bytes requested by the current operation */
+    uint32_t enough;   /* read size that filled the last step's work budget; 0: none did */
+    uint32_t failures; /* consecutive read failures */
     struct octo_probes probes;
     bool waiting; /* `stored` has bytes that are taken once the next read has been submitted */
     /* If this is not 0, taking them made that read useless, and its completion reports these. */
     enum octo_scan_verdict verdict;
     enum octo_err err;
     uint32_t have;   /* bytes in `stored` */
-    uint32_t block;  /* number of the next one */
+    uint32_t block;  /* number of the next block */
     uint64_t offset; /* in the file, of the first byte in `stored` */
     uint64_t seed;
-    uint64_t content; /* of octo_snapshot_file, as far as it was read */
+    uint64_t content; /* octo_snapshot_file.content over the blocks read so far */
     uint64_t raw_bytes;
     struct octo_snapshot_header header;
 };
@@ -99,16 +99,16 @@ struct octo_snapshot_piece {
 
 #define OCTO_SNAPSHOT_PIECES_MAX 16u
 
-/* What has come of a snapshot that is received: all before `held`, and pieces behind the first gap.
- * `stored` is a ring then: byte n of the file lies at n modulo its size, from `offset` of the job
- * on. */
+/* The received parts of a snapshot: all bytes before `held`, and pieces after the first gap.
+ * `stored` is then a ring that holds byte n of the file at n modulo its size, from the job's
+ * `offset` on. */
 struct octo_snapshot_reception {
-    uint64_t content;    /* of octo_snapshot_file; 0: its leader does not say */
+    uint64_t content;    /* as in octo_snapshot_file; 0: the leader does not send it */
     uint64_t file_bytes; /* 0: not known yet */
     uint64_t held;
     uint32_t piece_count;
-    struct octo_snapshot_piece pieces[OCTO_SNAPSHOT_PIECES_MAX]; /* apart, in order */
-    octo_time_ns heard_at;                                       /* a chunk last came */
+    struct octo_snapshot_piece pieces[OCTO_SNAPSHOT_PIECES_MAX]; /* disjoint, in order */
+    octo_time_ns heard_at;                                       /* when the last chunk arrived */
 };
 
 enum octo_preload_stage {
@@ -126,14 +126,14 @@ struct octo_snapshot_preload {
 
 /* The snapshot that is being written. */
 struct octo_snapshot_job {
-    octo_node_id leader; /* who sends it; 0: it is this node's own */
+    octo_node_id leader; /* the sender; 0: this node is taking it */
     bool active;
-    bool complete;    /* own: all blocks are made; received: all of it is here */
-    uint32_t number;  /* that it will have */
-    uint32_t block;   /* own: number of the next one */
+    bool complete;    /* taken: all blocks are made; received: all bytes have arrived */
+    uint32_t number;  /* the file number that it will get */
+    uint32_t block;   /* taken: number of the next block */
     uint32_t pending; /* bytes in `stored` that are being written */
     uint64_t offset;  /* bytes written */
-    uint64_t synced;  /* of these */
+    uint64_t synced;  /* bytes synced */
     uint64_t logged;  /* bytes of the entries that were applied meanwhile */
     uint64_t seed;
     uint64_t raw_bytes;
@@ -153,9 +153,9 @@ struct octo_snapshot_send {
     uint64_t op; /* 0: none */
     uint64_t offset;
     uint32_t length;
-    uint32_t number;       /* of the file */
-    uint32_t failures;     /* in a row */
-    octo_time_ns again_at; /* after one: no sooner */
+    uint32_t number;       /* file number */
+    uint32_t failures;     /* consecutive */
+    octo_time_ns again_at; /* earliest retry after a failure */
 };
 
 struct octo_snapshots {
@@ -172,22 +172,23 @@ struct octo_snapshots {
     octo_time_ns retry_at;
     uint64_t awaited_turn; /* The RENAME waits for this turn of the directory to end, or it is 0. */
     octo_time_ns again_at; /* after a failed attempt: when the next one may begin */
-    uint32_t failures;     /* in a row */
+    uint32_t failures;     /* consecutive */
     struct octo_snapshot_file newest;
     struct octo_snapshot_file kept; /* an older one that is still being sent; number 0: none */
-    bool kept_over;                 /* it is to go */
-    uint32_t number_max;            /* that any file has, or had */
+    bool kept_over;                 /* it is to be removed */
+    uint32_t number_max;            /* highest number that any file has had */
     uint32_t doubted;               /* the number of one that a peer has refused; 0: none */
     uint32_t old;     /* the file that `newest` has replaced, and is not recycled yet; 0: none */
     uint32_t discard; /* number of the file that is suspect */
     bool spare;       /* file 0 is there */
     bool spare_allocated;
     uint64_t spare_grown; /* bytes reserved beyond snapshot_reserve_bytes */
-    octo_time_ns grow_at; /* after a failure: no sooner */
-    uint32_t candidate;   /* boot: files[candidate - 1] is looked at */
-    uint32_t file_count;  /* boot: files found, but the spare; the one that counts most is last */
+    octo_time_ns grow_at; /* earliest retry after a failure */
+    uint32_t candidate;   /* boot: files[candidate - 1] is being examined */
+    uint32_t file_count;  /* boot: files found, except the spare; the best is last */
     uint32_t files[OCTO_SNAPSHOT_FILES_MAX];
-    octo_index of[OCTO_SNAPSHOT_FILES_MAX]; /* what each is of; 0: damaged; NEVER: not known yet */
+    /* each file's index; 0: damaged; NEVER: not known yet */
+    octo_index of[OCTO_SNAPSHOT_FILES_MAX];
     struct octo_snapshot_stream stream;
     struct octo_snapshot_scan scan;
     struct octo_snapshot_job job;
@@ -195,18 +196,19 @@ struct octo_snapshots {
     struct octo_snapshot_frozen frozen;
     octo_time_ns busy_until;                         /* clients count as active until then */
     struct octo_snapshot_send sends[OCTO_NODES_MAX]; /* [slot - 1] */
-    octo_time_ns sent_at;                            /* a chunk was last read for somebody */
+    octo_time_ns sent_at;                            /* when a chunk was last read for a peer */
     octo_time_ns needed_until; /* A follower catches up from the newest snapshot until then. */
-    bool sent;                 /* ever */
+    bool sent;                 /* a chunk has been read at some time */
     bool chunk_read;           /* in this step */
     struct octo_snapshot_chunk chunk;
     uint8_t *work_memory; /* lz4's */
     uint8_t *raw;         /* OCTO_BLOCK_RAW_MAX */
-    uint8_t *stored;      /* octo_snapshot_buffer_bytes: what is written, or was read */
+    uint8_t *stored;      /* octo_snapshot_buffer_bytes: the buffer for writes and reads */
     uint8_t *incoming;    /* octo_snapshot_preload_bytes */
 };
 
-/* A whole header and block, or what a read adds to one that is not whole. */
+/* Space for the file header and one block, plus the bytes that a read adds to an incomplete
+ * block. */
 static inline uint32_t octo_snapshot_stored_bytes(const struct octo_config *config)
 {
     return OCTO_SNAPSHOT_HEADER_BYTES + OCTO_BLOCK_BYTES_MAX + config->snapshot_chunk_bytes;
@@ -250,18 +252,18 @@ static inline struct octo_file octo_snapshot_name(uint32_t number)
 /* snapshots.c: octo_snapshot_submit emits the one operation of the present work. */
 void octo_snapshot_submit(struct octo_snapshots *snapshots, struct octo_step *step,
                           struct octo_disk_op op);
-/* octo_snapshot_retry has the present work tried again after a pause; false: it failed too often,
- * and that is counted afresh. */
+/* octo_snapshot_retry schedules a retry of the current work after a delay. It returns false, and
+ * resets the count, after too many failures. */
 bool octo_snapshot_retry(struct octo_snapshots *snapshots, struct octo_step *step);
 void octo_snapshot_refused(struct octo_step *step, enum octo_err err, enum octo_disk_kind kind);
 void octo_snapshot_fail(struct octo_snapshots *snapshots, enum octo_err reason);
-/* octo_snapshot_work_set goes on to something else. */
+/* octo_snapshot_work_set switches to other work. */
 void octo_snapshot_work_set(struct octo_snapshots *snapshots, enum octo_snapshot_work work);
 void octo_snapshot_boot_set(struct octo_snapshots *snapshots, enum octo_snapshot_boot boot);
 
-/* content.c: the raw bytes. octo_snapshot_stream_read fills raw with the next ones (*size of them,
- * at most capacity) and returns true with the last. octo_snapshot_stream_write takes the next ones
- * of a snapshot that is restored, after octo_snapshot_state_clear; size 0 with last. */
+/* content.c: the uncompressed bytes. octo_snapshot_stream_read fills raw with the next *size bytes,
+ * at most capacity, and returns true at the end. octo_snapshot_stream_write restores the next bytes
+ * of a snapshot, after octo_snapshot_state_clear; size is 0 when `last` is set. */
 void octo_snapshot_stream_begin(struct octo_snapshots *snapshots);
 bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct octo_step *step,
                                uint8_t *raw, uint32_t capacity, uint32_t *size);
@@ -291,8 +293,9 @@ uint32_t octo_snapshot_step_bytes(const struct octo_snapshots *snapshots, octo_t
 bool octo_snapshot_sync_due(const struct octo_snapshots *snapshots, octo_time_ns now);
 void octo_snapshot_pause(struct octo_snapshots *snapshots, struct octo_step *step);
 
-/* scan.c: reading. octo_snapshot_scan_completion says how it stands. octo_snapshot_scan_overlap
- * takes the bytes of the previous read, if they wait, while the next read is in flight. */
+/* scan.c: reading. octo_snapshot_scan_completion returns the verdict so far.
+ * octo_snapshot_scan_overlap processes any waiting bytes of the previous read while the next read
+ * is in flight. */
 void octo_snapshot_scan_overlap(struct octo_snapshots *snapshots, struct octo_step *step);
 enum octo_err octo_snapshot_scan_begin(struct octo_snapshots *snapshots, struct octo_step *step,
                                        uint32_t number, bool restores) OCTO_MUST_USE;
@@ -305,9 +308,9 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
 enum octo_scan_verdict octo_snapshot_scan_blocks(struct octo_snapshots *snapshots,
                                                  struct octo_step *step, enum octo_err *err);
 
-/* preload.c. `begin` follows the start of a reception, and `add` each write of it. `drive` loads
- * what was added, and returns true if some of that is left. `end` follows when the file counts, and
- * returns true if the state is that of the file. */
+/* preload.c. `begin` follows the start of a reception, and `add` each of its writes. `drive` loads
+ * the added bytes, and returns true if some are left. `end` runs when the file becomes current, and
+ * returns true if the loaded state matches it. */
 void octo_snapshot_preload_begin(struct octo_snapshots *snapshots, struct octo_step *step);
 void octo_snapshot_preload_add(struct octo_snapshots *snapshots, struct octo_step *step,
                                const uint8_t *bytes, uint32_t size);
@@ -320,12 +323,12 @@ void octo_snapshot_boot_completion(struct octo_snapshots *snapshots, struct octo
                                    const struct octo_event *event);
 
 /* write.c */
-void octo_snapshot_prepare(struct octo_snapshots *snapshots); /* a spare, if there is none */
-/* octo_snapshot_job_begin begins one of this node (leader 0), or one that a leader sends. */
+void octo_snapshot_prepare(struct octo_snapshots *snapshots); /* creates the spare if needed */
+/* octo_snapshot_job_begin begins a snapshot that this node takes (leader 0) or receives. */
 void octo_snapshot_job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
                              const struct octo_position *position, octo_node_id leader);
-/* octo_snapshot_kept_goes begins to remove the one that was kept for a peer, if that is due. REST
- * only. */
+/* octo_snapshot_kept_goes begins to remove the snapshot that was kept for a peer, if that is due.
+ * REST only. */
 bool octo_snapshot_kept_goes(struct octo_snapshots *snapshots);
 /* octo_snapshot_spare_grows likewise begins to reserve more space, if the state has outgrown it. */
 bool octo_snapshot_spare_grows(struct octo_snapshots *snapshots, octo_time_ns now);
@@ -333,8 +336,9 @@ void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_ste
 void octo_snapshot_write_completion(struct octo_snapshots *snapshots, struct octo_step *step,
                                     const struct octo_event *event);
 
-/* receive.c. octo_snapshot_reception_stale: nobody goes on with it, and it must not keep others
- * waiting. octo_snapshot_reception_next: what is to be written next; false: it has not come yet. */
+/* receive.c. octo_snapshot_reception_stale returns true if the reception has stalled, and must not
+ * block other work. octo_snapshot_reception_next sets up the next write, or returns false if its
+ * bytes have not arrived. */
 bool octo_snapshot_reception_stale(const struct octo_snapshots *snapshots, octo_time_ns now);
 bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_step *step,
                                   struct octo_disk_op *op);
@@ -342,7 +346,7 @@ bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_
 /* send.c */
 bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo_step *step,
                                    const struct octo_event *event);
-/* octo_snapshot_being_read: whether a chunk of this file is on its way from the disk. */
+/* octo_snapshot_being_read returns whether a read of a chunk of this file is in flight. */
 bool octo_snapshot_being_read(const struct octo_snapshots *snapshots, uint32_t number);
 
 #endif

@@ -1,8 +1,9 @@
-/* Writing a snapshot, taken or received: the spare, its blocks, and the way to its number. */
+/* Writes a snapshot, taken or received: prepares the spare, writes the blocks, and renames the
+ * file. */
 #include "kernel/snapshot/state.h"
 
 #define RECYCLE_TRIES 3u
-#define PAUSES        8u /* of disk_retry_ns after a failed attempt */
+#define PAUSES        8u /* delay after a failed attempt, in units of disk_retry_ns */
 
 /* ---- Beginning ------------------------------------------------------------------------------- */
 
@@ -32,7 +33,7 @@ void octo_snapshot_job_begin(struct octo_snapshots *snapshots, struct octo_step 
     };
     octo_step_trace(step, OCTO_TRACE_SNAPSHOT_BEGUN, position->index, position->term,
                     snapshots->job.number, 0);
-    /* The spare may be in the making. */
+    /* The spare may still be in preparation. */
     if (snapshots->work != OCTO_SNAPSHOT_CREATE && snapshots->work != OCTO_SNAPSHOT_ALLOCATE)
         octo_snapshot_prepare(snapshots);
 }
@@ -98,8 +99,8 @@ static void block_make(struct octo_snapshots *snapshots, const struct octo_step 
                                            octo_hash_end(&snapshots->hash), job->seed);
 }
 
-/* Makes what the next write brings: the header before the first block, the last one behind the
- * last. Freezing ends the write, so that waiting entries are applied first. */
+/* Encodes the blocks for the next write, with the file header before the first block and the end
+ * block after the last. Freezing ends the write, so that waiting entries are applied first. */
 static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step *step)
 {
     struct octo_snapshot_job *job = &snapshots->job;
@@ -120,7 +121,7 @@ static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step
     octo_assert(job->pending <= octo_snapshot_buffer_bytes(snapshots->config));
 }
 
-/* False: what comes next has not come yet. */
+/* Returns false if the next bytes have not arrived yet. */
 static bool write_due(struct octo_snapshots *snapshots, struct octo_step *step,
                       struct octo_disk_op *op)
 {
@@ -178,7 +179,7 @@ void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_ste
         return;
     case OCTO_SNAPSHOT_RENAME:
         if (!octo_snapshots_take_directory(snapshots, step))
-            return; /* whoever has it comes by here when it is done */
+            return; /* this runs again when the log releases the directory */
         op.kind = OCTO_DISK_RENAME;
         op.target = octo_snapshot_name(snapshots->job.number);
         break;
@@ -188,7 +189,7 @@ void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_ste
         break;
     case OCTO_SNAPSHOT_RECYCLE:
         if (octo_snapshot_being_read(snapshots, snapshots->old))
-            return; /* its completion comes by here again */
+            return; /* this runs again when the read completes */
         op.kind = OCTO_DISK_RENAME;
         op.file = octo_snapshot_name(snapshots->old);
         op.target = octo_snapshot_name(OCTO_SNAPSHOT_SPARE);
@@ -222,7 +223,7 @@ static void job_fail(struct octo_snapshots *snapshots, struct octo_step *step, e
     octo_snapshots_preload_drop(snapshots, step);
 }
 
-/* Likewise, and removes a file whose content or name is not to be trusted any more (K8). */
+/* Ends the attempt, and removes a file whose content or name can no longer be trusted (K8). */
 static void job_fail_discard(struct octo_snapshots *snapshots, struct octo_step *step,
                              enum octo_err err, uint32_t number)
 {
@@ -244,7 +245,7 @@ static void created(struct octo_snapshots *snapshots, struct octo_step *step, en
     if (snapshots->job.active)
         job_fail(snapshots, step, err);
     else
-        octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_REST); /* tried again by who needs it */
+        octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_REST); /* the next job retries */
 }
 
 bool octo_snapshot_spare_grows(struct octo_snapshots *snapshots, octo_time_ns now)
@@ -260,7 +261,7 @@ bool octo_snapshot_spare_grows(struct octo_snapshots *snapshots, octo_time_ns no
     return true;
 }
 
-/* Without space in reserve a snapshot may fit all the same. */
+/* A snapshot may fit even if no space could be reserved. */
 static void allocated(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
     if (err != OCTO_ERR_OK) {
@@ -316,14 +317,15 @@ static void synced(struct octo_snapshots *snapshots, struct octo_step *step, enu
     if (err == OCTO_ERR_OK) {
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_VERIFY);
         err = octo_snapshot_scan_begin(snapshots, step, OCTO_SNAPSHOT_SPARE, false);
-        octo_assert(err == OCTO_ERR_OK); /* only a restoring one can fail */
+        octo_assert(err == OCTO_ERR_OK); /* only a restoring scan can fail */
         return;
     }
     octo_snapshot_refused(step, err, OCTO_DISK_SYNC);
     job_fail_discard(snapshots, step, err, OCTO_SNAPSHOT_SPARE);
 }
 
-/* What was read back is what its leader sends, whoever sent the parts. */
+/* Whether the file read back has the content that the leader announced, whichever leaders sent its
+ * parts. */
 static bool as_announced(const struct octo_snapshots *snapshots)
 {
     const uint64_t content = snapshots->job.reception.content;
@@ -344,7 +346,7 @@ static void verify_goes_on(struct octo_snapshots *snapshots, struct octo_step *s
     if (verdict == OCTO_SCAN_WHOLE &&
         octo_position_equal(&snapshots->scan.header.position, &snapshots->job.position) &&
         snapshots->scan.offset == snapshots->job.offset && as_announced(snapshots)) {
-        snapshots->job.position = snapshots->scan.header.position; /* chunks do not tell log time */
+        snapshots->job.position = snapshots->scan.header.position; /* chunks carry no log time */
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_RENAME);
         return;
     }
@@ -372,7 +374,7 @@ static void recycle_next(struct octo_snapshots *snapshots)
         octo_snapshot_prepare(snapshots);
 }
 
-/* Whether the one that is being replaced has to stay for a peer. */
+/* Whether the snapshot that is being replaced must be kept for a peer. */
 static bool keeps(const struct octo_snapshots *snapshots, octo_time_ns now)
 {
     return snapshots->job.leader == 0 && snapshots->kept.number == 0 &&
@@ -393,7 +395,7 @@ static void installed(struct octo_snapshots *snapshots, struct octo_step *step)
     recycle_next(snapshots);
 }
 
-/* It counts. */
+/* Once its name is durable, the snapshot becomes current. */
 static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
     struct octo_snapshot_job *job = &snapshots->job;
@@ -451,7 +453,7 @@ static void restore_goes_on(struct octo_snapshots *snapshots, struct octo_step *
     case OCTO_SCAN_WHOLE:
         installed(snapshots, step);
         break;
-    case OCTO_SCAN_DAMAGED: /* since it was verified: the state is neither old nor new */
+    case OCTO_SCAN_DAMAGED: /* damaged since verification; the state is now half restored */
         octo_snapshot_fail(snapshots, OCTO_ERR_IO);
         break;
     case OCTO_SCAN_REFUSED:
@@ -493,7 +495,7 @@ static void discarded(struct octo_snapshots *snapshots, struct octo_step *step, 
         return;
     }
     octo_snapshot_refused(step, err, OCTO_DISK_UNLINK);
-    octo_snapshot_retry(snapshots, step); /* for ever: that file is not to be written again */
+    octo_snapshot_retry(snapshots, step); /* forever: that file must not be written again */
 }
 
 void octo_snapshot_write_completion(struct octo_snapshots *snapshots, struct octo_step *step,

@@ -1,37 +1,35 @@
-/* Boot: whose directory is this, what did it promise, and what must be written before this node may
- * promise anything again.
+/* Boot: checks the directory's owner, recovers its promises, and makes the writes that must precede
+ * any new promise.
  *
- * Formatting makes the identity last, when the files, the vote slots and the empty topics are
- * durable: an identity that can be read proves them. (So it is also the first to go, durably, when
- * a formatting that failed is started over: none may outlive what it proves.) It does not prove
- * itself: a process killed in the middle may have left it in the page cache only. What does is a
- * vote of generation 2 or more, which no boot writes before the identity is durable, and the first
- * marker with it. Below that no node with this directory was ever READY, nothing can be lost, and
- * the identity is simply made again. From then on it is never touched: writing the only copy would
- * put it at the mercy of a crash.
+ * Formatting writes the identity last, once the files, the vote slots and the empty log copies are
+ * durable, so a readable identity proves that they are. For the same reason it is removed first,
+ * durably, when a failed formatting starts over. It does not prove its own durability: a killed
+ * process may have left it only in the page cache. A vote of generation 2 or more proves that,
+ * because no boot writes one before the identity and the first marker are durable. Below that
+ * generation the node was never READY, nothing can be lost, and the identity is simply recreated.
+ * After that it is never overwritten, because a crash could destroy the only copy.
  *
- * A directory that was formatted for smaller sectors than the configuration's keeps its identity
- * and its log: batches begin on larger sectors from now on, and are looked for on the smaller ones.
- * The vote's copies, of which a larger sector may hold all four, get one each, in a new file that
- * takes the old one's name. Every boot does that anew, whichever file it found: a process that was
- * killed may have left the name in the page cache only (K8).
+ * A directory formatted for smaller sectors than the configuration's keeps its identity and its
+ * log. New batches begin on the larger sectors, and the scan searches on the smaller ones. One
+ * larger sector could hold all four vote slots, so each gets its own in a new file that is renamed
+ * over the old one. Every boot repeats this, whichever file it found, because a killed process may
+ * have left the rename only in the page cache (K8).
  *
- * An identity of version 2 says nothing of limits. Those of the first start of this code count from
- * then on, in a new file that takes the old one's name; that, too, is done anew by every boot. It
- * is no reason to stay out: where it fails (the disk may be full) the next boot tries again.
+ * A version 2 identity has no limits. The limits at the first start of this code apply from then
+ * on, and are stored in a new file that is renamed over the old one. Every boot repeats this too. A
+ * failure (the disk may be full) does not stop the node, and the next boot tries again.
  *
- * A directory with such a vote and without identity is not formatted anew, even on request: it held
- * promises.
+ * A directory that has a vote of generation 2 or more but no identity is never reformatted, even on
+ * request, because it held promises.
  *
- * What failed is begun again with fresh files, and with changes to the directory that are changes
- * again (CREATE before UNLINK), so that no sync is asked a second time about the same thing (K8).
- */
+ * A failed sequence restarts with fresh files, and with directory operations that really change the
+ * directory (CREATE before UNLINK), so that no sync is retried for the same data (K8). */
 #include "kernel/wal/scan.h"
 
 #define GENERATION_IN_USE 2u /* the first one that is written after formatting */
 
-#define VOTE_FRESH     1u /* the number of a vote file on its way to becoming the one */
-#define IDENTITY_FRESH 1u /* likewise */
+#define VOTE_FRESH     1u /* number of a new vote file until it is renamed into place */
+#define IDENTITY_FRESH 1u /* the same for a new identity file */
 
 struct format_step {
     enum octo_disk_kind operation;
@@ -61,13 +59,13 @@ static const struct format_step format_steps[] = {
     {OCTO_DISK_WRITE, OCTO_FILE_IDENTITY, 0},
     {OCTO_DISK_SYNC, OCTO_FILE_IDENTITY, 0},
     {OCTO_DISK_DIR_SYNC, OCTO_FILE_NONE, 0},
-    {OCTO_DISK_UNLINK, OCTO_FILE_VOTE, VOTE_FRESH}, /* FORMAT_VOTE: the slots move apart */
+    {OCTO_DISK_UNLINK, OCTO_FILE_VOTE, VOTE_FRESH}, /* FORMAT_VOTE: a sector for each slot */
     {OCTO_DISK_CREATE, OCTO_FILE_VOTE, VOTE_FRESH},
     {OCTO_DISK_WRITE, OCTO_FILE_VOTE, VOTE_FRESH},
     {OCTO_DISK_SYNC, OCTO_FILE_VOTE, VOTE_FRESH},
     {OCTO_DISK_RENAME, OCTO_FILE_VOTE, VOTE_FRESH},
     {OCTO_DISK_DIR_SYNC, OCTO_FILE_NONE, 0},
-    {OCTO_DISK_UNLINK, OCTO_FILE_IDENTITY, IDENTITY_FRESH}, /* FORMAT_LIMITS: it gets some */
+    {OCTO_DISK_UNLINK, OCTO_FILE_IDENTITY, IDENTITY_FRESH}, /* FORMAT_LIMITS: adds the limits */
     {OCTO_DISK_CREATE, OCTO_FILE_IDENTITY, IDENTITY_FRESH},
     {OCTO_DISK_WRITE, OCTO_FILE_IDENTITY, IDENTITY_FRESH},
     {OCTO_DISK_SYNC, OCTO_FILE_IDENTITY, IDENTITY_FRESH},
@@ -110,7 +108,7 @@ void octo_wal_boot(struct octo_wal *wal, struct octo_step *step, bool format)
 
 /* ---- Formatting ------------------------------------------------------------------------------ */
 
-/* Where the steps that begin at `first` end. */
+/* Returns the end of the step sequence that begins at `first`. */
 static uint32_t format_end(uint32_t first)
 {
     if (first == FORMAT_LIMITS)
@@ -180,13 +178,13 @@ static enum octo_err format_result(const struct octo_wal *wal, const struct octo
     if (op.kind == OCTO_DISK_WRITE)
         return octo_wal_result(event, op.length);
     if (op.kind == OCTO_DISK_UNLINK && event->disk.result == OCTO_ERR_NOT_FOUND)
-        return OCTO_ERR_OK; /* as it should be */
+        return OCTO_ERR_OK; /* the file is already gone */
     return event->disk.result;
 }
 
-/* The directory is this node's. Where a node was ready before, the vote is written once more,
- * whatever it is; else only when the first marker is durable: such a vote says that there is one.
- */
+/* The directory belongs to this node. If it was in use before, the vote is rewritten now, whatever
+ * its value. Otherwise that waits until the first marker is durable, since such a vote implies
+ * one. */
 static void opened(struct octo_wal *wal)
 {
     wal->boot.stage = WAL_BOOT_WAIT;
@@ -228,8 +226,8 @@ void octo_wal_boot_completion(struct octo_wal *wal, struct octo_step *step,
 
 /* ---- The way to READY ------------------------------------------------------------------------ */
 
-/* What looks damaged is read a second time: the read may have gone astray. What cannot be read was
- * tried often enough. */
+/* Data that looks damaged is read a second time, in case the read was misdirected. Unreadable
+ * sectors have already been retried enough. */
 static bool read_again(struct octo_wal *wal, struct octo_step *step, bool damaged)
 {
     const struct wal_reader *reader = &wal->readers[0];
@@ -250,7 +248,7 @@ static void identity_read(struct octo_wal *wal, struct octo_step *step)
         identity_want(wal);
         return;
     }
-    if (err != OCTO_ERR_OK && wal->readers[0].given > 0) { /* there is one copy */
+    if (err != OCTO_ERR_OK && wal->readers[0].given > 0) { /* it has no second copy */
         octo_wal_fail(wal, OCTO_ERR_IO);
         return;
     }
@@ -294,7 +292,7 @@ static void vote_read(struct octo_wal *wal, struct octo_step *step)
     }
 }
 
-/* More segments than one window has room for are listed page by page. */
+/* A listing that does not fit into one window is read page by page. */
 static void list_want(struct octo_wal *wal, uint32_t topic, uint32_t from)
 {
     octo_wal_reader_list(&wal->readers[topic], (enum octo_file_kind)wal_topic_file(topic, 0).kind,
@@ -315,7 +313,7 @@ void octo_wal_found(struct octo_wal *wal, struct octo_step *step,
         list_want(wal, topic, 0);
 }
 
-/* A page of each list is here, or of the one that is longer. */
+/* Processes a page of each listing, or of the longer one once the other has ended. */
 static void listed(struct octo_wal *wal)
 {
     bool over = true;
@@ -332,14 +330,14 @@ static void listed(struct octo_wal *wal)
     octo_wal_scan_start(wal);
 }
 
-/* Everything in memory is durable in both topics and marked, term and vote in both copies. */
+/* The whole log is durable in both copies and covered by a marker; term and vote are saved. */
 static void ready(struct octo_wal *wal)
 {
     octo_assert(wal->flush.durable == wal->log.last);
     wal->boot.stage = WAL_BOOT_DONE;
     wal->stage = OCTO_WAL_READY;
     wal->snapshot = wal->scan.snapshot.index;
-    (void)octo_wal_reclaim(wal); /* a crash may have come before it */
+    (void)octo_wal_reclaim(wal); /* a crash may have interrupted reclaiming */
 }
 
 void octo_wal_boot_advance(struct octo_wal *wal, struct octo_step *step)

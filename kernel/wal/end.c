@@ -1,15 +1,15 @@
 /* The end of the log is read twice.
  *
- * Reads of both topics may go astray alike, to zeros for one. The scan then sees nothing where the
- * last records stand, and nothing says that they were there. So the places where the log would go
- * on are read once more, past the page cache: behind the last record, and at the start of every
- * later segment. That happens beside the scan, which has those segments to read to their end, and
- * into the buffers of batches, of which there are none yet. */
+ * Reads of both log copies may be misdirected in the same way, for example to zeros. The scan then
+ * misses the last records, and nothing shows that they existed. So the locations where the log
+ * would continue are read again, bypassing the page cache: after the last record, and at the start
+ * of every later segment. These reads run concurrently with the scan, which must read those
+ * segments to their end. They use the batch buffers, which are still unused. */
 #include "kernel/wal/scan.h"
 
-#define REFUTATIONS_MAX 8u /* then the scan is believed */
+#define REFUTATIONS_MAX 8u /* after this many restarts the scan is trusted */
 
-/* Whether a record stands at end->from, or further on where a batch may begin. */
+/* Whether there is a record at end->from, or at a later offset where a batch may begin. */
 static bool record_brought(const struct octo_wal *wal, const struct wal_reader *reader)
 {
     const uint64_t end = reader->offset + reader->have;
@@ -35,7 +35,7 @@ static void place_read(struct octo_wal *wal)
     const uint64_t base = wal_sector_start(wal, end->from);
     uint32_t bytes = wal->config.flush_bytes_max;
 
-    if (segment->bytes > base) /* known once the scan has left it; spares a read of nothing */
+    if (segment->bytes > base) /* known once the scan has left it; avoids an empty read */
         bytes = (uint32_t)octo_min_u64(bytes, segment->bytes - base);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         octo_wal_reader_start(&end->readers[topic], wal_topic_file(topic, segment->number), base,
@@ -65,7 +65,8 @@ bool octo_wal_end_advance(struct octo_wal *wal)
         return true;
     if (end->reading)
         place_take(wal);
-    /* Segments whose start the scan has seen. Until one has no record there, the log goes on. */
+    /* `passed` counts the segments whose start the scan has seen. Rereading begins when one of them
+     * has no record there, or when the scan is over. */
     const bool over = scan->segment == wal->segments.count;
     const uint32_t passed = scan->segment + (!over && scan->base > 0);
     const uint32_t last = scan->used ? scan->used_segment : 0;

@@ -1,10 +1,11 @@
-/* What goes into a batch:
+/* The contents of a batch:
  *
- *     [cut] [base] [marker for `due`] [entry] [entry] ... zeros to the next sector
+ * [truncation] [base] [marker for `due`] [entry] [entry] ... zeros to the next sector
  *
- * `due` is the log as of the last record that is durable in both topics: it was noted when that
- * record was put into its batch, for the log in memory may have been truncated since. The cut comes
- * first after a boot, the base after the installation of a snapshot that the log does not reach. */
+ * `due` is the log position at the last record that is durable in both copies. It was noted when
+ * that record was put into its batch, because the log in memory may have been truncated since. The
+ * first batch after a boot has a truncation record. A base record follows the installation of a
+ * snapshot that the log does not reach. */
 #include "kernel/wal/wal_state.h"
 
 static bool marker_due(const struct wal_flush *flush)
@@ -36,7 +37,7 @@ bool octo_wal_fill_marker(const struct octo_wal *wal)
 
 /* ---- Room ------------------------------------------------------------------------------------ */
 
-/* Bytes of the smallest batch that holds what is due, with or without the next entry. */
+/* Size of the smallest batch that holds the due records, with or without the next entry. */
 static uint32_t batch_least(const struct octo_wal *wal, bool with_entry)
 {
     const struct wal_flush *flush = &wal->flush;
@@ -63,8 +64,9 @@ static uint32_t segment_room(const struct octo_wal *wal)
     return segments->items[segments->live - 1].bytes - wal->flush.append_offset;
 }
 
-/* Room for bytes at the end of the log; with `reserve` not in a segment that is kept for markers.
- * Another segment is begun only when nothing is on its way in this one: a sync is for one file. */
+/* Finds space for `bytes` at the end of the log; with `reserve`, not in a segment kept for markers.
+ * The log rolls to another segment only when no batch is in flight, since a sync covers one
+ * file. */
 static bool room_find(struct octo_wal *wal, struct octo_step *step, uint32_t bytes, bool reserve)
 {
     if (segment_room(wal) >= bytes && !(reserve && octo_wal_segments_kept(wal)))
@@ -134,8 +136,8 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
         flush->base_awaited = sequence;
     }
     if (marker_due(flush)) {
-        /* What the marker at boot promised may be lost, whatever position it names: written again,
-         * it says so. */
+        /* Entries that the marker found at boot covered may be lost, whatever position it names. So
+         * when it is rewritten, it carries the high-water mark. */
         const bool of_boot = flush->due.sequence <= wal->scan.marker.sequence;
         const bool below =
             wal->floor.index != 0 && (of_boot || octo_wal_ahead(&wal->floor, &flush->due.at));
@@ -149,12 +151,12 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
     }
 }
 
-/* As many of the waiting entries as fit in `limit` bytes. What recovery has found unmarked keeps
- * its sequences: it may still stand further up, and is then passed over here. */
+/* Adds as many waiting entries as fit in `limit` bytes. Entries that recovery found without a
+ * marker keep their sequences: if the earlier record survives, a scan skips this one. */
 OCTO_FLAT static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *batch, uint32_t limit)
 {
     struct wal_flush *flush = &wal->flush;
-    const struct octo_log log = wal->log; /* a copy, which no byte that is written can be part of */
+    const struct octo_log log = wal->log; /* a local copy, which the stores below cannot alias */
     const octo_index last = octo_wal_last(wal);
     octo_index index = flush->submitted_index;
     uint64_t chain = octo_log_chain(&log, index);

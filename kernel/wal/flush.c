@@ -1,28 +1,27 @@
-/* Group commit: batches on their way, and what becomes of them when the disk fails.
+/* Group commit: batches in flight, and how they are retried when the disk fails.
  *
- * A batch is written to the same place of both topics. In each topic one sync is under way at a
- * time, and it covers the batches whose writes had returned when it was submitted (K4). A batch is
- * done when both topics have it durably and all before it are done: its entries are then *due* a
- * marker, and the marker that it carried is durable. A new batch is begun while others are on their
- * way only when their writes have all returned, unless the configuration says that batches overlap:
- * so at any time one batch is being written while those before it are being synced, and what is
- * appended meanwhile gathers for the next.
+ * A batch is written at the same offset in both log copies. Each copy has one sync in flight at a
+ * time, which covers the batches whose writes had completed when it was submitted (K4). A batch is
+ * done when it is durable in both copies and all earlier batches are done. Its entries are then
+ * *due* a marker, and the marker that it carried is durable. Unless batches_overlap is set, a new
+ * batch begins only when the writes of all batches in flight have completed. So one batch is being
+ * written while earlier ones are being synced, and new entries accumulate for the next.
  *
- *   F1  A marker is never for more than is durable in both topics.
- *   F2  Records reach the disk in the order of their sequences. An entry gets its sequence when it
- *       is put into a batch, and keeps it wherever that batch is written.
- *   F3  A batch begins on a sector that was never submitted before, in either topic.
- *   F4  All batches on their way lie in one segment.
+ * - F1: A marker covers only records that are durable in both copies.
+ * - F2: Records reach the disk in sequence order. An entry gets its sequence when it is put into a
+ *   batch, and keeps it wherever that batch is written.
+ * - F3: A batch begins on a sector that was never submitted before, in either copy.
+ * - F4: All batches in flight lie in one segment.
  *
- * Failures (K8). When any operation fails, the others are waited for (they still use the buffers);
- * then every batch that is not done is written again as a whole, to both topics, in order, further
- * on: same records, same sequences, also of entries truncated meanwhile, with checksums for the new
- * place. What was written before is never counted, whatever becomes of it; a copy of it that can be
- * read later is equal to the new one. The marker in a batch is for older records, so it is true in
- * either copy. */
+ * Failures (K8). When any operation fails, the others are awaited, because they still use the
+ * buffers. Then every unfinished batch is rewritten whole, in order, at a later offset in both
+ * copies. It has the same records and sequences, even for entries truncated meanwhile, with
+ * checksums for the new location. The earlier write never counts; if it is readable later, it
+ * equals the new one. A batch's marker covers only older records, so it is true in both
+ * locations. */
 #include "kernel/wal/wal_state.h"
 
-/* The ring has WAL_BATCHES_MAX places, of which the first batches_max are used. */
+/* The ring has WAL_BATCHES_MAX positions, of which the first batches_max are used. */
 static uint32_t place_of(const struct wal_flush *flush, uint32_t number)
 {
     const uint32_t place = flush->first + number;
@@ -58,7 +57,7 @@ OCTO_FLAT static void batch_write(struct octo_wal *wal, struct octo_step *step,
     batch->stage = WAL_BATCH_WRITING;
 }
 
-/* Writes what is filled; false if some of it has to wait. */
+/* Writes the filled batches; returns false if one has to wait. */
 static bool batches_write(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
@@ -95,8 +94,8 @@ OCTO_FLAT static void topics_sync(struct octo_wal *wal, struct octo_step *step)
     }
 }
 
-/* Whether another batch may be begun beside those that are on their way. One that is to be written
- * again takes its place first: the next one's is behind it. */
+/* Whether another batch may begin alongside those in flight. A batch that awaits a rewrite must get
+ * its location first, because the next batch goes after it. */
 static bool may_begin(struct octo_wal *wal)
 {
     struct wal_flush *flush = &wal->flush;
@@ -112,9 +111,10 @@ static bool may_begin(struct octo_wal *wal)
     return true;
 }
 
-/* Whether what there is to write is a marker that can wait for the next entry. It is put off for a
- * part of a heartbeat at most; if nothing was committed without it by then, somebody waits for it,
- * and the next ones go at once. So they do while the leader has more committed entries. */
+/* Returns true if only a marker is pending, and it can wait for the next entry. It waits a fraction
+ * of a heartbeat at most. If its entries have not committed without it by then, it is needed for
+ * commits, and later markers are written at once. They also are while the leader has more committed
+ * entries to send. */
 static bool marker_put_off(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
@@ -145,7 +145,8 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
     }
     if (flush->count == 0)
         return;
-    if (batch_at(flush, flush->count - 1)->stage == WAL_BATCH_FILLED) /* or none is */
+    /* if the last is not FILLED, none is */
+    if (batch_at(flush, flush->count - 1)->stage == WAL_BATCH_FILLED)
         (void)batches_write(wal, step);
     topics_sync(wal, step);
 }
@@ -161,9 +162,9 @@ bool octo_wal_flush_halfway(struct octo_wal *wal, struct octo_step *step)
 
 /* ---- Completions ----------------------------------------------------------------------------- */
 
-/* The last index from `index` on whose record has a sequence up to `most`. Sequences ascend with
- * the index, so an entry that replaced one of a batch has a higher one, or none yet, and ends it,
- * whatever its index. */
+/* Returns the last index, from `index` on, whose record's sequence is at most `most`. Sequences
+ * ascend with the index. An entry that replaced a batched one has a higher sequence or none yet, so
+ * the search stops there. */
 static octo_index reach(const struct octo_wal *wal, octo_index index, octo_sequence most)
 {
     if (octo_log_sequence(&wal->log, wal->flush.submitted_index) <= most)
@@ -173,7 +174,8 @@ static octo_index reach(const struct octo_wal *wal, octo_index index, octo_seque
     return index;
 }
 
-/* Moves `stored` up to what is due a marker, and `durable` up to what is marked. */
+/* Advances `stored` to the entries that are due a marker, and `durable` to those a marker
+ * covers. */
 static void durable_advance(struct octo_wal *wal)
 {
     struct wal_flush *flush = &wal->flush;
@@ -210,7 +212,7 @@ __attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct oc
             if (wal->stage == OCTO_WAL_READY) /* segments may have waited for it */
                 (void)octo_wal_reclaim(wal);
         }
-        if (wal->floor.index != 0 && batch->floor.index == 0) { /* and it says so for good */
+        if (wal->floor.index != 0 && batch->floor.index == 0) { /* the recovery is now durable */
             octo_step_probe(step, OCTO_MARK_RECOVERED);
             octo_step_trace(step, OCTO_TRACE_RECOVERED, wal->log.last,
                             octo_log_term(&wal->log, wal->log.last), 0, 0);
@@ -218,7 +220,8 @@ __attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct oc
         }
     }
     durable_advance(wal);
-    if (batch->has_marker && wal->stage == OCTO_WAL_READY) /* segments before it may go now */
+    /* earlier segments may be reclaimed now */
+    if (batch->has_marker && wal->stage == OCTO_WAL_READY)
         (void)octo_wal_reclaim(wal);
 }
 
@@ -320,7 +323,7 @@ bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
             return true;
         }
     }
-    for (uint32_t i = flush->count; i-- > 0;) { /* as a rule it is the newest */
+    for (uint32_t i = flush->count; i-- > 0;) { /* usually it is the newest */
         struct wal_batch *batch = batch_at(flush, i);
         for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
             if (id == batch->ops[topic]) {

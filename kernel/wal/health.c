@@ -1,13 +1,13 @@
-/* Whether the log's disk makes progress: does what waits for it become durable, and is there room
- * for more?
+/* Tracks the progress of the log's disk: whether pending writes become durable, and whether there
+ * is space for more.
  *
- * Time is counted from step to step, a heartbeat at most each: a process that stood still finds the
- * answers of its disk later than the time that has passed. */
+ * Time is summed from step to step, at most one heartbeat for each, because a process that was
+ * paused sees its disk's completions late. */
 #include "kernel/wal/wal_state.h"
 
-#define LARGE_PART 8u /* A batch is large from this part of the largest one on. */
+#define LARGE_PART 8u /* A batch is large if it has 1/LARGE_PART of the maximum size. */
 
-/* Everything that a disk which works moves on sooner or later. */
+/* A sum of counters that a working disk advances sooner or later. */
 static uint64_t progress_of(const struct octo_wal *wal)
 {
     const struct wal_flush *flush = &wal->flush;
@@ -16,8 +16,8 @@ static uint64_t progress_of(const struct octo_wal *wal)
            wal->segments.next_number;
 }
 
-/* Whether a longest command would be refused, be it for the disk or for the memory that a disk
- * which does not write keeps full. */
+/* Whether a command of the maximum size would be refused, either for lack of disk space or because
+ * a stalled disk keeps the log in memory full. */
 static bool refuses(const struct octo_wal *wal)
 {
     const struct octo_log *log = &wal->log;

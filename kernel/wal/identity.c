@@ -1,4 +1,4 @@
-/* Whose directory this is: docs/formats.md, "identity". */
+/* The identity file, which names the directory's owner: docs/formats.md, "identity". */
 #include "kernel/wal/wal_state.h"
 
 enum {
@@ -15,7 +15,8 @@ enum {
 };
 _Static_assert(AT_LIMITS + OCTO_LIMITS_BYTES == OCTO_IDENTITY_BYTES, "the limits are the end");
 
-/* Seeded by the identity's own cluster and node, so that another's is told from a damaged one. */
+/* The seed is the file's own cluster and node, so a foreign identity can be told from a damaged
+ * one. */
 static uint64_t checksum(const uint8_t *at, uint32_t size)
 {
     const uint64_t seed = octo_format_seed(octo_get_u64(at + AT_CLUSTER),
@@ -50,7 +51,7 @@ enum octo_err octo_identity_valid(const uint8_t *at, uint32_t size)
 {
     if (size < OCTO_IDENTITY_OLD_BYTES || octo_get_u32(at + AT_MAGIC) != OCTO_IDENTITY_MAGIC)
         return OCTO_ERR_UNFORMATTED;
-    if (at[AT_VERSION] == 0) /* no version: the rest was torn off */
+    if (at[AT_VERSION] == 0) /* no version: a torn write */
         return OCTO_ERR_UNFORMATTED;
     if (at[AT_VERSION] != OCTO_IDENTITY_VERSION && at[AT_VERSION] != OCTO_IDENTITY_OLD)
         return OCTO_ERR_VERSION;

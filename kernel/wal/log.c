@@ -1,9 +1,10 @@
 /* The log in memory: two rings, one of slots and one of payload bytes. Both ends move in O(1), so
  * nothing here depends on the length of the log.
  *
- * Payload lies in a stream that only grows; its offset modulo bytes_max is where it is. A command
- * that passes the end of the ring goes on in an overhang, and leaves as many bytes at its start
- * unused. So what fits does not depend on where the ring stands: what one node holds, all can. */
+ * Payloads form a stream that only grows; a stream offset modulo bytes_max is the ring position. A
+ * command that passes the end of the ring continues in an overhang, and leaves that many bytes
+ * unused at the ring's start. So the capacity does not depend on the ring position, and a log that
+ * fits on one node fits on all. */
 #include "kernel/wal/log.h"
 
 static uint32_t growth(const struct octo_config *config)

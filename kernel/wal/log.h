@@ -1,15 +1,13 @@
-/* The log in memory: entries base + 1 .. last, their payload bytes, and the physical sequence of
- * each.
+/* The log in memory: entries base + 1 .. last, their payload bytes, and each one's record sequence.
  *
- * Private to kernel/. Two rings, one of slots and one of payload bytes: dropping entries at either
- * end moves nothing. A command is never split over the end of the bytes. Capacity is the
- * configuration's; nothing is cleared at init.
+ * Private to kernel/. There are two rings, one of slots and one of payload bytes, so dropping
+ * entries at either end moves nothing. A command never wraps around the end of the byte ring. The
+ * configuration sets the capacity; nothing is cleared at init.
  *
- * Where an index, or an offset in the stream of payload, stands in its ring is a remainder. Every
- * step asks for several, and a division takes as long as dozens of other instructions: so there is
- * a power of two of slots, and the start of the round that the oldest command is in is kept: all
- * others are in that one or in the next.
- */
+ * Every step maps several indexes and payload offsets to ring positions, and a division costs as
+ * much as dozens of other instructions. So the number of slots is a power of two, and the log keeps
+ * the offset at which the oldest command's lap of the byte ring starts. All other commands are in
+ * that lap or the next. */
 #ifndef OCTO_KERNEL_WAL_LOG_H
 #define OCTO_KERNEL_WAL_LOG_H
 
@@ -17,13 +15,12 @@
 #include "kernel/base/entry.h"
 #include "kernel/memory.h"
 
-/* A place in a log: its last index, the term there, and the chain, which stands for all before it.
- */
+/* A log position: an index, its term, and the chain hash of the log up to it. */
 struct octo_position {
     octo_index index; /* 0: before the first entry; term and chain are 0 then */
     octo_term term;
     uint64_t chain;
-    octo_time_ns time; /* log time there: a function of the others, and not compared */
+    octo_time_ns time; /* log time at the index; follows from the other fields, so not compared */
 };
 
 static inline bool octo_position_equal(const struct octo_position *a, const struct octo_position *b)
@@ -34,26 +31,26 @@ static inline bool octo_position_equal(const struct octo_position *a, const stru
 struct octo_log_slot {
     octo_term term;
     uint64_t chain;
-    octo_sequence sequence; /* of the record that holds it on disk; 0: it has none yet */
+    octo_sequence sequence; /* of the entry's record on disk; 0: not assigned yet */
     octo_client_id client;
     uint64_t client_sequence;
     uint64_t offset; /* of the command in the stream of bytes: bytes[offset % bytes_max] */
     uint32_t size;
     uint32_t kind;
-    octo_time_ns time; /* log time: the entry's own, or that of the one before if it has none */
+    octo_time_ns time; /* log time; an entry without one has its predecessor's */
 };
 _Static_assert(sizeof(struct octo_log_slot) == 64, "one cache line");
 
 struct octo_log {
-    struct octo_position base; /* of what was dropped at the front */
+    struct octo_position base; /* the last entry dropped from the front */
     octo_index last;           /* equal to base.index: empty */
-    octo_index members_last;   /* no MEMBERS entry stands after it */
+    octo_index members_last;   /* there is no MEMBERS entry after this index */
     uint32_t entries_max;
-    uint32_t overhang; /* bytes behind the ring; no command is longer */
+    uint32_t overhang; /* extra bytes after the ring; no command is longer */
     uint64_t bytes_max;
     uint64_t slot_mask;
-    uint64_t bytes_round;        /* a multiple of bytes_max: the last one up to the first command */
-    uint64_t bytes_end;          /* in the stream: where the next command goes */
+    uint64_t bytes_round; /* first command's offset, rounded down to a multiple of bytes_max */
+    uint64_t bytes_end;   /* in the stream: where the next command goes */
     struct octo_log_slot *slots; /* slots[index & slot_mask] */
     uint8_t *bytes;
 };
@@ -80,20 +77,20 @@ void octo_log_compact(struct octo_log *log, octo_index index);
 /* octo_log_reset empties the log: it goes on after base. */
 void octo_log_reset(struct octo_log *log, const struct octo_position *base);
 
-/* octo_log_entries_limit: with so many entries the log takes no more commands. A slot in sixteen is
- * kept for the no-ops of leaders to come: without one they commit nothing. */
+/* octo_log_entries_limit returns the number of entries at which the log refuses commands. One slot
+ * in sixteen is reserved for the no-ops of future leaders, which commit nothing without one. */
 static inline uint32_t octo_log_entries_limit(const struct octo_log *log)
 {
     return log->entries_max - log->entries_max / 16;
 }
 
-/* octo_log_has: whether term, chain and sequence of index are known: base .. last. */
+/* octo_log_has returns true for base .. last, where term, chain and sequence are known. */
 static inline bool octo_log_has(const struct octo_log *log, octo_index index)
 {
     return index >= log->base.index && index <= log->last;
 }
 
-/* octo_log_slot is that of an entry which the log has. */
+/* octo_log_slot returns the slot of an entry in the log. */
 static inline struct octo_log_slot *octo_log_slot(const struct octo_log *log, octo_index index)
 {
     octo_assert(index > log->base.index);
@@ -101,8 +98,8 @@ static inline struct octo_log_slot *octo_log_slot(const struct octo_log *log, oc
     return &log->slots[index & log->slot_mask];
 }
 
-/* octo_log_term, octo_log_chain, octo_log_sequence of an index that the log has (asserted). The
- * base has no sequence: 0. */
+/* These return the term, chain and sequence at an index that the log has (asserted). The sequence
+ * of the base is 0. */
 static inline octo_term octo_log_term(const struct octo_log *log, octo_index index)
 {
     return index == log->base.index ? log->base.term : octo_log_slot(log, index)->term;
@@ -118,14 +115,14 @@ static inline octo_sequence octo_log_sequence(const struct octo_log *log, octo_i
     return index == log->base.index ? 0 : octo_log_slot(log, index)->sequence;
 }
 
-/* octo_log_time is the log time as of an index that the log has: never falling; 0: no entry up to
- * there carries one. */
+/* octo_log_time returns the log time at an index that the log has. It never decreases, and is 0 if
+ * no entry up to that index carries a time. */
 static inline octo_time_ns octo_log_time(const struct octo_log *log, octo_index index)
 {
     return index == log->base.index ? log->base.time : octo_log_slot(log, index)->time;
 }
 
-/* octo_log_span is how much of bytes_max the entries from + 1 .. to take (base <= from <= to <=
+/* octo_log_span returns the payload bytes of entries from + 1 .. to (base <= from <= to <=
  * last). */
 static inline uint64_t octo_log_span(const struct octo_log *log, octo_index from, octo_index to)
 {
@@ -143,10 +140,10 @@ static inline uint64_t octo_log_used(const struct octo_log *log)
     return log->bytes_end - log->slots[(log->base.index + 1) & log->slot_mask].offset;
 }
 
-/* octo_log_position is the place at an index that the log has. */
+/* octo_log_position returns the position at an index that the log has. */
 struct octo_position octo_log_position(const struct octo_log *log, octo_index index);
 
-/* Where in the ring of bytes an offset of the stream is, from the first command to the end. */
+/* Maps a stream offset, between the first command and the end, to a position in the byte ring. */
 static inline uint64_t octo_log_bytes_at(const struct octo_log *log, uint64_t offset)
 {
     const uint64_t at = offset - log->bytes_round;
@@ -155,8 +152,8 @@ static inline uint64_t octo_log_bytes_at(const struct octo_log *log, uint64_t of
     return at < log->bytes_max ? at : at - log->bytes_max;
 }
 
-/* octo_log_entry fills entry, or returns false: at or below the base, above the end. The command
- * points into the log until it is truncated or compacted. */
+/* octo_log_entry fills entry, or returns false if index is at or below the base or past the end.
+ * The command points into the log, and is valid until the log is truncated or compacted. */
 static inline bool octo_log_entry(const struct octo_log *log, octo_index index,
                                   struct octo_entry *entry)
 {

@@ -1,8 +1,8 @@
-/* What stands at a place of the scan's window, in either topic: a record, harm that came to one, or
- * records to which nothing leads. */
+/* Examines one offset of the scan's window in both log copies, and finds a record, a damaged
+ * record, or stray records that no earlier record leads to. */
 #include "kernel/wal/scan.h"
 
-/* Whether both topics hold the same `size` bytes at `in` of the window. */
+/* Whether both log copies hold the same `size` bytes at offset `in` of the window. */
 static bool topics_agree(const struct wal_scan *scan, uint64_t in, uint64_t size)
 {
     return scan->copies ||
@@ -36,8 +36,8 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
     look->more = more;
 }
 
-/* What looks like a record at `in` of a topic's window, and nothing leads to. False if the other
- * copy's bytes may say more: the record goes on in sectors that are not the same in both. */
+/* Parses a possible stray record at offset `in` of one copy's window. Returns false if the other
+ * copy may give a different result, because the record extends into sectors that differ. */
 __attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wal *wal,
                                                             uint32_t topic, uint64_t in,
                                                             struct wal_look *look)
@@ -58,8 +58,8 @@ __attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wa
     return err == OCTO_ERR_OK || (err == OCTO_ERR_CHECKSUM && topics_agree(scan, in, needed));
 }
 
-/* The first multiple of 8 from `in` on where the bytes begin as a record does; `end`, a multiple of
- * 64, if there is none before it. */
+/* Returns the first multiple of 8, from `in` on, that holds the record magic. Returns `end`, a
+ * multiple of 64, if there is none before it. */
 static uint64_t magic_find(const uint8_t *bytes, uint64_t in, uint64_t end)
 {
     for (; in % 64 != 0; in += 8) {
@@ -76,10 +76,10 @@ static uint64_t magic_find(const uint8_t *bytes, uint64_t in, uint64_t end)
     return end;
 }
 
-/* Looks for records that begin behind scan->at in its sector, where nothing leads to them: the
- * sectors of their batch before this one were lost with the power. They do not count, and must not
- * be written over: what is written may be lost in its turn, all of it or its end, and then a record
- * before them, of another batch, would lead to them. */
+/* Looks for stray records that begin after scan->at in its sector. They remain when a power loss
+ * destroyed the earlier sectors of their batch. They do not count, but must not be overwritten: the
+ * new write may also be lost, wholly or at its end, and then a record of another batch would lead
+ * to them. */
 static void stray_look(const struct octo_wal *wal, uint32_t topic, struct wal_look *look)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -91,7 +91,7 @@ static void stray_look(const struct octo_wal *wal, uint32_t topic, struct wal_lo
         (void)(stray_parse(wal, topic, in, look) || stray_parse(wal, topic ^ 1u, in, look));
 }
 
-/* Whether anything begins at scan->at as a record does. */
+/* Whether either copy has the record magic at scan->at. */
 static bool begins(const struct wal_scan *scan)
 {
     const uint64_t in = scan->at - scan->base;
@@ -109,7 +109,7 @@ OCTO_FLAT struct wal_look octo_wal_look(const struct octo_wal *wal, struct octo_
         record_look(wal, record, &look);
 
     if (look.topics == 0) {
-        /* What an earlier life of the segment left is the same in both. */
+        /* Leftovers from an earlier use of the segment are the same in both copies. */
         look.damaged =
             !topics_agree(scan, scan->at - scan->base, wal_grain_end(wal, scan->at) - scan->at);
         stray_look(wal, WAL_MAIN, &look);

@@ -1,20 +1,17 @@
-/* Entries that memory has dropped and segments still have, read back for a follower that is behind.
+/* Reads entries that were dropped from memory back from the segments, for a lagging follower.
  *
- * What is read back is committed, so a term and an index say which entry it is: of all records that
- * stand in the segments, given up, replaced or written twice, those of an index in its committed
- * term are the same entry. Memory keeps the terms (runs), a few words for thousands of entries; and
- * each record says the chain of what was before it, which proves that none is missing.
+ * These entries lie between `after` and log.base. They are committed, so a term and an index
+ * identify each one: segments may hold abandoned, replaced and duplicate records, but all those
+ * with an index and its committed term are the same entry. Memory keeps the terms as runs, a few
+ * words for thousands of entries. Each record has its predecessor's chain, which proves that no
+ * entry is missing.
  *
- *     after            log.base            last
- *       │ segments alone  │      memory      │
- *       └──── place ──────>
- *
- * Reading goes from the segment of the first one on, a window at a time, with the buffers and
- * readers of the boot, which is over. An entry that one topic lacks is looked for in the other; if
- * that lacks it too, the past is given up, and a snapshot has to do. */
+ * Reading starts at the first entry's segment and proceeds a window at a time, reusing the boot's
+ * buffers and readers. An entry that one log copy lacks is sought in the other. If both lack it,
+ * the retention ends, and the follower needs a snapshot. */
 #include "kernel/wal/wal_state.h"
 
-#define IDLE_TIMES 4u /* of election_timeout_ns: so long nobody has wanted anything of it */
+#define IDLE_TIMES 4u /* retention ends after this many idle election timeouts */
 #define TURN_PARTS 4u /* A reader makes way for another after this part of an election timeout. */
 
 /* ---- What is kept ---------------------------------------------------------------------------- */
@@ -111,7 +108,7 @@ static bool reading(const struct octo_wal *wal)
     return wal->readers[WAL_MAIN].active || wal->readers[WAL_RECOVERY].active;
 }
 
-/* The live segment of this number, or the first one behind it; NULL: there is none. */
+/* Returns the first live segment with at least this number, or NULL. */
 static const struct wal_segment *segment_from(const struct octo_wal *wal, uint32_t number)
 {
     for (uint32_t i = 0; i < wal->segments.live; i++)
@@ -120,7 +117,7 @@ static const struct wal_segment *segment_from(const struct octo_wal *wal, uint32
     return NULL;
 }
 
-/* Where the first entry that is kept is looked for. */
+/* Returns where the search for the first retained entry starts. */
 static struct wal_place beginning(const struct octo_wal *wal)
 {
     uint32_t i = 0;
@@ -140,13 +137,13 @@ static void window_read(struct octo_wal *wal)
 
     past->window_segment = past->now.segment;
     past->window_base = wal_sector_start(wal, past->now.at);
-    past->window_known = past->known; /* all up to there is durable: it can be seen */
+    past->window_known = past->known; /* these entries are durable, so the read sees them */
     octo_wal_reader_start(&wal->readers[past->topic],
                           wal_topic_file(past->topic, past->window_segment), past->window_base,
                           wal->scan.buffers[past->topic], wal->config.read_bytes);
 }
 
-/* Whether the window would show the entry that comes next, if it stood at its place. */
+/* Whether the window would contain the next entry, if that were at the cursor. */
 static bool window_shows(const struct octo_wal *wal)
 {
     const struct wal_past *past = &wal->past;
@@ -157,12 +154,12 @@ static bool window_shows(const struct octo_wal *wal)
 }
 
 enum found {
-    FOUND_WINDOW_OVER = 0, /* another one is to be read */
-    FOUND_RECORD = 1,      /* of the entry that comes next, at its place */
-    FOUND_NOTHING = 2,     /* in all segments */
+    FOUND_WINDOW_OVER = 0, /* another window must be read */
+    FOUND_RECORD = 1,      /* the next entry's record is at the cursor */
+    FOUND_NOTHING = 2,     /* no segment has it */
 };
 
-/* Goes on to the record of the entry that comes next. */
+/* Advances the cursor to the next entry's record. */
 static enum found find(struct octo_wal *wal, struct octo_record *record)
 {
     struct wal_past *past = &wal->past;
@@ -204,7 +201,7 @@ static enum found find(struct octo_wal *wal, struct octo_record *record)
     }
 }
 
-/* The next entry is looked for from there on. */
+/* Restarts the search for the next entry at `place`. */
 static void place_set(struct wal_past *past, struct wal_place place)
 {
     past->now = past->sought = place;
@@ -244,7 +241,7 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
         case FOUND_WINDOW_OVER:
             window_read(wal);
             break;
-        case FOUND_NOTHING: /* the other topic may have it, at the same place */
+        case FOUND_NOTHING: /* the other log copy may have it, at the same offset */
             past->over = past->lost = past->missed;
             past->missed = true;
             past->topic ^= 1u;
@@ -256,9 +253,9 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
     return false;
 }
 
-/* Returns when another reader may take over. A turn counts from its first entry, so that every
- * reader advances however slow the disk is. The first to wait goes first, unless it asks no more.
- */
+/* Returns when another reader may take over. A time slice counts from its first entry, so that
+ * every reader advances however slow the disk is. The first waiter goes first, unless it stops
+ * asking. */
 static octo_time_ns turn_end(const struct octo_wal *wal, bool first)
 {
     const struct wal_past *past = &wal->past;
@@ -270,7 +267,7 @@ static octo_time_ns turn_end(const struct octo_wal *wal, bool first)
                         past->served_at + (first ? 1 : 2) * timeout / TURN_PARTS);
 }
 
-/* A reader goes on where it was, and does not search all segments again in each turn. */
+/* A reader resumes where it stopped, and does not search all segments again in each time slice. */
 static void turn_pass(struct wal_past *past, octo_node_id reader)
 {
     const struct wal_place parked = past->parked[octo_slot(reader) - 1];
@@ -318,7 +315,7 @@ bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index in
     return true;
 }
 
-/* Whether it has to make way: nobody wants anything of it, or space for the log runs out. */
+/* Whether the retention must end, because it is unused or log space is running out. */
 static bool ends(const struct octo_wal *wal, octo_time_ns now)
 {
     return wal->past.over || wal->segments.no_space ||
@@ -345,7 +342,7 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
         octo_step_deadline(step, next_reader_at);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
         octo_wal_reader_drive(step, &wal->readers[topic]);
-    if (!past->over || reading(wal)) /* no segment goes while it is read */
+    if (!past->over || reading(wal)) /* no segment is reclaimed during a read */
         return false;
     past->kept = false;
     return true;

@@ -1,14 +1,14 @@
-/* Reads that come back short, or not at all.
+/* Handles short and failed reads.
  *
- * Fewer bytes than asked for do not prove that the file ends there (a read may be short anywhere):
- * only a read of nothing does. Taking a short read for the end would cut acknowledged records off.
+ * A short read can happen anywhere, so only an empty read proves the end of the file. Mistaking a
+ * short read for the end would drop acknowledged records.
  *
- * After a failure less is asked for, down to one sector: what stands before and behind one that
- * cannot be read is sound. That one is given up when it has failed often, and the disk answers
- * elsewhere: as zeros, which its owner takes for damage. */
+ * After a failure the reader requests less, down to one sector, because the data around an
+ * unreadable sector is intact. If that sector fails repeatedly while the disk responds elsewhere,
+ * it is returned as zeros, which the reader's owner treats as damage. */
 #include "kernel/wal/wal_state.h"
 
-#define INTO_BYTES_MIN 4096u /* less is not worth sparing its copy */
+#define INTO_BYTES_MIN 4096u /* smaller reads are not worth avoiding a copy */
 
 void octo_wal_reader_start(struct wal_reader *reader, struct octo_file file, uint64_t offset,
                            uint8_t *buffer, uint32_t want)
@@ -32,7 +32,7 @@ void octo_wal_reader_list(struct wal_reader *reader, enum octo_file_kind kind, u
     reader->list = true;
 }
 
-/* What is missing of the sector that comes next. */
+/* Returns the bytes still missing from the next sector. */
 static uint32_t sector_rest(const struct octo_step *step, const struct wal_reader *reader)
 {
     const uint32_t sector = step->config->sector_bytes;
@@ -79,7 +79,7 @@ void octo_wal_reader_drive(struct octo_step *step, struct wal_reader *reader)
     reader->op = octo_step_disk(step, &op);
 }
 
-/* The next sector is as good as damaged. */
+/* Treats the next sector as damaged. */
 static void sector_give_up(struct octo_step *step, struct wal_reader *reader)
 {
     const uint32_t length = sector_rest(step, reader);
@@ -96,7 +96,7 @@ static void sector_give_up(struct octo_step *step, struct wal_reader *reader)
     reader->active = reader->have < reader->want;
 }
 
-/* Whether the sector that comes next could not be read when this window was read before. */
+/* Whether the next sector was unreadable in the previous read of this window. */
 static bool given_before(const struct octo_step *step, const struct wal_reader *reader)
 {
     return reader->unread != NULL && (reader->unread[reader->have / step->config->sector_bytes] &
@@ -126,7 +126,7 @@ void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reade
 
     octo_assert(reader->active);
     reader->op = 0;
-    if (reader->probing) { /* if there is no answer, the sector has another try, and so on */
+    if (reader->probing) { /* if the probe fails, the sector is retried, and so on */
         reader->probing = false;
         if (octo_probe_condemns(&reader->probes, event))
             sector_give_up(step, reader);

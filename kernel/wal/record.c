@@ -1,4 +1,4 @@
-/* One record, to and from bytes: docs/formats.md, "Record". */
+/* Encodes and decodes one record: docs/formats.md, "Record". */
 #include "kernel/wal/record.h"
 
 enum {
@@ -37,8 +37,8 @@ uint32_t octo_record_encode(uint8_t *at, const struct octo_record *record, uint6
 
     octo_assert(record->type >= OCTO_RECORD_ENTRY && record->type <= OCTO_RECORD_CUT);
     octo_assert(record->type == OCTO_RECORD_ENTRY || size == 0);
-    octo_put_u64(at + bytes - 8, 0); /* what is not written over is the padding */
-    /* In whole words: the checksum reads them at once, and would wait for stores of their parts. */
+    octo_put_u64(at + bytes - 8, 0); /* zeroes the padding; the rest is overwritten */
+    /* Store whole words: the checksum loads them right away, and would stall on partial stores. */
     octo_put_u64(at + AT_MAGIC,
                  OCTO_RECORD_MAGIC | (uint64_t)OCTO_RECORD_VERSION << 8 * AT_VERSION |
                      (uint64_t)record->type << 8 * AT_TYPE | (uint64_t)record->kind << 8 * AT_KIND);

@@ -1,9 +1,8 @@
-/* One record of a log topic, to and from bytes. The byte table is in docs/formats.md.
+/* Encodes and decodes one log record. The byte table is in docs/formats.md.
  *
- * Private to kernel/wal/. `seed` is always octo_format_seed of the record's place: the same
- * bytes do not verify at another offset, in another segment, in another node's file or in another
- * cluster's.
- */
+ * Private to kernel/wal/. `seed` is always octo_format_seed of the record's location, so the same
+ * bytes do not verify at another offset, in another segment, or in the files of another node or
+ * cluster. */
 #ifndef OCTO_KERNEL_WAL_RECORD_H
 #define OCTO_KERNEL_WAL_RECORD_H
 
@@ -12,13 +11,12 @@
 
 struct octo_record {
     uint8_t type;           /* OCTO_RECORD_ENTRY, _MARKER, _BASE or _CUT */
-    octo_sequence sequence; /* an entry's or base's own; the last one that a marker covers or a cut
-                               leaves */
+    octo_sequence sequence; /* entry, base: its own; marker: last one covered; cut: last one kept */
     octo_index index;
     octo_term term;
-    uint64_t chain;           /* entry: of its predecessor; else: at its index */
-    octo_client_id client;    /* marker: the floor's term */
-    uint64_t client_sequence; /* marker: the floor's index */
+    uint64_t chain;           /* entry: its predecessor's chain; others: the chain at `index` */
+    octo_client_id client;    /* in a marker: the high-water mark's term */
+    uint64_t client_sequence; /* in a marker: the high-water mark's index */
     /* Entries only. */
     enum octo_entry_kind kind;
     const uint8_t *command;
@@ -26,8 +24,8 @@ struct octo_record {
     octo_time_ns time; /* log time, if the kind carries one */
 };
 
-/* octo_record_bytes is the length on disk of a record with a payload (octo_entry_payload) of so
- * many bytes. */
+/* octo_record_bytes returns the length on disk of a record with this payload size
+ * (octo_entry_payload). */
 static inline uint64_t octo_record_bytes(uint32_t payload)
 {
     return octo_align_up((uint64_t)OCTO_RECORD_HEADER_BYTES + payload, 8);
@@ -42,7 +40,7 @@ static inline uint64_t octo_record_length(const struct octo_record *record)
  * Returns that number. */
 uint32_t octo_record_encode(uint8_t *at, const struct octo_record *record, uint64_t seed);
 
-/* octo_record_stamp renews the checksum of an encoded record that moves to another offset. */
+/* octo_record_stamp recomputes the checksum of an encoded record that moves to another offset. */
 void octo_record_stamp(uint8_t *at, uint64_t seed);
 
 /* octo_record_view reads the fields of a record that octo_record_encode wrote, unverified; its

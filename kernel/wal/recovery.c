@@ -1,20 +1,20 @@
-/* Recovery: from the records of two topics to the log in memory (docs/formats.md, "What the records
- * mean"; docs/guarantees.md has the argument).
+/* Recovery builds the log in memory from the records of both log copies (docs/formats.md, "What the
+ * records mean"; docs/guarantees.md has the argument).
  *
- * The log begins after the snapshot that counts. Records come in the order of their places, each
- * from whichever topic has it intact. Whether one belongs to the log is decided by its chain: that
- * stands for the whole prefix, so a record that connects is right whatever is missing or
- * superfluous before it; a sequence only says which of two records is the later one.
+ * The log begins after the current snapshot. Records arrive in disk order, each from whichever copy
+ * has it intact. A record's chain decides whether it belongs to the log. The chain hashes the whole
+ * prefix, so a record that connects is right, whatever is missing or superfluous before it. A
+ * sequence only says which of two records is later.
  *
- * Let m be the sequence of the marker that counts and p its position. Every record up to m was once
- * durable in both topics. So if the log does not reach p, and nothing later has cut it short,
- * entries that were acknowledged are lost: the log ends before the first of them, and p becomes the
- * floor.
+ * Let m be the sequence of the newest valid marker and p its position. Every record up to m was
+ * once durable in both copies. So if the log does not reach p, and no later record truncated it,
+ * acknowledged entries are lost. The log then ends before the first of them, and p becomes the
+ * high-water mark (`floor`).
  *
- * The tail, what is live above m, may be readable and yet never durable: bytes of a killed process,
- * or of a failed sync. It is written again, with its old sequences, and then marked; only then is
- * the log READY. A crash on the way leaves the old copies, the new ones, or a mixture, which give
- * the same log, or one with a shorter tail. */
+ * The tail, the live records above m, may be readable without being durable, after a killed process
+ * or a failed sync. It is rewritten with its old sequences and then covered by a marker; only then
+ * is the log READY. A crash meanwhile leaves the old records, the new ones or a mixture, which give
+ * the same log or one with a shorter tail. */
 #include "kernel/wal/scan.h"
 
 void octo_wal_recovery_start(struct octo_wal *wal)
@@ -43,7 +43,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
-/* Records that were given up when a cut was written, and have come up again. */
+/* Whether a later truncation record has voided this record, which has reappeared since. */
 static bool is_void(const struct wal_scan *scan, octo_sequence sequence, uint64_t place)
 {
     for (uint32_t i = 0; i < scan->cut_count; i++) {
@@ -60,9 +60,9 @@ static void log_empty(struct octo_wal *wal, octo_sequence sequence)
     wal->scan.base_sequence = sequence;
 }
 
-/* A snapshot that a leader sent may have replaced a log without that log's saying so: the crash
- * came in between. That log is followed beside the one that counts, from the snapshot's index on,
- * where its chain is another than the snapshot's. */
+/* A leader's snapshot may have replaced a log, and a crash may have come before the base record was
+ * written. The scan tracks that other log beside the real one, from the snapshot's index on, where
+ * its chain differs from the snapshot's. */
 static void other_found(struct wal_scan *scan, const struct octo_record *record)
 {
     struct octo_entry entry = octo_record_entry(record);
@@ -89,7 +89,7 @@ static void other_found(struct wal_scan *scan, const struct octo_record *record)
     scan->other[*last % WAL_OTHER_MAX] = entry.chain;
 }
 
-/* Whether the newest marker spoke of that other log: its chain stands for the whole of it. */
+/* Whether the newest marker refers to that other log. Its chain identifies the whole log. */
 static bool other_was_marked(const struct wal_scan *scan)
 {
     const struct octo_position *at = &scan->marker.at;
@@ -149,7 +149,7 @@ static void entry_found(struct octo_wal *wal, const struct octo_record *record)
     const struct octo_entry entry = octo_record_entry(record);
     octo_log_truncate(log, record->index);
     if (octo_log_append(log, &entry, record->sequence) != OCTO_ERR_OK) {
-        octo_wal_fail(wal, OCTO_ERR_FULL); /* written under a configuration with a larger log */
+        octo_wal_fail(wal, OCTO_ERR_FULL); /* written with a larger configured log */
         return;
     }
     scan->accepted = record->sequence;
@@ -162,7 +162,8 @@ static void floor_raise(struct octo_position *floor, const struct octo_position 
         *floor = *to;
 }
 
-/* A tail is kept since its marker may be lost. Behind a loss it cannot be: so it is owed. */
+/* A tail is kept because its marker may have been lost. After a gap it cannot be kept, so it raises
+ * the high-water mark instead. */
 static void marked_owed(const struct wal_scan *scan, struct octo_position *floor)
 {
     floor_raise(floor, &scan->marker.at);
@@ -170,7 +171,8 @@ static void marked_owed(const struct wal_scan *scan, struct octo_position *floor
         floor_raise(floor, &scan->unreached.at);
 }
 
-/* The log cannot go on from its base, so the node owes all that it has read up to here. */
+/* The log cannot continue from its base, so the high-water mark must cover all entries read so
+ * far. */
 static void log_owed(const struct octo_wal *wal, struct octo_position *floor)
 {
     const struct octo_position end = octo_log_position(&wal->log, wal->log.last);
@@ -179,9 +181,10 @@ static void log_owed(const struct octo_wal *wal, struct octo_position *floor)
     marked_owed(&wal->scan, floor);
 }
 
-/* One above the log's base says that the log went on from a snapshot which is not there any more;
- * one at the snapshot that counts, that it goes on from there after all. A boot that has lost a
- * snapshot writes a lower base, and a crash may keep that without the marker that has the floor. */
+/* A base record above the log's base means that the log continued from a snapshot that is now
+ * missing. One at the current snapshot means that it continues from there after all. A boot that
+ * has lost a snapshot writes a lower base, and a crash may keep that record but lose the marker
+ * with the high-water mark. */
 static void base_found(struct octo_wal *wal, const struct octo_record *record)
 {
     const struct octo_position base = {
@@ -212,7 +215,8 @@ static void marker_found(struct octo_wal *wal, const struct octo_record *record,
 
     if (scan->marked && record->sequence < scan->marker.sequence)
         return;
-    /* A marker has no room for the floor's chain; the one that stood there once has it. */
+    /* A marker has no field for the high-water mark's chain. An earlier marker at that position has
+     * it. */
     if (same_place(&floor, &scan->marker.at))
         floor.chain = scan->marker.at.chain;
     else if (same_place(&floor, &scan->floor))
@@ -233,8 +237,8 @@ static void cut_found(struct octo_wal *wal, const struct octo_record *record, ui
     if (scan->accepted <= record->sequence &&
         (!scan->marked || scan->marker.sequence <= record->sequence))
         return;
-    /* It says all that an earlier one of no lower sequence does: the copies of a batch that was
-     * written again and again take one place. */
+    /* This record subsumes earlier ones with the same or a higher sequence, so a batch that was
+     * rewritten many times takes only one element of `cuts`. */
     uint32_t kept = 0;
     for (uint32_t i = 0; i < scan->cut_count; i++) {
         if (scan->cuts[i].place > place || scan->cuts[i].sequence < record->sequence)
@@ -286,7 +290,7 @@ static octo_index tail_first(const struct octo_wal *wal)
     return first;
 }
 
-/* Whether what the marker covers is there, or was replaced by what came after it. */
+/* Whether the entries that the marker covers are present, or were replaced by later records. */
 static bool marked_is_there(const struct octo_wal *wal, octo_index tail)
 {
     const struct octo_log *log = &wal->log;
@@ -319,7 +323,7 @@ static void uncovered_drop(struct octo_wal *wal)
     octo_log_truncate(log, last + 1);
 }
 
-/* What was acknowledged and is lost. */
+/* Computes the high-water mark of the entries that were acknowledged and are lost. */
 static void floor_find(struct octo_wal *wal, octo_index tail)
 {
     struct wal_scan *scan = &wal->scan;
@@ -337,10 +341,10 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
         uncovered_drop(wal);
         scan->lost = true;
     }
-    /* Without markers between records and acknowledgement a torn tail may have been acknowledged.
-     * So may what stood in sectors that neither topic gives, if a marker had room behind it. One
-     * such sector may have been the marker of records that are there; if the log does not reach
-     * them, they are given up, and how far they went is not known. */
+    /* With marker_lazy, a torn tail may have been acknowledged. So may records in sectors that are
+     * unreadable in both copies, if there was space for a marker after them. A single such sector
+     * may have held the marker of surviving records. If the log does not reach those, they are
+     * abandoned, and their extent is unknown. */
     const bool given_up = (scan->lost && !scan->unfounded) ||
                           scan->stranded > octo_max_u64(scan->accepted, scan->marker.sequence);
     if ((wal->config.marker_lazy && scan->torn) || scan->dark > (given_up ? 0 : 1))
@@ -353,14 +357,14 @@ static void flush_begin(struct octo_wal *wal, octo_index tail)
     struct wal_scan *scan = &wal->scan;
     struct wal_flush *flush = &wal->flush;
 
-    /* New sequences are above all that was ever seen, that of a void record included: its segment
-     * may come back when the cut that made it void is gone. */
+    /* New sequences exceed every sequence seen, including those of void records: their segment may
+     * reappear after the truncation record that voided them is gone. */
     flush->submitted = scan->seen;
     flush->cut_at = octo_max_u64(scan->accepted, scan->marker.sequence);
     flush->submitted_index = tail - 1;
     flush->stored = wal->log.base.index;
     flush->durable = wal->log.base.index;
-    flush->due = scan->marker; /* true when it was written; counted only when written anew */
+    flush->due = scan->marker; /* true when written, but counts only once rewritten */
     flush->cut_due = true;
     if (scan->unfounded) {
         flush->base_due = true;
@@ -371,8 +375,8 @@ static void flush_begin(struct octo_wal *wal, octo_index tail)
         flush->base_at = wal->log.base;
     } else if (wal->log.last == wal->log.base.index &&
                octo_wal_ahead(&wal->log.base, &scan->marker.at)) {
-        /* Nothing in the log says how far the snapshot goes: were that lost, the promise would be
-         * forgotten. */
+        /* The log does not record how far the snapshot goes. If the snapshot were lost, the promise
+         * would be forgotten. */
         flush->base_due = true;
         flush->base_at = wal->log.base;
     }

@@ -1,21 +1,21 @@
-/* Repair: a topic gets back what it lacks and the marker that counts covers.
+/* Repair restores the records that one log copy lacks and that the newest marker covers.
  *
- * The sectors are copied from the other copy, whose bytes are equal by construction, from the
- * scan's window in memory. Not the tail: half of a record from here and half from there would make
- * whole what neither topic held, and what had been given up before. Only the damaged topic is
- * written to, and only sectors of which the other copy has every record, so a crash in the middle
- * of it can harm nothing that is not damaged already. */
+ * The sectors are copied from the other copy's window in memory; the bytes are equal by
+ * construction. The tail is not repaired: halves from both copies could complete a record that
+ * neither held, and that an earlier boot had abandoned. Only the damaged copy is written, and only
+ * in sectors for which the other copy has every record, so a crash during repair harms nothing that
+ * was intact. */
 #include "kernel/wal/scan.h"
 
-#define REPAIR_FAILURES_MAX \
-    8u /* of one segment: then its damage stays, and the other copy must do */
+#define REPAIR_FAILURES_MAX 8u /* per segment; after that the other copy must suffice */
 
 bool octo_wal_repair_waits(const struct octo_wal *wal)
 {
     return wal->scan.repair.busy;
 }
 
-/* Sectors of the window that are done with: the last one may go on beyond it. */
+/* Returns how many sectors of the window are fully scanned. The last record may extend beyond
+ * it. */
 static uint32_t sectors_done(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -27,7 +27,7 @@ static uint32_t sectors_done(const struct octo_wal *wal)
     return (uint32_t)octo_min_u64((end - scan->base) / wal->config.sector_bytes, most);
 }
 
-/* Finds the next run of sectors that exactly one topic lacks; false if there is none. */
+/* Finds the next run of sectors that exactly one log copy lacks; false if there is none. */
 static bool repair_find(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
@@ -49,7 +49,7 @@ static bool repair_find(struct octo_wal *wal)
     return false;
 }
 
-/* A topic whose file is gone gets a new one first: CREATE, ALLOCATE. */
+/* A log copy whose file is missing gets a new one first, with CREATE. */
 static struct octo_disk_op repair_op(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -87,8 +87,8 @@ void octo_wal_repair_drive(struct octo_wal *wal, struct octo_step *step)
     repair->op = octo_step_disk(step, &op);
 }
 
-/* At a segment's end what was copied is synced, topic by topic; then the directory, if a file was
- * made. False if there is nothing more to do. */
+/* At a segment's end, each repaired copy is synced, and then the directory if a file was created.
+ * Returns false if there is nothing more to do. */
 static bool repair_close(struct wal_repair *repair)
 {
     repair->count = 0;
@@ -99,7 +99,7 @@ static bool repair_close(struct wal_repair *repair)
     return repair->topics_made != 0;
 }
 
-/* What cannot be repaired is left: the other copy has it, and the next boot tries again. */
+/* A failed repair is skipped: the other copy has the data, and the next boot tries again. */
 void octo_wal_repair_completion(struct octo_wal *wal, struct octo_step *step,
                                 const struct octo_event *event)
 {

@@ -1,29 +1,28 @@
-/* The scan: both topics side by side, window by window, segment by segment.
+/* The scan reads both log copies side by side, window by window, segment by segment.
  *
- * At each place a record is taken from whichever topic has it intact. If one was lacking somewhere,
- * and the marker that counts covers it, all is read once more, and a topic that lacks a record
- * which the marker covers gets it back (repair.c).
+ * At each offset it takes the record from whichever copy has it intact. If one copy lacked a record
+ * that the newest marker covers, a second pass restores all such records (repair.c).
  *
- * Damage is believed only when it is read twice: a read that went astray would have recovery give
- * up a tail that comes up again later, or rewrite what is sound. So the records of a window are
- * taken up to the first place in doubt; then the window is read again, and they are taken from
- * there on. None is taken out of its order: what the log is may depend on that. What is no record
- * and is the same in both topics is taken for what an earlier life of the segment left, and is not
- * read again; and a window in which they differ the same way twice is believed as a whole, however
- * much of it a crash has torn.
+ * Damage is accepted only when it is read twice. Otherwise a misdirected read could make recovery
+ * abandon a tail that reappears later, or rewrite intact data. So a window's records are processed
+ * up to the first doubtful offset; then the window is reread, and processing resumes there. Records
+ * are never processed out of order, because the resulting log may depend on it. Bytes that are not
+ * a record and are equal in both copies count as leftovers from an earlier use of the segment, and
+ * are not reread. A window whose copies differ in the same way twice is accepted as a whole,
+ * however much of it a crash has torn.
  *
- * Both topics may yet be misread alike. Before the last record that shows as a loss; behind it
- * nothing would, but for end.c. */
+ * Both copies may still be misread in the same way. Before the last record this shows as a loss.
+ * After it, only end.c detects it. */
 #include "kernel/wal/scan.h"
 
-#define REREADS_MAX 8u /* of one window: then its damage is believed at first sight */
+#define REREADS_MAX 8u /* per window; after that its damage is accepted without a reread */
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
-/* Whether the window has to be read again before what was seen at scan->at is believed. One topic's
- * damage is harmless while the other has the record: a second look at the window is enough for all
- * of it. What both lack is looked at twice, each place for itself, unless the window was the same
- * both times. */
+/* Whether the window must be reread before the result at scan->at is accepted. Damage in one copy
+ * is harmless while the other has the record, so one reread of the window is enough for all of it.
+ * Each offset that is damaged in both gets its own reread, unless two reads of the window were the
+ * same. */
 static bool in_doubt(struct wal_scan *scan, const struct wal_look *look)
 {
     const bool one_lacks = look->topics != 0 && look->topics != WAL_BOTH;
@@ -43,8 +42,8 @@ static bool in_doubt(struct wal_scan *scan, const struct wal_look *look)
     return first;
 }
 
-/* Notes of the record's sectors which topics lack it, or that they hold something which no marker
- * covers. */
+/* Notes, for each of the record's sectors, which copies lack the record, or that no marker covers
+ * it. */
 static void record_note(struct octo_wal *wal, const struct octo_record *record, uint32_t topics)
 {
     struct wal_scan *scan = &wal->scan;
@@ -59,22 +58,22 @@ static void record_note(struct octo_wal *wal, const struct octo_record *record, 
         scan->lacked = octo_min_u64(scan->lacked, record->sequence);
 }
 
-/* Whether anything but zeros stands in the bytes, 8 at least: whether the first 8 do, or any differ
- * from those 8 before them. The library compares more at a time than a loop here would. */
+/* Whether any of `size` bytes (at least 8) is nonzero: either one of the first 8 is, or a byte
+ * differs from the one 8 before it. memcmp is faster than a loop here would be. */
 static bool any_in(const uint8_t *bytes, uint64_t size)
 {
     return octo_get_u64(bytes) != 0 || memcmp(bytes, bytes + 8, size - 8) != 0;
 }
 
-/* Whether anything but zeros stands in [from, to) of either topic's bytes. */
+/* Whether either copy has a nonzero byte in [from, to). */
 static bool bytes_in(const struct wal_scan *scan, uint64_t from, uint64_t to)
 {
     return any_in(scan->buffers[WAL_MAIN] + from, to - from) ||
            (!scan->copies && any_in(scan->buffers[WAL_RECOVERY] + from, to - from));
 }
 
-/* Whether what lies at scan->at is damage that one topic alone has suffered, in a sector of which
- * it lacks records: in the other one there is nothing but padding. */
+/* Whether the bytes at scan->at are damage to only one copy: that copy lacks records in this
+ * sector, and the other has only padding here. */
 static bool damage_in_one(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -91,7 +90,7 @@ static bool damage_in_one(const struct octo_wal *wal)
     return true;
 }
 
-/* Records stand up to `end` of the segment: the log goes on behind them. */
+/* Notes that records extend to offset `end` of the segment; new writes go after them. */
 static void used_note(struct wal_scan *scan, uint64_t end)
 {
     const bool same = scan->used && scan->used_segment == scan->segment;
@@ -101,7 +100,7 @@ static void used_note(struct wal_scan *scan, uint64_t end)
     scan->used_segment = scan->segment;
 }
 
-/* A record at scan->at, and on to the next one. */
+/* Processes the record at scan->at, and advances past it. */
 static void record_take(struct octo_wal *wal, const struct octo_record *record, uint32_t topics)
 {
     struct wal_scan *scan = &wal->scan;
@@ -120,7 +119,7 @@ static void record_take(struct octo_wal *wal, const struct octo_record *record, 
     used_note(scan, scan->at);
 }
 
-/* On to the next sector, or to where records have not been taken yet. */
+/* Advances to the next sector, or to the first unprocessed offset if that is nearer. */
 static void sector_leave(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
@@ -129,7 +128,7 @@ static void sector_leave(struct octo_wal *wal)
     scan->at = scan->at < scan->taken ? octo_min_u64(next, scan->taken) : next;
 }
 
-/* No record at scan->at. */
+/* Handles an offset that has no record. */
 static void record_missed(struct octo_wal *wal, const struct wal_look *look)
 {
     struct wal_scan *scan = &wal->scan;
@@ -149,7 +148,7 @@ static void record_missed(struct octo_wal *wal, const struct wal_look *look)
     sector_leave(wal);
 }
 
-/* Whether nothing stands from scan->at to the end of its sector. */
+/* Whether the bytes from scan->at to the end of its sector are all zero. */
 static bool sector_empty(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -159,7 +158,7 @@ static bool sector_empty(const struct octo_wal *wal)
     return !bytes_in(scan, in, end);
 }
 
-/* Whether nothing stands in the whole window, as in all that was prepared and not written yet. */
+/* Whether the whole window is zero, as preallocated space is before it is written. */
 static bool window_empty(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -169,9 +168,9 @@ static bool window_empty(const struct octo_wal *wal)
            !bytes_in(scan, 0, scan->filled);
 }
 
-/* Whether neither topic gives the sector of scan->at; then it is behind. Where a marker may have
- * stood there, and in a sector before it what that marker covered, nothing else is left to say that
- * anything was acknowledged: such sectors are counted, as far as they go on from the records. */
+/* Returns true, and skips the sector at scan->at, if it is unreadable in both copies. If such
+ * sectors held a marker and the records that it covered, no other evidence of the acknowledgement
+ * remains. So they are counted, as long as they directly follow the records. */
 static bool sector_dark(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
@@ -188,9 +187,9 @@ static bool sector_dark(struct octo_wal *wal)
     return true;
 }
 
-/* Takes the records in the window, until its end or until one that goes beyond it. False if the
- * window has to be read again. Not inlined: deep within the boot gcc 12 takes much of it for rare.
- */
+/* Processes the window's records, up to its end or to a record that extends beyond it. Returns
+ * false if the window must be reread. Not inlined, because gcc 12 would treat much of it as
+ * cold. */
 __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
@@ -241,7 +240,7 @@ void octo_wal_scan_start(struct octo_wal *wal)
         octo_wal_window_first(wal);
 }
 
-/* The segment has been seen to its end; true if there is none left. */
+/* Moves on from a fully scanned segment. Returns true if it was the last. */
 static bool segment_next(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
@@ -259,7 +258,7 @@ static bool segment_next(struct octo_wal *wal)
     return false;
 }
 
-/* Where the log goes on: after the last record that was found, in its segment if that is whole. */
+/* Decides where writing resumes: after the last record found, in its segment if that is intact. */
 static void scan_end(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_scan *scan = &wal->scan;
@@ -279,7 +278,7 @@ static void scan_end(struct octo_wal *wal, struct octo_step *step)
     octo_wal_recovery_end(wal, step);
 }
 
-/* Every segment has been seen. True if that was the last time. */
+/* Ends a pass over all segments. Returns true if no further pass is needed. */
 static bool pass_end(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_scan *scan = &wal->scan;
@@ -290,7 +289,7 @@ static bool pass_end(struct octo_wal *wal, struct octo_step *step)
     if (octo_wal_end_refuted(wal)) {
         octo_step_probe(step, OCTO_MARK_DAMAGE_REREAD);
         scan->repairing = false;
-    } else if (scan->rescan) { /* once for all the cuts that this pass has found */
+    } else if (scan->rescan) { /* one rescan for all truncation records of this pass */
         octo_step_probe(step, OCTO_MARK_CUT_OBEYED);
     } else if (scan->lacked <= limit && !scan->repairing) {
         scan->repairing = true;
@@ -314,7 +313,8 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
         const bool believed = window_scan(wal);
         if (wal->stage == OCTO_WAL_FAILED)
             return false;
-        if (scan->rescan && scan->repairing) { /* nothing is repaired by what may be void */
+        /* records that may be void must not drive a repair */
+        if (scan->rescan && scan->repairing) {
             octo_step_probe(step, OCTO_MARK_CUT_OBEYED);
             octo_wal_scan_start(wal);
             return false;
@@ -336,6 +336,6 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
         octo_wal_window_next(wal);
         return false;
     }
-    octo_step_directory_give(step, OCTO_DIRECTORY_LOG); /* also when the repair was given up */
+    octo_step_directory_give(step, OCTO_DIRECTORY_LOG); /* even if the repair was abandoned */
     return segment_next(wal) && pass_end(wal, step);
 }

@@ -1,25 +1,24 @@
-/* The files of the topics: prepared ahead of use, recycled, removed.
+/* The segment files of both log copies: prepared ahead of use, recycled, removed.
  *
- *     old file ──RENAME──┐
- *                        ├──> ALLOCATE, SYNC, DIR_SYNC ──> spare ──roll──> live ──reclaim──> old
- *     nothing ──CREATE───┘
+ * A spare is made from an old file (RENAME) or a new one (CREATE), followed by ALLOCATE, SYNC and
+ * DIR_SYNC. Rolling makes a spare live, and reclaiming makes a live segment an old file.
  *
- * A segment is written to only when its space and its name are durable in both topics, so no batch
- * ever waits for either, and none fails for want of space. WAL_SPARES are kept prepared. Entries
- * never take the last one: a marker that makes acknowledged what is already written, and the first
- * batch of a boot, find room on a full disk too.
+ * A segment is written only when its space and its name are durable in both copies, so no batch
+ * ever waits for either, or fails for lack of space. WAL_SPARES segments are kept prepared. Entries
+ * never take the last one, so that even a full disk has space for the marker that acknowledges
+ * written entries, and for the first batch of a boot.
  *
- * What failed while a segment was prepared is not asked again (K8): the names go, durably or not,
- * and the file is made anew.
+ * An operation that failed during preparation is not retried (K8). The names are removed, durably
+ * or not, and the file is recreated.
  *
- * Old files go one after the other, each durably before the next one is touched: a file that comes
- * back after a crash may hold records that a later one declares void. */
+ * Old files are removed in order, each durably before the next one is touched, because a file that
+ * reappears after a crash may hold records that a later file declares void. */
 #include "kernel/wal/wal_state.h"
 
 #define OLD_KEPT             2u  /* old files that wait to be recycled; more are removed */
 #define REMOVE_FIRST         2u  /* the step of remove_steps to begin with */
 #define AGAIN_WITHOUT_FROM   4u  /* the step of again_steps to begin with if nothing was recycled */
-#define NO_SPACE_RETRY_TIMES 10u /* of disk_retry_ns, until space is asked for again */
+#define NO_SPACE_RETRY_TIMES 10u /* pause after a full disk, in units of disk_retry_ns */
 
 struct prepare_step {
     enum octo_disk_kind operation;
@@ -75,7 +74,7 @@ static const struct prepare_step *step_now(const struct wal_prepare *prepare)
 
 /* ---- The list at boot ------------------------------------------------------------------------ */
 
-/* Where number stands in the list, or belongs. */
+/* Returns the position of `number` in the list, or where it would be inserted. */
 static uint32_t listed_place(const struct wal_segments *segments, uint32_t number)
 {
     uint32_t low = 0;
@@ -121,7 +120,7 @@ uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t topic)
 
     for (uint32_t at = 0; at + 4 <= reader->have && wal->stage != OCTO_WAL_FAILED; at += 4) {
         last = octo_get_u32(reader->buffer + at);
-        if (last < reader->offset) /* the first page once more: of what follows there is no word */
+        if (last < reader->offset) /* the first page again: later pages cannot be listed */
             octo_wal_fail(wal, OCTO_ERR_LIST_CUT);
         else
             listed_add(wal, last, topic);
@@ -134,7 +133,7 @@ static void old_add(struct octo_wal *wal, uint32_t number)
 {
     struct wal_segments *segments = &wal->segments;
 
-    /* One that there is no room to remember is found, and removed, at the next boot. */
+    /* A file that does not fit into the list is found, and removed, at the next boot. */
     if (segments->old_count < wal_files_max(&wal->config))
         segments->old[segments->old_count++] = number;
 }
@@ -182,8 +181,8 @@ static bool noop_waits(const struct octo_wal *wal)
     return false;
 }
 
-/* Whether entries wait that are not committed, and lie before the no-op of this term's leader,
- * which has not come yet: it is beyond the leader's window until they are acknowledged. */
+/* Whether uncommitted entries wait to be written, and precede the current leader's no-op, which has
+ * not arrived yet. It stays beyond the leader's send window until they are acknowledged. */
 static bool noop_is_to_come(const struct octo_wal *wal)
 {
     const octo_index written = wal->flush.submitted_index;
@@ -192,8 +191,8 @@ static bool noop_is_to_come(const struct octo_wal *wal)
            octo_log_term(&wal->log, wal->log.last) < wal->votes.term;
 }
 
-/* Where entries end in the segment that is written to. If it is the last one of a full disk, a
- * marker or a boot has begun it, and all but a quarter is for their like. */
+/* Returns the offset up to which entries may use the current segment. The last segment of a full
+ * disk was opened by a marker or a boot, and three quarters of it are reserved for those. */
 static uint32_t entries_end(const struct wal_segments *segments)
 {
     const uint32_t bytes = segments->items[segments->live - 1].bytes;
@@ -201,8 +200,8 @@ static uint32_t entries_end(const struct wal_segments *segments)
     return segments->no_space && spares(segments) == 0 ? bytes / 4 : bytes;
 }
 
-/* Reads wait for the no-op of a new leader, so it goes beyond that end with the entries before it.
- * fill.c limits how far: a leader with more room has ever more of them. */
+/* Reads wait for a new leader's no-op, so it and the entries before it may pass that offset. fill.c
+ * limits how far, because a leader with more space can keep adding entries. */
 bool octo_wal_segments_kept(const struct octo_wal *wal)
 {
     if (wal->flush.append_offset > entries_end(&wal->segments) && !noop_waits(wal))
@@ -290,19 +289,19 @@ static void prepare_begin(struct wal_segments *segments, enum wal_prepare_mode m
     prepare->bytes = bytes;
 }
 
-/* A file to be recycled may still stand under its old name: then it goes from there. */
+/* A file being recycled may still have its old name, and is then removed under that name. */
 static void prepare_again(struct wal_prepare *prepare)
 {
     prepare->mode = WAL_PREPARE_AGAIN;
     prepare->step = prepare->from != 0 ? 0 : AGAIN_WITHOUT_FROM;
 }
 
-/* Beyond segments_max there is still the one that entries leave alone: without room for a marker no
- * boot would come to its end, and nothing be given up for a snapshot. Entries get one as well while
- * others that they replace hold segments back, and for the no-op of a new leader: nothing is known
- * to be committed before that one is, so nothing could be applied, and given up for a snapshot.
- * For one that is still to come they get up to segments_max more: that is room for all that memory
- * holds, beside as much that was replaced. */
+/* One reserve segment is allowed beyond segments_max: without space for a marker, no boot could
+ * finish and no snapshot could free a segment. Entries get another one while the entries that they
+ * replace hold segments back. So does a new leader's no-op: until it commits, nothing is known to
+ * be committed, so nothing can be applied or compacted. For a no-op that has not arrived yet,
+ * entries get up to segments_max more, which is enough for the whole log in memory plus as many
+ * replaced entries. */
 static uint32_t spares_wanted(const struct octo_wal *wal)
 {
     const struct wal_segments *segments = &wal->segments;
@@ -332,7 +331,7 @@ static void prepare_choose(struct octo_wal *wal, struct octo_step *step)
 
     if (spares(segments) >= WAL_SPARES && segments->need_bytes == 0 &&
         segments->old_count <= OLD_KEPT)
-        return; /* as after nearly every step */
+        return; /* the common case */
     if (spares(segments) > 0 && segments->items[segments->live].bytes < segments->need_bytes) {
         prepare_begin(segments, WAL_PREPARE_EXTEND, segments->items[segments->live].number,
                       spare_bytes(wal));
@@ -414,8 +413,8 @@ static void prepare_done(struct octo_wal *wal, struct octo_step *step)
                     mode == WAL_PREPARE_RECYCLE, 0);
 }
 
-/* A spare that could not be made longer is a spare no more. Its number goes with it: numbers rise
- * in the order of use. */
+/* A spare that could not be extended is discarded. Its number is not reused, because numbers must
+ * ascend in order of use. */
 static void extend_give_up(struct octo_wal *wal)
 {
     struct wal_segments *segments = &wal->segments;
@@ -428,10 +427,10 @@ static void extend_give_up(struct octo_wal *wal)
     segments->prepare.mode = WAL_PREPARE_NONE;
 }
 
-/* A disk may stay full for good, and segments that a snapshot has made superfluous be all that can
- * be had: so none of them waits for a new file. What there is of that serves a later attempt; where
- * there is `nothing` yet, its number does. An old file that was to be recycled is on its way out,
- * and its successor is made anew, unless there is another one. */
+/* A disk may stay full, and segments freed by a snapshot may be the only space available. So
+ * recycling them must not wait for a new file. A partly created file is kept for a later attempt;
+ * if `nothing` was created yet, its number is reused. An old file whose recycling failed is removed
+ * and replaced by a new one, unless another old file is available. */
 static void no_space_give_up(struct octo_wal *wal, bool nothing)
 {
     struct wal_segments *segments = &wal->segments;

@@ -2,44 +2,43 @@
  *
  * A generation is saved when it is durable in both copies of its pair. After any crash, recovery
  * must find the newest saved value or a newer one that was in memory, and never a pair with both
- * copies damaged. A crash may destroy what is being written and nothing else. So:
+ * copies damaged. A crash may destroy the sector being written and nothing else. So:
  *
- *   V1  Each pair has at all times a copy that is *good*: known to be durable and valid.
+ * V1: Each pair has at all times a copy that is *good*, that is, known to be durable and valid.
  *
  * A copy stops being good when a WRITE to it is submitted, and is good again when the SYNC after
  * that WRITE has succeeded. V1 holds if a copy is written only while its other copy is good:
+ * - FIRST writes the new generation to copy 0, and needs copy 1 good.
+ * - SECOND then writes it to copy 1, and needs copy 0 good, which FIRST has just ensured.
+ * - REPAIR precedes FIRST if copy 1 is not good (then copy 0 is, by V1). It makes copy 1 equal to
+ *   copy 0, so that it can stand in while copy 0 is overwritten.
  *
- *   FIRST   the new generation goes to copy 0; needs copy 1 good.
- *   SECOND  then to copy 1; needs copy 0 good, which FIRST has just made it.
- *   REPAIR  before FIRST, if copy 1 is not good (then copy 0 is, by V1): copy 1 is made equal to
- *           copy 0, so that it may stand in while copy 0 is overwritten.
+ * Failures. A failed WRITE or SYNC leaves its copy suspect, whatever a read may return (K8). The
+ * newest value in memory is then retried in the same pair, as that pair's next generation. So every
+ * sync follows a new write, and no generation ever has two values.
  *
- * Failures. A WRITE or SYNC that failed leaves its copy suspect, whatever a read may return (K8).
- * The newest value in memory is then tried again in the same pair, as the next generation that
- * belongs there: what is synced has been written since, and no generation ever names two values.
+ * V2: The pair of the newest saved generation, or of the newest that a boot has read, is not
+ * written until a newer one is saved in the other pair.
  *
- *   V2  The pair of the newest saved generation, or of the newest that a boot has read, is left
- *       alone until a newer one is saved in the other pair.
+ * So no number of failures or crashes destroys a saved value, and if either copy of it is silently
+ * corrupted, the other remains. (A permanently unwritable sector keeps the node from voting. If it
+ * overwrote its last vote instead, one corruption could lose that vote.)
  *
- * So neither failures nor crashes, however many, take what was saved; and where one copy of it
- * lies, whichever that may be, the other one stays. (A sector that can never be written again keeps
- * the node from voting: if it wrote over its last vote instead, one lie would be enough to lose
- * that.)
+ * Booting. The slots alone must show which copies were good, although a killed process may have
+ * left a copy that is valid in the page cache and damaged on disk. Copy 1 is only written while
+ * copy 0 is good with the same generation, so:
+ * - equal generations: copy 0 is good, copy 1 perhaps not;
+ * - copy 0 newer: FIRST was interrupted, and copy 1 is good;
+ * - one copy damaged: the other is good.
+ * For the same reason, the value that was read counts as saved only after it has been rewritten as
+ * a new generation. Every boot does that before its first promise.
  *
- * Booting. What was good must be told from the slots alone, although a killed process may have left
- * a copy that reads well from the page cache and is damaged below it. Copy 1 is only ever written
- * while copy 0 is good with that same generation, so: equal generations: copy 0 is good, copy 1
- * perhaps not; copy 0 newer: FIRST was interrupted, copy 1 is good; one copy damaged: the other is
- * good. For the same reason the value that was read counts as saved only after it has been written
- * once more, as a new generation: every boot does that before its first promise.
- *
- * Let the newest, n, be in copy 0 only, so that it was never saved or its copy 1 lies, and let o be
- * the newest of the other pair.
- *
- *   o has the value of n   An earlier boot read o and was writing it anew. There may be one copy of
- *                          o only: so it is o that is left alone, and n that is written over.
- *   o has another value    The node was READY when it began n, so o was saved. If copy 0 of o is
- *                          newer than copy 1, then copy 1 lies: REPAIR comes before FIRST. */
+ * Suppose that the newest generation, n, is only in copy 0, so that it was never saved or its copy
+ * 1 is corrupted. Let o be the newest generation of the other pair.
+ * - If o has the value of n, an earlier boot read o and was rewriting it. There may be only one
+ *   copy of o, so o is preserved and n is overwritten.
+ * - If o has another value, the node was READY when it began n, so o was saved. If copy 0 of o is
+ *   newer than copy 1, then copy 1 is corrupted, and REPAIR precedes FIRST. */
 #include "kernel/wal/wal_state.h"
 
 enum {
@@ -161,7 +160,7 @@ void octo_wal_votes_format(struct octo_wal *wal)
     }
 }
 
-/* The other pair gets the same value, as the generation before: each pair has to have one. */
+/* The other pair gets the same value as the previous generation, because each pair needs one. */
 void octo_wal_votes_respace(struct octo_wal *wal)
 {
     struct wal_votes *votes = &wal->votes;
@@ -179,7 +178,7 @@ void octo_wal_votes_respace(struct octo_wal *wal)
     }
 }
 
-/* What was read. */
+/* The slots as read from the file. */
 struct slots {
     bool valid[OCTO_VOTE_SLOTS];
     struct wal_ballot found[OCTO_VOTE_SLOTS];
@@ -197,8 +196,8 @@ static struct slots slots_read(const struct octo_wal *wal, uint32_t size)
     return slots;
 }
 
-/* A directory that was formatted for smaller sectors has the slots closer together, until a boot
- * has given each a sector of its own. The first slot fits either way, the second pair does not. */
+/* A directory formatted for smaller sectors has its slots closer together, until a boot gives each
+ * its own sector. The first slot is valid with either spacing; the second pair is not. */
 static struct slots slots_find(struct octo_wal *wal, uint32_t size)
 {
     wal->votes.spacing = wal->config.sector_bytes;
@@ -242,8 +241,8 @@ static void pair_judge(struct wal_votes *votes, struct octo_step *step, uint32_t
     if (!valid[0] && !valid[1])
         return;
 
-    /* Where they differ copy 1 is good. (Were it the newer one, which no crash can make, it would
-     * be the one to keep all the same.) */
+    /* If the copies differ, copy 1 is good. (No crash can make it the newer one, but even then it
+     * would be the one to keep.) */
     const bool whole = pair_whole(slots, pair);
     good[0] = whole || !valid[1];
     good[1] = !good[0];
@@ -252,7 +251,7 @@ static void pair_judge(struct wal_votes *votes, struct octo_step *step, uint32_t
         octo_step_probe(step, OCTO_MARK_VOTE_COPY_TORN);
 }
 
-/* Takes the newest, and decides which pair is written next. */
+/* Adopts the newest generation, and decides which pair is written next. */
 static void newest_take(struct wal_votes *votes, const struct slots *slots, uint32_t slot)
 {
     const struct wal_ballot *newest = &slots->found[slot];
@@ -265,7 +264,7 @@ static void newest_take(struct wal_votes *votes, const struct slots *slots, uint
     votes->next_generation = newest->generation + 1;
     if (slot % 2 == 1 || pair_whole(slots, slot / 2) || before == OCTO_VOTE_SLOTS)
         return;
-    /* In copy 0 only: the two exceptions. */
+    /* The newest is only in copy 0: the two cases at the top of this file. */
     if (slots->found[before].term == newest->term && slots->found[before].vote == newest->vote) {
         votes->next_generation++;
     } else if (before % 2 == 0) {
@@ -321,7 +320,7 @@ static void begin(struct wal_votes *votes)
         .term = votes->term,
         .vote = votes->vote,
     };
-    votes->next_generation += 2; /* should it fail: in the same pair again */
+    votes->next_generation += 2; /* a retry after a failure uses the same pair */
     const uint32_t pair = pair_of(votes->writing.generation);
     votes->stage = votes->good[2 * pair + 1] ? WAL_VOTE_FIRST : WAL_VOTE_REPAIR;
     votes->syncing = false;

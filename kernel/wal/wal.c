@@ -1,4 +1,4 @@
-/* The durable log's calls: wal.h says what they promise, wal_state.h which file keeps what. */
+/* The durable log's entry points. wal.h has their contracts, and wal_state.h lists the files. */
 #include "kernel/wal/scan.h"
 
 /* ---- Memory -------------------------------------------------------------------------------- */
@@ -13,14 +13,14 @@ static size_t lacking_bytes(const struct octo_config *config)
     return config->read_bytes / config->sector_bytes;
 }
 
-/* A boot reads into two of them, however many batches there may be (end.c). */
+/* A boot reads into two batch buffers, even if batches_max is smaller (end.c). */
 static uint32_t batch_buffers(const struct octo_config *config)
 {
     return (uint32_t)octo_max_u64(config->batches_max, WAL_TOPICS);
 }
 
-/* With room to begin on a sector of the node's block: a host whose block begins on one can write
- * them past the page cache. */
+/* Includes padding to align the buffers to a sector within the node's block. A host whose block is
+ * sector-aligned can then write them with direct I/O. */
 static size_t batches_bytes(const struct octo_config *config)
 {
     return (size_t)batch_buffers(config) * config->flush_bytes_max + config->sector_bytes;
@@ -97,7 +97,7 @@ void octo_wal_fail(struct octo_wal *wal, enum octo_err reason)
     wal->reason = reason;
 }
 
-/* Gives the completion to whoever waits for it; false if nobody does. */
+/* Passes the completion to the part that submitted the operation; false if there is none. */
 static bool completion_route(struct octo_wal *wal, struct octo_step *step,
                              const struct octo_event *event)
 {
@@ -133,9 +133,10 @@ static void compact_trace(const struct octo_wal *wal, struct octo_step *step, ui
     octo_step_trace(step, OCTO_TRACE_COMPACT, wal->log.base.index, wal->log.base.term, segments, 0);
 }
 
-/* Drops the entries up to `keep`; false if there are none to drop. What is not durable yet is still
- * to be written from memory, and goes when it is: a log that filled up while its disk stood still
- * takes no entries, so no snapshot may ever come to say it again. */
+/* Drops the entries up to `keep`; returns false if there are none. Entries that are not durable yet
+ * must still be written from memory, and are dropped as soon as they are durable. That cannot wait
+ * for the next snapshot: a log that filled up during a disk stall takes no entries, so none may
+ * come. */
 static bool log_drop(struct octo_wal *wal)
 {
     const octo_index index = octo_min_u64(wal->keep, wal->flush.durable);
@@ -154,7 +155,7 @@ bool octo_wal_completion(struct octo_wal *wal, struct octo_step *step,
     if (wal->stage == OCTO_WAL_FAILED || !completion_route(wal, step, event))
         return false;
     if (step->halfway && wal->stage == OCTO_WAL_READY)
-        return true; /* nothing has changed but what is known of a batch */
+        return true; /* only the state of a batch has changed */
     if (wal->stage == OCTO_WAL_OPENING || wal->stage == OCTO_WAL_RECOVERING)
         octo_wal_boot_advance(wal, step);
     if (wal->stage == OCTO_WAL_READY && log_drop(wal))
@@ -176,7 +177,7 @@ void octo_wal_flush(struct octo_wal *wal, struct octo_step *step)
         octo_wal_repair_drive(wal, step);
     }
     octo_wal_votes_drive(wal, step);
-    if (wal->boot.stage >= WAL_BOOT_TAIL) { /* before that the log in memory is half of itself */
+    if (wal->boot.stage >= WAL_BOOT_TAIL) { /* before that the log in memory is incomplete */
         octo_wal_flush_drive(wal, step);
         octo_wal_segments_drive(wal, step);
     }
@@ -207,7 +208,7 @@ enum octo_err octo_wal_append(struct octo_wal *wal, const struct octo_entry *ent
     struct octo_log *log = &wal->log;
 
     octo_assert(wal->stage == OCTO_WAL_READY);
-    octo_wal_fetched_drop(wal); /* a leader's word comes first */
+    octo_wal_fetched_drop(wal); /* the leader's entries take precedence */
     octo_assert(entry->index > log->base.index);
     octo_assert(entry->index <= log->last + 1);
     if (entry->size > wal->config.command_bytes_max)
@@ -215,14 +216,14 @@ enum octo_err octo_wal_append(struct octo_wal *wal, const struct octo_entry *ent
     return entry->index > log->last ? octo_log_append(log, entry, 0) : replace(wal, entry);
 }
 
-/* Left alone by commands that free nothing, where no more segments can be had: what is deleted
- * makes the next snapshot smaller, and that lets segments go. */
+/* When no more segments are available, this space is reserved for commands that free space.
+ * Deletions make the next snapshot smaller, and that snapshot releases segments. */
 static uint64_t reserve_bytes(const struct octo_wal *wal, bool frees)
 {
     return frees ? 0 : wal->config.segment_bytes / 4;
 }
 
-/* octo_wal_space, where no more segments can be had. */
+/* octo_wal_space for the case that no more segments are available. */
 __attribute__((noinline)) static bool space_left(const struct octo_wal *wal, uint32_t size,
                                                  bool frees)
 {
@@ -241,8 +242,9 @@ bool octo_wal_space(const struct octo_wal *wal, uint32_t size, bool frees)
            space_left(wal, size, frees);
 }
 
-/* Segments are needed from the one on that holds the first live entry above the snapshot; and what
- * the newest marker speaks of must be there after a crash, or be seen to be replaced. */
+/* Returns the last sequence that the snapshot makes unnecessary. Segments are needed from the first
+ * live entry above the snapshot on. Also, after a crash, the entries that the newest marker covers
+ * must be either present or visibly replaced. */
 static octo_sequence covered_by(const struct octo_wal *wal, octo_index snapshot)
 {
     const struct octo_log *log = &wal->log;
@@ -278,8 +280,8 @@ const struct octo_log *octo_wal_log(const struct octo_wal *wal)
     return &wal->log;
 }
 
-/* While the log does not say that it goes on from the snapshot which replaced it, all rests on that
- * snapshot alone: were it lost, nothing would tell. */
+/* Until the base record is durable, only the installed snapshot holds these entries, and its loss
+ * would go undetected. */
 octo_index octo_wal_durable(const struct octo_wal *wal)
 {
     return wal->flush.base_awaited != 0 ? 0 : wal->flush.durable;

@@ -1,28 +1,27 @@
-/* The durable log's state, and what its files know of each other. Private to kernel/wal/.
- * Those of the scan have theirs in scan.h.
+/* The durable log's state, and the declarations that its files share. Private to kernel/wal/. The
+ * scan's declarations are in scan.h.
  *
- *     wal.c       the calls of wal.h: append, vote, completion, check
- *     boot.c      identity, formatting, the order of recovery up to READY
- *     reader.c    reads that come back short or fail
- *     window.c    the same range of both topics, read into memory
- *     scan.c      the two topics, window by window: records, damage
- *     look.c      what stands at a place of them
- *     end.c       where the log would go on is read a second time
- *     repair.c    what one topic lacks is copied from the other
- *     recovery.c  from records to the log in memory; what was lost
- *     segments.c  the files of the topics: prepared ahead, recycled, removed
- *     flush.c     group commit: batches on their way, markers, retries
- *     fill.c      what goes into a batch
- *     vote.c      term and vote
- *     identity.c  the identity's bytes
- *     record.c    one record's bytes
- *     log.c       the log in memory
- *     past.c      entries that it has dropped, read back from the segments
+ * - wal.c: the calls of wal.h (append, vote, completion, check)
+ * - boot.c: identity, formatting, the order of recovery up to READY
+ * - reader.c: short and failed reads
+ * - window.c: reads the same range of both log copies into memory
+ * - scan.c: scans both copies, window by window, for records and damage
+ * - look.c: examines one offset of the window
+ * - end.c: rereads the locations where the log would continue
+ * - repair.c: repairs one copy from the other
+ * - recovery.c: builds the log in memory from records, and detects lost entries
+ * - segments.c: prepares, recycles and removes segment files
+ * - flush.c: group commit (batches in flight, markers, retries)
+ * - fill.c: the contents of a batch
+ * - vote.c: term and vote
+ * - identity.c: the identity's encoding
+ * - record.c: a record's encoding
+ * - log.c: the log in memory
+ * - past.c: reads entries dropped from memory back from the segments
  *
- * Completions only change state; every operation leaves through the *_drive functions, at the end
- * of a step. READY and FAILED are reached in a completion, never while driving, so that the node
- * sees them in the same step.
- */
+ * Completions only change state; the *_drive functions emit all operations, at the end of a step.
+ * READY and FAILED are reached in a completion, never while driving, so that the node sees them in
+ * the same step. */
 #ifndef OCTO_KERNEL_WAL_WAL_STATE_H
 #define OCTO_KERNEL_WAL_WAL_STATE_H
 
@@ -35,11 +34,11 @@ enum { WAL_MAIN = 0, WAL_RECOVERY = 1, WAL_TOPICS = 2 };
 
 #define WAL_BOTH        (1u << WAL_MAIN | 1u << WAL_RECOVERY)
 #define WAL_BATCHES_MAX 8u
-#define WAL_CUTS_MAX    256u /* boots of a log whose cuts make records void that can be read */
+#define WAL_CUTS_MAX    256u /* most truncation records that void readable records */
 #define WAL_OTHER_MAX   64u
-#define WAL_SPARES      3u /* segments kept prepared; entries leave the last one alone */
+#define WAL_SPARES      3u /* segments kept prepared; entries never use the last one */
 
-/* The log as of a sequence: what a marker says. Sequence 0: before the first record. */
+/* The log position at a sequence, as a marker records it. Sequence 0: before the first record. */
 struct wal_position {
     octo_sequence sequence;
     struct octo_position at;
@@ -55,41 +54,42 @@ struct wal_reader {
     bool ended;     /* the file ends at offset + have */
     bool missing;   /* there is no such file */
     bool list;      /* LIST instead of READ */
-    bool again;     /* past the memory of the first read */
-    bool probing;   /* the present operation asks whether the disk answers at all */
-    bool behind;    /* the sector before could not be read */
-    uint32_t given; /* sectors that cannot be read: given as zeros */
+    bool again;     /* a reread, which bypasses caches */
+    bool probing;   /* the current operation tests whether the disk responds at all */
+    bool behind;    /* the previous sector was unreadable */
+    uint32_t given; /* number of unreadable sectors, returned as zeros */
     uint32_t want;
     uint32_t have;
-    uint32_t asked;    /* bytes, by the operation that is outstanding */
+    uint32_t asked;    /* bytes requested by the outstanding operation */
     uint32_t failures; /* in a row */
     struct octo_probes probes;
     uint64_t offset;
     uint64_t op; /* outstanding, 0 if none */
     octo_time_ns retry_at;
-    uint8_t *buffer; /* the reader's owner gives it: want bytes */
-    uint8_t *unread; /* a byte for each sector of the buffer, or NULL: which ones those are */
-    uint8_t mark;    /* the bit of them that is set; WAL_UNREAD_BEFORE times it: so it was when the
-                        window was read before, and one failure is enough now */
+    uint8_t *buffer; /* `want` bytes, provided by the reader's owner */
+    uint8_t *unread; /* a byte per sector of the buffer that flags unreadable ones, or NULL */
+    /* The bit to set in `unread`. This bit times WAL_UNREAD_BEFORE means that the sector was
+     * unreadable in the previous read of the window, so one failure is enough now. */
+    uint8_t mark;
 };
 
 /* ---- Segments (segments.c) ------------------------------------------------------------------- */
 
 struct wal_segment {
     uint32_t number;
-    uint32_t bytes;         /* of its files: where the shorter one ends */
-    uint32_t topics;        /* at boot: in which of them there is a file, 1u << WAL_MAIN ... */
+    uint32_t bytes;         /* size of the shorter of its two files */
+    uint32_t topics;        /* at boot: log copies that have a file, 1u << WAL_MAIN ... */
     bool blind;             /* at boot: it has a sector that cannot be read */
-    octo_sequence sequence; /* no record in it or before has a higher one; set when it is left */
+    octo_sequence sequence; /* upper bound for its records and earlier ones; set on leaving it */
 };
 
 enum wal_prepare_mode {
     WAL_PREPARE_NONE = 0,
     WAL_PREPARE_FRESH = 1,   /* a new file */
     WAL_PREPARE_RECYCLE = 2, /* an old segment's file under a new name */
-    WAL_PREPARE_AGAIN = 3,   /* after a failure: whatever stands there goes, durably or not */
+    WAL_PREPARE_AGAIN = 3,   /* after a failure: remove any leftovers, durable or not */
     WAL_PREPARE_EXTEND = 4,  /* the first spare is too short for a batch */
-    WAL_PREPARE_REMOVE = 5,  /* an old segment goes */
+    WAL_PREPARE_REMOVE = 5,  /* remove an old segment */
 };
 
 /* One segment at a time is prepared or removed, one operation at a time. */
@@ -104,17 +104,16 @@ struct wal_prepare {
 };
 
 struct wal_segments {
-    octo_sequence reclaimed; /* records up to this one may have gone with their segments */
-    struct wal_segment
-        *items; /* wal_files_max: live ones, rising; the last of them is written to */
+    octo_sequence reclaimed;   /* records up to this one may be in reclaimed segments */
+    struct wal_segment *items; /* wal_files_max; live ones ascending, the last being written */
     uint32_t live;
     uint32_t count; /* live ones, then the spares */
-    uint32_t *old;  /* wal_files_max: numbers of files that nothing needs any more */
+    uint32_t *old;  /* wal_files_max: numbers of files that are no longer needed */
     uint32_t old_count;
     uint32_t next_number;
-    uint32_t need_bytes; /* a batch waits for a segment that is this long; 0: none does */
-    bool no_space;       /* the last attempt to prepare one found none */
-    bool kept;           /* the one that is written to was not begun for entries */
+    uint32_t need_bytes; /* segment size that a waiting batch needs; 0: none waits */
+    bool no_space;       /* the last attempt to prepare a segment found no space */
+    bool kept; /* the current segment was opened for a marker or a boot, not for entries */
     struct wal_prepare prepare;
 };
 
@@ -125,61 +124,60 @@ struct wal_cut {
     octo_sequence sequence;
 };
 
-/* Sectors that one topic lacks and the other has are written over from the scan's buffers. */
+/* Sectors that only one log copy has are copied to the other from the scan's buffers. */
 struct wal_repair {
     bool busy;
     uint32_t topic;
-    uint32_t sector; /* of the window: where to go on looking */
+    uint32_t sector; /* sector of the window at which the search resumes */
     uint32_t count;  /* sectors being written */
     uint64_t op;
-    uint32_t touched;     /* topics that wait for a sync of this segment */
-    uint32_t topics_made; /* topics in which the present segment's file was made anew */
+    uint32_t touched;     /* log copies that need a sync of this segment */
+    uint32_t topics_made; /* log copies in which this segment's file was recreated */
     uint32_t failures;    /* in this segment */
 };
 
 struct wal_scan {
-    uint8_t *buffers[WAL_TOPICS]; /* read_bytes each: the same range of both topics */
-    uint8_t *lacking;          /* a byte for each sector of a window: topics that lack a record */
-    uint8_t *unread;           /* likewise: topics in which it cannot be read */
-    uint32_t segment;          /* position in wal_segments.items */
-    uint64_t ends[WAL_TOPICS]; /* bytes in the file; OCTO_NEVER while unknown */
-    uint64_t base;             /* file offset of the buffers, a multiple of the sector */
-    uint64_t at;               /* file offset of what is looked at next */
-    uint64_t window_at;        /* where looking began in this window */
-    uint8_t window_lacking;    /* of its first sector, from the window before */
-    uint32_t
-        filled;  /* bytes of the window that are there: to the end of the longer topic, at least */
-    bool copies; /* the window is the same in both topics */
-    bool suspicious;      /* something in this window is damaged or looks like it */
-    uint64_t taken;       /* up to here records were taken, from this reading or one before */
-    uint64_t doubted;     /* where both topics looked damaged; OCTO_NEVER: nowhere */
+    uint8_t *buffers[WAL_TOPICS]; /* read_bytes each: the same range of both log copies */
+    uint8_t *lacking;             /* a byte per sector of the window: copies that lack a record */
+    uint8_t *unread;              /* a byte per sector: copies in which it is unreadable */
+    uint32_t segment;             /* position in wal_segments.items */
+    uint64_t ends[WAL_TOPICS];    /* bytes in the file; OCTO_NEVER while unknown */
+    uint64_t base;                /* file offset of the buffers, a multiple of the sector */
+    uint64_t at;                  /* file offset to examine next */
+    uint64_t window_at;           /* file offset at which scanning of this window began */
+    uint8_t window_lacking;       /* `lacking` of the first sector, from the previous window */
+    uint32_t filled;              /* valid bytes in the window; covers at least the longer copy */
+    bool copies;                  /* the window is identical in both log copies */
+    bool suspicious;              /* this window has real or apparent damage */
+    uint64_t taken;       /* records up to here were processed, in this or an earlier read */
+    uint64_t doubted;     /* where both copies looked damaged; OCTO_NEVER: nowhere */
     uint32_t rereads;     /* of this window */
-    uint64_t differences; /* stands for those between its topics, if it was read again */
-    bool confirmed;       /* they were the same the time before */
-    bool window_over;     /* its records are taken; what it repairs may be under way */
+    uint64_t differences; /* hash of the differences between the copies, after a reread */
+    bool confirmed;       /* the previous read showed the same differences */
+    bool window_over;     /* its records are processed; its repair may be in progress */
 
-    octo_sequence lacked; /* the lowest of a record that was in one topic only; OCTO_NEVER: none */
-    bool repairing;       /* all is read a second time, and repaired up to */
-    octo_sequence repair_limit;    /* this sequence, that of the marker that counts */
+    octo_sequence lacked;          /* lowest sequence found in only one copy; OCTO_NEVER: none */
+    bool repairing;                /* this is the second pass, which repairs records */
+    octo_sequence repair_limit;    /* repair up to this sequence, the newest marker's */
     struct octo_position snapshot; /* where the log begins */
-    octo_sequence accepted;        /* the highest one */
-    octo_sequence seen;          /* the highest one of any record, void ones and strays included */
-    octo_sequence base_sequence; /* of the last base record that was taken, or entry at or below the
-                                    base; 0 if none */
-    bool marked;                 /* a marker was found */
-    struct wal_position marker;  /* the one that counts */
-    struct octo_position floor;  /* that it carries; index 0: none */
-    uint32_t marker_topics;      /* where it stands */
-    uint32_t used_segment;       /* the last one with a record, one that does not count included */
-    uint64_t used_end;           /* where its last record ends */
-    bool used;                   /* any record was found */
-    uint64_t edge;               /* place up to which records, or dark sectors, follow each other */
-    uint32_t dark;               /* sectors that neither topic gives, there, behind the marker */
-    bool unfounded;              /* the log went on from a snapshot that is not there */
+    octo_sequence accepted;        /* highest accepted sequence */
+    octo_sequence seen; /* highest sequence of any record, including void and stray ones */
+    /* sequence of the last accepted base record, or entry at or below the base; 0 if none */
+    octo_sequence base_sequence;
+    bool marked;                /* a marker was found */
+    struct wal_position marker; /* the newest valid marker */
+    struct octo_position floor; /* that marker's high-water mark; index 0: none */
+    uint32_t marker_topics;     /* log copies that hold that marker */
+    uint32_t used_segment;      /* last segment with any record, even a rejected one */
+    uint64_t used_end;          /* where its last record ends */
+    bool used;                  /* any record was found */
+    uint64_t edge;              /* end of the contiguous run of records and dark sectors */
+    uint32_t dark;  /* sectors in that run, after the marker, unreadable in both copies */
+    bool unfounded; /* the log continued from a snapshot that is missing */
     uint64_t other[WAL_OTHER_MAX]; /* chains, by index, of a log that the snapshot replaced */
     octo_index other_last;         /* its end; 0: there is none */
-    bool lost;                     /* what the marker covers is not all there */
-    octo_sequence stranded;        /* the highest one of an entry that the log does not reach */
+    bool lost;                     /* some records that the marker covers are missing */
+    octo_sequence stranded;        /* highest sequence of an entry not connected to the log */
     struct wal_position unreached; /* the newest entry that did not connect to the log */
     octo_sequence passed;          /* If this is above `accepted`, the records up to it, */
     octo_index spared;             /* lost or not, have replaced no entry up to this index. */
@@ -190,15 +188,15 @@ struct wal_scan {
     struct wal_repair repair;
 };
 
-/* The second reading of the places where the log would go on (end.c). */
+/* State for rereading the locations where the log would continue (end.c). */
 struct wal_end {
     struct wal_reader readers[WAL_TOPICS];
-    uint64_t behind;  /* the place behind the last record that it began at; 0: it has not */
-    uint32_t segment; /* position of the one that is read now, or next */
-    uint32_t from;    /* offset in that */
+    uint64_t behind;  /* end of the last record when rereading began; 0: not begun */
+    uint32_t segment; /* position of the segment being read, or to be read next */
+    uint32_t from;    /* offset in that segment */
     bool reading;
-    bool found;           /* a record stands where the scan saw none */
-    uint32_t refutations; /* how often the scan began anew for that */
+    bool found;           /* a record was found where the scan saw none */
+    uint32_t refutations; /* number of times that this restarted the scan */
 };
 
 /* ---- Writing the log (flush.c, fill.c) ------------------------------------------------------- */
@@ -210,23 +208,23 @@ enum wal_batch_stage {
 
 struct wal_batch {
     uint8_t stage;   /* enum wal_batch_stage */
-    bool placed;     /* its checksums are for `place`, which is its own */
-    uint8_t written; /* topics whose write has returned */
-    uint8_t synced;  /* topics in which a sync has covered that */
+    bool placed;     /* `place` is reserved for it, and its checksums match it */
+    uint8_t written; /* log copies whose write has completed */
+    uint8_t synced;  /* log copies in which a sync has covered the write */
     bool has_marker;
     uint32_t used;  /* bytes of records in the buffer */
     uint32_t bytes; /* used, rounded up to a sector */
-    uint64_t place; /* that its checksums are for */
+    uint64_t place; /* segment and offset that its checksums were computed for */
     uint64_t ops[WAL_TOPICS];
     uint8_t *buffer;            /* flush_bytes_max; unchanged while writes are outstanding */
     octo_sequence marker;       /* covered by the batch's marker */
-    struct octo_position floor; /* that the marker carries */
+    struct octo_position floor; /* high-water mark in that marker */
     struct wal_position last;   /* of the batch's last entry or base; sequence 0 if it has none */
 };
 
 struct wal_sync {
     uint64_t op;    /* outstanding, 0 if none */
-    uint32_t cover; /* batches (1u << place in the ring) whose writes had returned by then */
+    uint32_t cover; /* batches (1u << ring position) written before the sync was submitted */
 };
 
 struct wal_flush {
@@ -235,33 +233,35 @@ struct wal_flush {
     uint32_t first;
     uint32_t count;
     struct wal_sync syncs[WAL_TOPICS];
-    uint32_t unsynced[WAL_TOPICS]; /* batches (1u << place) that are written there, and no more */
-    bool failed; /* an operation did; the others are waited for, then all is written anew */
-    octo_time_ns not_before; /* for what is written anew */
+    uint32_t unsynced[WAL_TOPICS]; /* batches (1u << ring position) written, not yet synced */
+    bool failed; /* an operation failed: wait for the others, then rewrite all batches */
+    octo_time_ns not_before; /* earliest time for the rewrite */
 
-    uint32_t append_offset;       /* in the last live segment: past everything ever submitted */
-    octo_sequence submitted;      /* highest one ever given out */
-    octo_index submitted_index;   /* last index of the log in memory that was put into a batch */
-    struct wal_position due;      /* durable in both topics */
-    bool marker_sent;             /* a batch has had a marker with the present floor */
-    octo_sequence marker_last;    /* the newest of those */
-    octo_sequence marked;         /* covered by a marker that is durable in both topics */
-    uint32_t marked_in;           /* the segment of that marker: those before it may go */
-    octo_index stored;            /* last index of the log in memory that is covered by `due` */
-    octo_index durable;           /* last index of the log in memory that may be acknowledged */
-    octo_time_ns due_at;          /* when `due` last rose */
-    octo_index committed;         /* as far as octo_wal_committed was told */
-    bool unhurried;               /* and that was before this node had marked it */
-    bool behind;                  /* as octo_wal_behind was told */
-    octo_index replaced;          /* entries that were put into batches were truncated from here on,
-                                     which is not durable yet; 0: none */
-    octo_sequence replaced_first; /* the lowest sequence of those */
-    octo_sequence base_awaited; /* of the base record of an installed snapshot, until it is durable;
-                                   OCTO_NEVER: it has none yet; 0: none is awaited */
-    octo_sequence cut_at;       /* what the cut leaves */
-    bool cut_due;               /* the next batch begins with a cut */
-    bool base_due;              /* and then says that the log is empty after its base */
-    struct octo_position base_at; /* and what it says */
+    uint32_t append_offset;     /* in the last live segment: past everything ever submitted */
+    octo_sequence submitted;    /* highest sequence ever assigned */
+    octo_index submitted_index; /* last index of the log in memory that was put into a batch */
+    struct wal_position due;    /* durable in both log copies, and so due a marker */
+    bool marker_sent;           /* a marker with the current high-water mark was put into a batch */
+    octo_sequence marker_last;  /* sequence of the newest such marker */
+    octo_sequence marked;       /* covered by a marker that is durable in both log copies */
+    uint32_t marked_in;         /* that marker's segment; earlier ones may be reclaimed */
+    octo_index stored;          /* last index of the log in memory that is covered by `due` */
+    octo_index durable;         /* last index of the log in memory that may be acknowledged */
+    octo_time_ns due_at;        /* when `due` last rose */
+    octo_index committed;       /* last index passed to octo_wal_committed */
+    bool unhurried;             /* entries committed before this node's marker covered them */
+    bool behind;                /* last value passed to octo_wal_behind */
+    /* Batched entries were truncated from this index on, and the truncation is not durable yet. 0:
+     * none. */
+    octo_index replaced;
+    octo_sequence replaced_first; /* lowest sequence of those entries */
+    /* Sequence of an installed snapshot's base record, until that is durable. OCTO_NEVER: not
+     * assigned yet; 0: none is awaited. */
+    octo_sequence base_awaited;
+    octo_sequence cut_at;         /* last sequence that the truncation record keeps */
+    bool cut_due;                 /* the next batch begins with a truncation record */
+    bool base_due;                /* the next batch has a base record: the log is empty after it */
+    struct octo_position base_at; /* position in that base record */
 };
 
 /* ---- Term and vote (vote.c) ------------------------------------------------------------------ */
@@ -283,10 +283,10 @@ struct wal_votes {
     bool enabled;               /* after formatting or reading; nothing is written before */
     bool saved;                 /* newest_saved is meaningful */
     bool syncing;               /* the present stage's WRITE is done */
-    bool damaged;               /* some copy could not be read */
+    bool damaged;               /* a copy could not be read */
     uint32_t spacing;           /* bytes from one slot to the next */
     uint8_t stage;              /* enum wal_vote_stage */
-    bool good[OCTO_VOTE_SLOTS]; /* known to be durable and valid: vote.c's argument */
+    bool good[OCTO_VOTE_SLOTS]; /* known to be durable and valid; see V1 in vote.c */
     octo_term term;
     octo_node_id vote;
     uint64_t newest_read; /* generation, 0 if none */
@@ -310,13 +310,13 @@ enum wal_boot_stage {
     WAL_BOOT_LIST = 5,
     WAL_BOOT_SCAN = 6,
     WAL_BOOT_TAIL = 7, /* the tail and a fresh marker become durable */
-    WAL_BOOT_VOTE = 8, /* and, where no marker was there before, the vote only then */
+    WAL_BOOT_VOTE = 8, /* the vote becomes durable; in a new directory, after the marker */
     WAL_BOOT_DONE = 9,
 };
 
-/* What an identity says beside whose it is. */
+/* The contents of an identity file, other than its owner. */
 struct octo_identity {
-    uint32_t sector;           /* that the directory was formatted with */
+    uint32_t sector;           /* sector size that the directory was formatted with */
     bool migrated;             /* from version 2, which had no limits */
     struct octo_limits limits; /* in force before the first entry */
 };
@@ -325,14 +325,14 @@ struct wal_boot {
     uint8_t stage;         /* enum wal_boot_stage */
     bool format;           /* asked for by the host */
     bool identified;       /* the directory carries this node's identity */
-    bool in_use;           /* a node was ready with it once: there must be a marker */
+    bool in_use;           /* a node has been READY with this directory, so a marker must exist */
     bool again;            /* a file that looked damaged is being read a second time */
-    uint32_t format_first; /* where the steps of formatting begin, and begin again */
+    uint32_t format_first; /* first formatting step; a retry starts there too */
     uint32_t format_step;
     uint64_t op;
     octo_time_ns not_before;
     uint8_t *identity;        /* one sector */
-    struct octo_identity own; /* what it says */
+    struct octo_identity own; /* the decoded identity */
 };
 
 /* ---- What memory has dropped (past.c) -------------------------------------------------------- */
@@ -346,34 +346,34 @@ struct wal_run {
     octo_term term;
 };
 
-/* Where an entry is looked for. */
+/* A cursor for the search of an entry in the segments. */
 struct wal_place {
-    octo_index next; /* 0: nowhere */
-    uint64_t chain;  /* before it */
+    octo_index next; /* index of the entry; 0: the cursor is unset */
+    uint64_t chain;  /* chain of the preceding entry */
     uint32_t segment;
-    uint64_t at; /* in the segment */
+    uint64_t at; /* offset in the segment */
 };
 
 struct wal_past {
-    bool kept;                  /* segments stay, from `first` on */
-    bool over;                  /* but not for long */
-    octo_sequence first;        /* no entry after `after` has a lower one */
-    struct octo_position after; /* entries up to there are not wanted */
-    octo_index known;           /* the runs go up to there */
+    bool kept;                  /* segments are retained, from sequence `first` on */
+    bool over;                  /* the retention is about to end */
+    octo_sequence first;        /* no entry after `after` has a lower sequence */
+    struct octo_position after; /* entries up to this position are not needed */
+    octo_index known;           /* last index that `runs` covers */
     octo_time_ns used_at;
     octo_time_ns needed_at; /* A follower that will need the entries last answered at this time. */
-    octo_node_id reader;    /* who was served last; 0: nobody */
-    octo_time_ns served_at; /* It got the first entry of its turn at this time; 0: none yet. */
-    octo_node_id waiter;    /* This other reader was the first to ask during the turn; 0: none. */
-    uint32_t topic;         /* that is read */
-    bool missed;            /* the other one lacks the next entry */
+    octo_node_id reader;    /* the node that was served last; 0: none */
+    octo_time_ns served_at; /* when it got the first entry of its time slice; 0: not yet */
+    octo_node_id waiter;    /* first other reader to ask during the time slice; 0: none */
+    uint32_t topic;         /* the log copy being read */
+    bool missed;            /* the other copy lacks the next entry */
     bool rescued;           /* an entry came from the other copy: for the coverage probe */
-    bool lost;              /* neither copy has an entry: likewise */
+    bool lost;              /* neither copy has an entry: for the coverage probe */
     struct wal_place now;
-    struct wal_place sought; /* where looking for the next entry began */
-    struct wal_place from;   /* what is before is there: reading begins anew here after a loss */
-    struct wal_place later;  /* and here when all before this one is */
-    struct wal_place parked[OCTO_NODES_MAX]; /* `from` of each slot, when its last turn ended */
+    struct wal_place sought; /* where the search for the next entry began */
+    struct wal_place from;   /* the reader has all earlier entries; a resend restarts here */
+    struct wal_place later;  /* replaces `from` once the reader has all entries before it */
+    struct wal_place parked[OCTO_NODES_MAX]; /* each slot's `from` when its last time slice ended */
     uint32_t window_segment;                 /* 0: there is no window */
     uint64_t window_base;
     octo_index window_known; /* `known` when it was read */
@@ -384,25 +384,27 @@ struct wal_past {
 /* ---- Progress (health.c) --------------------------------------------------------------------- */
 
 struct wal_health {
-    octo_time_ns looked;      /* of the last look */
-    octo_time_ns stalled_ns;  /* for so long something has waited and nothing has become durable */
-    octo_time_ns refusing_ns; /* for so long there has been no room for another command */
+    octo_time_ns looked;      /* time of the last check */
+    octo_time_ns stalled_ns;  /* how long writes have waited with none becoming durable */
+    octo_time_ns refusing_ns; /* how long there has been no space for another command */
     uint64_t progress;
-    bool refusing; /* at the last look */
+    bool refusing; /* commands were refused at the last check */
 };
 
 struct octo_wal {
     struct octo_config config;
-    uint32_t grain; /* batches begin on a multiple: the sector that the directory was formatted
-                       with, the configuration's or a smaller one */
+    /* Batch alignment: the sector size that the directory was formatted with, which is at most the
+     * configuration's. */
+    uint32_t grain;
     enum octo_wal_stage stage;
     enum octo_err reason;
     struct octo_log log;
-    struct octo_position floor; /* index 0: none */
-    octo_index snapshot;        /* of the newest durable one */
+    struct octo_position floor; /* acknowledged high-water mark; index 0: none */
+    octo_index snapshot;        /* index of the newest durable snapshot */
     octo_index keep;            /* entries up to here leave memory once they are durable */
-    octo_index unproven;        /* entries from here on came from a peer and may be others than the
-                                   lost ones; 0: none */
+    /* Entries from this index on were fetched from a peer, and may differ from the lost ones. 0:
+     * none. */
+    octo_index unproven;
     struct wal_boot boot;
     struct wal_reader readers[WAL_TOPICS];
     struct wal_segments segments;
@@ -416,19 +418,19 @@ struct octo_wal {
 
 /* ---- health.c -------------------------------------------------------------------------------- */
 
-/* octo_wal_health_look follows what the disk does; at the end of every step of a READY log. */
+/* octo_wal_health_look tracks the disk's progress, at the end of every step of a READY log. */
 void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now);
 
-/* octo_wal_health_pass is the same where a batch is on its way, and nothing but time has passed. */
+/* octo_wal_health_pass replaces it when a batch is in flight and only the time has changed. */
 void octo_wal_health_pass(struct octo_wal *wal, octo_time_ns now);
 
 /* ---- past.c ---------------------------------------------------------------------------------- */
 
-/* octo_wal_past_note: memory is about to drop all up to index. */
+/* octo_wal_past_note is called before the entries up to index are dropped from memory. */
 void octo_wal_past_note(struct octo_wal *wal, octo_index index);
 
-/* octo_wal_past_drive reads on, at the end of every step of a READY log. True: segments are no
- * longer kept for it. */
+/* octo_wal_past_drive continues reading, at the end of every step of a READY log. It returns true
+ * when the retention of segments ends. */
 bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step);
 
 /* ---- wal.c ----------------------------------------------------------------------------------- */
@@ -437,8 +439,7 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step);
 void octo_wal_refused(struct octo_step *step, enum octo_err err, enum octo_disk_kind operation,
                       enum octo_file_kind file);
 
-/* octo_wal_reclaim gives up the segments that a durable snapshot makes superfluous; returns how
- * many. */
+/* octo_wal_reclaim releases the segments that a durable snapshot covers, and returns how many. */
 uint32_t octo_wal_reclaim(struct octo_wal *wal);
 
 /* octo_wal_result is the result of a WRITE of length bytes, a short one being OCTO_ERR_IO. */
@@ -460,14 +461,14 @@ static inline uint64_t wal_record_seed(const struct octo_wal *wal, uint64_t plac
 
 /* ---- reader.c -------------------------------------------------------------------------------- */
 
-/* octo_wal_reader_start wants bytes [offset, offset + want) of file in buffer. When `active` is
- * false again, `have` of them are there; fewer than want only if the file ended. What a disk that
- * answers otherwise never gives is zeros, and counted in `given`. */
+/* octo_wal_reader_start requests bytes [offset, offset + want) of file into buffer. When `active`
+ * is false again, `have` bytes were read; fewer than want only if the file ended. Sectors that stay
+ * unreadable on an otherwise responsive disk are returned as zeros, and counted in `given`. */
 void octo_wal_reader_start(struct wal_reader *reader, struct octo_file file, uint64_t offset,
                            uint8_t *buffer, uint32_t want);
 
-/* octo_wal_reader_list wants the numbers of the files of a kind, from number `from` on, `want`
- * bytes of them at most. */
+/* octo_wal_reader_list requests the numbers of the files of a kind, from number `from` on, up to
+ * `want` bytes. */
 void octo_wal_reader_list(struct wal_reader *reader, enum octo_file_kind kind, uint32_t from,
                           uint8_t *buffer, uint32_t want);
 void octo_wal_reader_drive(struct octo_step *step, struct wal_reader *reader);
@@ -476,8 +477,8 @@ void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reade
 
 /* ---- segments.c ------------------------------------------------------------------------------ */
 
-/* Numbers that a boot may find. Beside the segments there are old files, which wait for their
- * removal, and crashes that leave one segment under two numbers, in one topic each. */
+/* The most segment numbers that a boot may find. Besides the segments there are old files that
+ * await removal, and a crash can leave one segment under two numbers, one in each log copy. */
 static inline uint32_t wal_files_max(const struct octo_config *config)
 {
     return 2 * config->segments_max + 16;
@@ -488,31 +489,33 @@ static inline struct wal_segment *wal_segment_current(struct octo_wal *wal)
     return &wal->segments.items[wal->segments.live - 1];
 }
 
-/* octo_wal_segments_listed takes the page of a topic's list that its reader has brought. It returns
- * the number that the next page begins at, 0 if there is none; it may fail the log instead. */
+/* octo_wal_segments_listed processes one page of a log copy's file listing. It returns the number
+ * at which the next page begins, or 0 if there is none. It may fail the log instead. */
 uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t topic);
 
-/* octo_wal_segments_begin ends recovery: the segments up to position `last` of the list live on, of
- * which the last is written to if it is whole in both topics; the others are old files. */
+/* octo_wal_segments_begin ends recovery. The segments up to list position `last` stay live, and the
+ * others become old files. Writing continues in the last live one if it is intact in both
+ * copies. */
 void octo_wal_segments_begin(struct octo_wal *wal, uint32_t last, bool whole);
 
-/* octo_wal_segments_roll makes the first spare the segment that is written to, if it has `bytes`
- * bytes; else it sees to it that there will be one, and returns false. Entries leave the last spare
- * alone (`reserve`): markers and the writes of a boot must always find room. */
+/* octo_wal_segments_roll makes the first spare the current segment, if it has `bytes` bytes.
+ * Otherwise it requests such a spare and returns false. Entries (`reserve`) never use the last
+ * spare, because markers and the writes of a boot must always find space. */
 bool octo_wal_segments_roll(struct octo_wal *wal, struct octo_step *step, uint32_t bytes,
                             bool reserve);
 
-/* octo_wal_segments_kept: there are more segments than entries may have, and the one that is
- * written to was begun for a marker, or by a boot. Entries leave its rest alone: else they and
- * their markers would take one after the other, until there are so many that no boot finds room.
- * Likewise the last segment of a full disk, from its second quarter on. There is a live one. */
+/* octo_wal_segments_kept returns true if entries must not use the rest of the current segment. That
+ * is so if there are more segments than entries may have, and this one was opened for a marker or
+ * by a boot: otherwise entries and their markers would take segment after segment, until no boot
+ * finds space. It is also so after the first quarter of a full disk's last segment. A live segment
+ * must exist. */
 bool octo_wal_segments_kept(const struct octo_wal *wal);
 
-/* octo_wal_segments_reclaim gives up the segments at the front that hold no record above sequence,
- * and lie before the marker that counts; returns how many. */
+/* octo_wal_segments_reclaim releases the leading segments that hold no record above `sequence` and
+ * precede the newest durable marker. It returns how many. */
 uint32_t octo_wal_segments_reclaim(struct octo_wal *wal, octo_sequence sequence);
 
-/* octo_wal_segments_covered: how many that would be. */
+/* octo_wal_segments_covered returns how many it would release. */
 uint32_t octo_wal_segments_covered(const struct octo_wal *wal, octo_sequence sequence);
 
 void octo_wal_segments_drive(struct octo_wal *wal, struct octo_step *step);
@@ -524,8 +527,8 @@ uint64_t octo_wal_segments_room(const struct octo_wal *wal);
 
 /* ---- Sectors --------------------------------------------------------------------------------- */
 
-/* Which sector of the window a byte of it is in. Sectors are powers of two, and this is asked for
- * every record. */
+/* Returns the sector of the window that contains byte `in`. This runs for every record, so it
+ * shifts: sector sizes are powers of two. */
 static inline uint64_t wal_sector_of(const struct octo_wal *wal, uint64_t in)
 {
     return in >> __builtin_ctz(wal->config.sector_bytes);
@@ -536,7 +539,7 @@ static inline uint64_t wal_sector_start(const struct octo_wal *wal, uint64_t off
     return offset & ~(uint64_t)(wal->config.sector_bytes - 1);
 }
 
-/* The next place behind offset where a batch may begin. */
+/* The first offset after `offset` at which a batch may begin. */
 static inline uint64_t wal_grain_end(const struct octo_wal *wal, uint64_t offset)
 {
     return (offset | (wal->grain - 1)) + 1;
@@ -546,7 +549,7 @@ static inline uint64_t wal_grain_end(const struct octo_wal *wal, uint64_t offset
 
 void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step);
 
-/* octo_wal_flush_completion: false if the operation is none of the flush's. */
+/* octo_wal_flush_completion returns false if the operation does not belong to the flush. */
 bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
                                const struct octo_event *event);
 
@@ -558,17 +561,17 @@ void octo_wal_flush_truncate(struct octo_wal *wal, octo_index from);
 
 void octo_wal_flush_check(const struct octo_wal *wal);
 
-/* octo_wal_fill_waits: whether a batch would hold anything; octo_wal_fill_marker: whether that is a
- * marker and nothing else. */
+/* octo_wal_fill_waits returns whether a new batch would hold anything, and octo_wal_fill_marker
+ * whether it would hold only a marker. */
 bool octo_wal_fill_waits(const struct octo_wal *wal);
 bool octo_wal_fill_marker(const struct octo_wal *wal);
 
-/* octo_wal_fill fills batch for the present end of the log on disk; false if there is no room yet.
- */
+/* octo_wal_fill fills batch for the current end of the log on disk; false if there is no space
+ * yet. */
 bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batch *batch);
 
-/* octo_wal_fill_move gives a filled batch another place, further on; false if there is no room yet.
- * `alone`: nothing before it is on its way. */
+/* octo_wal_fill_move moves a filled batch to a later location; false if there is no space yet.
+ * `alone`: no earlier batch is in flight. */
 bool octo_wal_fill_move(struct octo_wal *wal, struct octo_step *step, struct wal_batch *batch,
                         bool alone);
 
@@ -591,8 +594,8 @@ struct wal_vote_pair {
 /* octo_vote_pair_unknown returns a copy that a later release has written, or NULL. */
 const uint8_t *octo_vote_pair_unknown(const struct wal_vote_pair *pair);
 
-/* octo_wal_votes_respace puts what was read into the buffer as a file with a sector of the
- * configuration for each slot. */
+/* octo_wal_votes_respace encodes the vote that was read into the buffer, with one sector of the
+ * configured size for each slot. */
 void octo_wal_votes_respace(struct octo_wal *wal);
 
 /* octo_wal_votes_newest is the newest generation that was read, 0 if none. */
@@ -613,13 +616,13 @@ void octo_identity_encode(uint8_t *at, const struct octo_config *config,
 /* octo_identity_valid returns OK for an intact identity, and else UNFORMATTED or VERSION. */
 enum octo_err octo_identity_valid(const uint8_t *at, uint32_t size) OCTO_MUST_USE;
 
-/* octo_identity_check judges the size bytes of an identity file.
- *   UNFORMATTED  there is no valid identity
- *   VERSION      one of a version that this code does not know
- *   CLUSTER, IDENTITY  it belongs to another cluster, another node
- *   RANGE        its number of nodes is not the configuration's, or its sectors are larger
- *   ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY  the configuration has no room for its limits
- * *identity is what it says, where it says nothing what the configuration does. */
+/* octo_identity_check validates the `size` bytes of an identity file.
+ * - UNFORMATTED: there is no valid identity.
+ * - VERSION: its version is unknown.
+ * - CLUSTER, IDENTITY: it belongs to another cluster, or another node.
+ * - RANGE: its node count differs from the configuration's, or its sectors are larger.
+ * - ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: its limits exceed the configured capacity.
+ * *identity receives its contents; values that it lacks come from the configuration. */
 enum octo_err octo_identity_check(const uint8_t *at, uint32_t size,
                                   const struct octo_config *config,
                                   struct octo_identity *identity) OCTO_MUST_USE;
@@ -630,7 +633,7 @@ void octo_wal_boot_drive(struct octo_wal *wal, struct octo_step *step);
 void octo_wal_boot_completion(struct octo_wal *wal, struct octo_step *step,
                               const struct octo_event *event);
 
-/* octo_wal_boot_advance goes on to whatever the last completion has made possible. */
+/* octo_wal_boot_advance moves the boot on as far as the last completion allows. */
 void octo_wal_boot_advance(struct octo_wal *wal, struct octo_step *step);
 
 #endif

@@ -1,4 +1,4 @@
-/* The scan's window: the same range of both topics of a segment, in memory. */
+/* The scan's window: the same range of a segment from both log copies, in memory. */
 #include "kernel/wal/scan.h"
 
 static void window_read(struct octo_wal *wal)
@@ -19,7 +19,7 @@ static void window_read(struct octo_wal *wal)
     }
 }
 
-/* Another window: nothing of it has been taken or doubted. */
+/* Starts a new window, with nothing processed or doubted yet. */
 static void window_start(struct octo_wal *wal, uint64_t base, uint64_t at, uint8_t lacking)
 {
     struct wal_scan *scan = &wal->scan;
@@ -41,7 +41,7 @@ void octo_wal_window_next(struct octo_wal *wal)
     const uint64_t base = wal_sector_start(wal, scan->at);
     const uint64_t sector = wal_sector_of(wal, base - scan->base);
 
-    /* What the window before found of this window's first sector. */
+    /* Carry over the previous window's findings for this window's first sector. */
     const uint8_t lacking =
         sector < wal->config.read_bytes / wal->config.sector_bytes ? scan->lacking[sector] : 0;
     window_start(wal, base, scan->at, lacking);
@@ -59,8 +59,8 @@ void octo_wal_window_first(struct octo_wal *wal)
     window_start(wal, 0, 0, 0);
 }
 
-/* A file of which nothing can be read does not say either where it ends: with its other copy; or,
- * if that is no better, where a segment does. */
+/* An unreadable file does not reveal its end either. It is assumed to end where the other copy does
+ * or, if that is also unreadable, at the segment size. */
 static void unreadable_end(struct octo_wal *wal, uint32_t topic)
 {
     struct wal_scan *scan = &wal->scan;
@@ -76,8 +76,8 @@ static void unreadable_end(struct octo_wal *wal, uint32_t topic)
         scan->ends[topic] = end;
 }
 
-/* Takes note of what a reader found out about its topic's end. Returns how many bytes of the window
- * it brought. */
+/* Notes what a reader found out about the end of its file. Returns how many bytes of the window it
+ * read. */
 static uint32_t topic_take(struct octo_wal *wal, uint32_t topic)
 {
     struct wal_scan *scan = &wal->scan;
@@ -96,7 +96,7 @@ static uint32_t topic_take(struct octo_wal *wal, uint32_t topic)
     return reader->have;
 }
 
-/* Every segment's last window lies behind both ends, and nobody looks there. */
+/* A segment's last window lies beyond the ends of both files, and is never examined. */
 static void window_fill(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
@@ -120,7 +120,7 @@ static void window_fill(struct octo_wal *wal)
                           octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
 }
 
-/* Stands for what the window holds where the topics differ. */
+/* Hashes the sectors of the window in which the log copies differ. */
 static uint64_t differences_hash(const struct octo_wal *wal)
 {
     const uint32_t sector = wal->config.sector_bytes;
@@ -136,7 +136,7 @@ static uint64_t differences_hash(const struct octo_wal *wal)
     return hash;
 }
 
-/* The window has been read again: whether the topics differ as they did before. */
+/* After a reread, notes whether the log copies differ in the same way as before. */
 static void differences_compare(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;

@@ -1,12 +1,12 @@
-/* The codec, generated from messages.h: adding a message or a field there is all there is to do,
- * but for rules between fields (fields_ok). */
+/* The codec, generated from messages.h. A new message or field needs only its entry there, plus any
+ * constraints between fields (fields_ok). */
 #include "kernel/wire/wire.h"
 
 #include "kernel/base/entry.h"
 
 #define WIRE_MAGIC 0x4d54434fu /* "OCTM" */
 
-/* Where the header's fields stand. */
+/* Offsets of the header's fields. */
 #define AT_MAGIC    0u
 #define AT_VERSION  4u
 #define AT_TYPE     5u
@@ -20,7 +20,7 @@
 
 _Static_assert(AT_ZERO_2 + 4 == OCTO_MESSAGE_HEADER_BYTES, "the header is packed");
 
-/* Where an entry's stand. */
+/* Offsets of an entry's fields. */
 #define ENTRY_TERM     0u
 #define ENTRY_CLIENT   8u
 #define ENTRY_SEQUENCE 16u
@@ -177,7 +177,7 @@ static bool carries_tail(enum octo_message_type type)
            type == OCTO_MESSAGE_CHUNK_REQUEST;
 }
 
-/* The last bytes of a snapshot are at least one, and none lie behind its end. */
+/* A snapshot's last chunk is not empty, and no chunk extends past the end of the file. */
 static bool tail_ok(const struct octo_message *message)
 {
     if (message->type == OCTO_MESSAGE_CHUNK_REQUEST)
@@ -193,7 +193,7 @@ static bool position_ok(octo_index index, octo_term term)
     return (index == 0) == (term == 0);
 }
 
-/* What must hold between the fields of one message. */
+/* Checks the constraints between the fields of one message. */
 static bool fields_ok(const struct octo_message *message)
 {
     switch (message->type) {
@@ -209,8 +209,7 @@ static bool fields_ok(const struct octo_message *message)
         return position_ok(message->append_request.prev_index, message->append_request.prev_term);
     case OCTO_MESSAGE_FETCH_RESPONSE:
         return position_ok(message->fetch_response.prev_index, message->fetch_response.prev_term);
-    case OCTO_MESSAGE_SNAPSHOT_REQUEST: /* what is committed was appended in a term before, or now
-                                         */
+    case OCTO_MESSAGE_SNAPSHOT_REQUEST: /* a snapshot's term cannot exceed the sender's */
         return message->snapshot_request.snapshot_term <= message->term;
     case OCTO_MESSAGE_CHUNK_REQUEST:
         return message->chunk_request.snapshot_term <= message->term;
@@ -251,7 +250,7 @@ uint32_t octo_entry_encode(const struct octo_entry *entry, uint8_t *out, uint32_
     uint8_t *end = out + OCTO_WIRE_ENTRY_BYTES;
 
     octo_assert(entry->command != NULL || entry->size == 0);
-    octo_assert(entry_ok(entry)); /* nothing leaves that a peer would refuse */
+    octo_assert(entry_ok(entry)); /* never send what a peer would refuse */
     if (capacity < OCTO_WIRE_ENTRY_BYTES || capacity - OCTO_WIRE_ENTRY_BYTES < size)
         return 0;
     octo_put_u64(out + ENTRY_TERM, entry->term);
@@ -307,8 +306,8 @@ enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo
     return OCTO_ERR_OK;
 }
 
-/* Walks the list of entries: as many as the message says, in the bytes there are, with terms that a
- * log can have. */
+/* Checks that the entries match the message's count and size, and have terms that a log can
+ * have. */
 OCTO_FLAT static enum octo_err entries_check(const struct octo_message *message)
 {
     const bool fetched = message->type == OCTO_MESSAGE_FETCH_RESPONSE;
@@ -378,7 +377,7 @@ OCTO_FLAT uint32_t octo_message_encode(const struct octo_message *message, uint6
     return size;
 }
 
-/* Everything in the header but the checksum; sets type, from, to, term. */
+/* Decodes and checks the header, except its checksum; sets type, from, to, term. */
 static enum octo_err header_decode(const uint8_t *bytes, uint32_t size,
                                    struct octo_message *message)
 {
@@ -578,7 +577,7 @@ const char *octo_message_type_text(enum octo_message_type type)
 struct text {
     char *out;
     uint32_t capacity;
-    uint32_t length; /* always below capacity: the NUL has its place */
+    uint32_t length; /* always below capacity, to leave space for the NUL */
 };
 
 static void text_add(struct text *text, const char *string)

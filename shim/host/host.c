@@ -16,7 +16,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define TURNS_MAX   16u           /* After this many turns in a row, the loop polls its sockets. */
+#define TURNS_MAX   16u /* After this many iterations in a row, the loop polls its sockets. */
 #define TURNS_NS    (5 * OCTO_MS) /* This limits their time, so that heartbeats are read. */
 #define CLOSE_TURNS 100           /* The loop gets this many milliseconds to close its handles. */
 
@@ -202,7 +202,7 @@ void octo_host_stop(struct octo_host *host, const char *why)
 
 static void on_due(uv_timer_t *timer)
 {
-    (void)timer; /* The turn follows. */
+    (void)timer; /* octo_host_turn runs next. */
 }
 
 /* The timers of libuv count milliseconds. The loop wakes up to one late, and never early. */
@@ -234,7 +234,7 @@ void octo_host_turn(struct octo_host *host)
         again = octo_host_disk_poll(host) || again;
         until = octo_min_u64(until, event.now + TURNS_NS);
         if (again && octo_clock() >= until) {
-            host->effects.deadline = event.now; /* The next turn follows a look at the sockets. */
+            host->effects.deadline = event.now; /* Continue after polling the sockets. */
             break;
         }
     }
@@ -456,8 +456,8 @@ bool octo_host_sentinel_check(const struct octo_host *host, const struct octo_sh
     return problem == NULL;
 }
 
-/* The directory is locked before anything that others can see, because another process may have it.
- */
+/* The directory is locked before anything becomes visible to others, because another process may be
+ * using it. */
 enum octo_err octo_host_open(struct octo_host *host, uint32_t clients_max, uint32_t calls_max,
                              char *why, size_t why_bytes)
 {

@@ -1,5 +1,5 @@
 /* The real host of a server: it executes the server's effects with libuv and the POSIX disk, and
- * turns what happens into events. Private to shim/. */
+ * turns their results and system events into the server's events. Private to shim/. */
 #ifndef OCTO_SHIM_HOST_HOST_H
 #define OCTO_SHIM_HOST_HOST_H
 

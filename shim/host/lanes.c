@@ -3,7 +3,8 @@
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
 
-/* The handlers that there are, by lane: begin with the first one. NULL: no more. */
+/* Iterates over the existing handlers in lane order. Pass NULL for the first; NULL ends the
+ * list. */
 static const struct octo_lane_handler *next(const struct octo_host *host,
                                             const struct octo_lane_handler *last)
 {

@@ -1,5 +1,5 @@
-/* Who has a lane of its own between nodes: a part of the program's service (shim/service.h) that
- * talks to its like on other nodes. Private to shim/. */
+/* Lane handlers. Each is a part of the program's service (shim/service.h) that talks to its
+ * counterparts on other nodes, over a lane (logical stream) of its own. Private to shim/. */
 #ifndef OCTO_SHIM_HOST_LANES_H
 #define OCTO_SHIM_HOST_LANES_H
 
@@ -8,20 +8,20 @@
 struct octo_host;
 struct octo_service;
 
-/* Called by the loop, but for `free`. The last four may be NULL. */
+/* The event loop calls all of these except `free`. The last four may be NULL. */
 struct octo_lane_handler {
-    void *context; /* NULL: nobody, and the lane is not there */
-    /* A message of another node's handler; valid during the call. */
+    void *context; /* NULL: no handler, and the lane is unused */
+    /* Delivers a message from another node's handler. The bytes are valid during the call. */
     void (*message)(void *context, octo_time_ns now, octo_node_id from, const uint8_t *bytes,
                     uint32_t size);
-    /* Messages to the node go out from now on (octo_server_send), or no more. */
+    /* Reports whether messages can now be sent to the node (octo_server_send). */
     void (*up)(void *context, octo_time_ns now, octo_node_id node, bool up);
-    void (*turn)(void *context, octo_time_ns now); /* once a turn of the loop, or more often */
-    octo_time_ns (*deadline)(const void *context); /* when it wants a turn at the latest */
-    void (*stop)(void *context);                   /* refuses what the program wants from now on */
-    bool (*quiet)(void *context);                  /* all that it wanted has come to its end */
-    void (*end)(void *context);                    /* and now the rest does */
-    void (*free)(void *context);                   /* after the loop */
+    void (*turn)(void *context, octo_time_ns now); /* at least once per iteration */
+    octo_time_ns (*deadline)(const void *context); /* latest time for the next `turn` */
+    void (*stop)(void *context);                   /* starts refusing the program's new requests */
+    bool (*quiet)(void *context);                  /* true once all of its requests have ended */
+    void (*end)(void *context);                    /* ends the remaining requests */
+    void (*free)(void *context);                   /* called after the loop has ended */
 };
 
 /* These functions apply to all handlers of a host. octo_lane_handlers_effect takes LANE_MESSAGE and
@@ -36,8 +36,8 @@ bool octo_lane_handlers_quiet(const struct octo_host *host);
 void octo_lane_handlers_end(const struct octo_host *host);
 void octo_lane_handlers_free(struct octo_host *host);
 
-/* octo_service_lane_handler is the context of the lane's handler in a service; NULL: there is none.
- * octo_service_wake has the loop take a turn; from any thread. */
+/* octo_service_lane_handler returns the context of a lane's handler in a service, or NULL if there
+ * is none. octo_service_wake makes the event loop run an iteration; any thread may call it. */
 void *octo_service_lane_handler(const struct octo_service *service, enum octo_lane lane);
 void octo_service_wake(struct octo_service *service);
 

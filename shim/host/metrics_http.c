@@ -8,10 +8,10 @@
 
 #define REQUEST_BYTES 8192u
 #define HEAD_BYTES    256u
-#define PATIENCE      (5 * OCTO_SECOND) /* for all of a connection */
-#define PAGE_AGE      OCTO_SECOND       /* until another one is made */
+#define PATIENCE      (5 * OCTO_SECOND) /* longest lifetime of a connection */
+#define PAGE_AGE      OCTO_SECOND       /* how long a page is cached */
 
-/* One connection: a request, its answer, the end. */
+/* One connection, which carries one request and its response. */
 struct visitor {
     struct octo_metrics *metrics;
     struct visitor *next;
@@ -31,7 +31,7 @@ struct octo_metrics {
     struct octo_listener listener;
     struct visitor *first;
     uint32_t count;
-    octo_time_ns page_at; /* when it was made; 0: never */
+    octo_time_ns page_at; /* when the page was generated; 0: never */
     uint32_t page_size;
     uint8_t page[OCTO_METRICS_PAGE_BYTES];
 };
@@ -62,7 +62,7 @@ static void visitor_close(struct visitor *visitor)
     uv_close((uv_handle_t *)&visitor->tcp, on_closed);
 }
 
-/* What was written has yet to arrive: he closes, or his time is over. */
+/* The response may still be in transit, so wait until the client closes or times out. */
 static void on_shut(uv_shutdown_t *request, int status)
 {
     struct visitor *visitor = request->data;
@@ -96,7 +96,7 @@ static bool path_is(const char *request, const char *wanted)
     return size == strlen(wanted) && strncmp(path, wanted, size) == 0;
 }
 
-/* Copies the page, which costs milliseconds where thousands of sockets are open. */
+/* Copies the cached page. Generating one takes milliseconds when thousands of sockets are open. */
 static void page_give(struct octo_metrics *metrics, struct octo_buffer *out)
 {
     struct octo_buffer page = {.bytes = metrics->page, .capacity = sizeof metrics->page};
@@ -164,7 +164,7 @@ static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     struct visitor *visitor = handle->data;
 
     (void)suggested;
-    if (visitor->answered) /* whatever he still says is read and forgotten */
+    if (visitor->answered) /* any further input is read and discarded */
         visitor->size = 0;
     *buffer = uv_buf_init(visitor->request + visitor->size, REQUEST_BYTES - 1 - visitor->size);
 }
@@ -175,7 +175,7 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
 
     (void)buffer;
     visitor->pending = false;
-    if (size < 0) { /* gone, or no end of his request in sight */
+    if (size < 0) { /* closed, or the request is too long */
         visitor_close(visitor);
         return;
     }

@@ -24,12 +24,12 @@ struct octo_metrics_host {
 
 struct octo_metrics;
 
-/* octo_metrics_open listens at address, HOST:PORT. NULL: `why` says what went wrong. */
+/* octo_metrics_open listens at address, HOST:PORT. On error it returns NULL and fills `why`. */
 struct octo_metrics *octo_metrics_open(uv_loop_t *loop, const char *address,
                                        const struct octo_metrics_host *host, char *why,
                                        size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_metrics_tick ends connections that take too long: about once a second. */
+/* octo_metrics_tick closes connections that have timed out. Call it about once a second. */
 void octo_metrics_tick(struct octo_metrics *metrics);
 
 /* octo_metrics_close closes all sockets; the loop has to run once more before octo_metrics_free. */

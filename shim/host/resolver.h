@@ -10,7 +10,7 @@ struct octo_host;
 /* octo_resolver_begin executes LOOK_UP. The loop delivers LOOKED_UP. */
 void octo_resolver_begin(struct octo_host *host, const struct octo_server_effect *effect);
 
-/* octo_resolver_cancel returns false if the connection is no look-up. */
+/* octo_resolver_cancel returns false if the connection is not a look-up. */
 bool octo_resolver_cancel(struct octo_host *host, octo_connection connection);
 
 /* octo_resolver_wait waits up to a second for the look-up in flight, if there is one. */

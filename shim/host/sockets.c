@@ -350,7 +350,7 @@ static void on_connection(uv_stream_t *stream, int status)
     host->sockets.accepted = NULL;
 }
 
-/* Nobody can connect between bind and listen, so the mode is set in time. */
+/* No client can connect between bind and listen, so the mode is set in time. */
 static int control_listen(struct octo_host *host, struct octo_socket *listener, char *why,
                           size_t why_bytes)
 {

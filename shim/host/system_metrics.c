@@ -1,4 +1,4 @@
-/* The metrics of the process and its file system, which the operating system knows. */
+/* The metrics that the operating system keeps for the process and its file system. */
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
 

@@ -36,7 +36,7 @@ struct octo_udp {
     uv_poll_t poll;
     int descriptor;
     sa_family_t family;
-    bool segments; /* The system takes runs. */
+    bool segments; /* The system supports UDP_SEGMENT. */
     uint32_t count, used;
     struct message out[WRITE_MESSAGES], in[READ_MESSAGES];
     uint8_t out_bytes[WRITE_BYTES];
@@ -217,8 +217,8 @@ static bool option_set(const struct octo_udp *udp, int level, int name, int valu
     return setsockopt(udp->descriptor, level, name, &value, sizeof value) == 0;
 }
 
-/* QUIC finds the size of the path itself, so datagrams must not be fragmented. The socket works
- * without any of these options. */
+/* QUIC discovers the path MTU itself, so datagrams must not be fragmented. The socket works without
+ * any of these options. */
 static void options_set(struct octo_udp *udp)
 {
     (void)option_set(udp, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);

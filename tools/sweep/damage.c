@@ -1,14 +1,14 @@
-/* Damage: after a clean kill, one sector of one copy is not what it was. */
+/* The damage sweep: after a clean kill, one sector of one copy is corrupted. */
 #include "tools/sweep/points.h"
 
-#define OUT_NS   (5 * OCTO_SECOND) /* of virtual time, after which a node counts as staying out */
+#define OUT_NS   (5 * OCTO_SECOND) /* virtual time after which a node counts as unavailable */
 #define BITS     0x9e3779b97f4a7c15ull
 #define FILES    64u
 #define BOUND_NS (60 * OCTO_SECOND)
 
 struct damage {
     struct octo_file file;
-    struct octo_file twin; /* kind OCTO_FILE_NONE: it has none */
+    struct octo_file twin; /* the other copy; kind OCTO_FILE_NONE: there is none */
     uint64_t sector;
     enum octo_disk_damage how;
     bool may_recover;
@@ -70,7 +70,7 @@ static bool inject(struct sweep_run *run, struct octo_file file, const struct da
     return true;
 }
 
-/* Whether it was repaired shows when the same place of its twin is damaged. */
+/* Checks the repair by then damaging the same sector of the other copy. */
 static void damage_judge(struct sweep_run *run)
 {
     const struct damage *damage = run->context;
@@ -94,7 +94,7 @@ static void damage_judge(struct sweep_run *run)
                           run->row->affected);
 }
 
-/* The power fails while the node repairs it. */
+/* Checks a run that loses power while the node repairs the damage. */
 static void repair_judge(struct sweep_run *run)
 {
     const uint64_t *before = run->context;
@@ -129,7 +129,7 @@ static void damage_sector(struct sweep_run *run, struct damage damage)
         damage.how = hows[i];
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
         if (!sector_damage(&run->world->hosts[run->row->affected - 1], damage.file, &damage))
-            continue; /* a hole, or it is that already */
+            continue; /* a hole, or the damage changes nothing */
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
         (void)snprintf(what, sizeof what, "%s-%u, sector %llu: %s",
                        octo_file_kind_text(damage.file.kind), damage.file.number,
@@ -185,9 +185,9 @@ void sweep_damage(struct sweep_run *run)
     const struct damage main = {.twin.kind = OCTO_FILE_RECOVERY};
     const struct damage recovery = {.twin.kind = OCTO_FILE_MAIN};
     const struct damage vote = {.may_recover = false};
-    /* There is one identity; a node without one stays out. */
+    /* The identity has no second copy, and a node without it does not start. */
     const struct damage identity = {.may_stay_out = true};
-    /* There is one snapshot: a node alone says that it lost something, others have it anew. */
+    /* Nor has a snapshot: a single node reports the loss, and one with peers receives it again. */
     const struct damage snapshot = {.may_recover = true,
                                     .may_stay_out = run->row->scenario->nodes == 1};
     damage_kind(run, OCTO_FILE_MAIN, &main);

@@ -1,4 +1,4 @@
-/* Hosts: nodes, what they ask for, and what affects their disks. */
+/* Hosts: they run the nodes, execute their effects, and inject disk faults. */
 #include "tools/sweep/sweep.h"
 
 #include <stdarg.h>
@@ -6,8 +6,8 @@
 
 #define NETWORK_NS    (200 * 1000ull)
 #define RESTART_NS    (20 * OCTO_MS)
-#define HALT_PAUSE_NS (200 * OCTO_MS) /* a supervisor waits before it starts a halted node anew */
-#define HALTS_MAX     3u              /* in a row, then it stays out */
+#define HALT_PAUSE_NS (200 * OCTO_MS) /* a supervisor's delay before it restarts a halted node */
+#define HALTS_MAX     3u              /* consecutive halts after which a node stays down */
 #define WINDOW_NS     (300 * OCTO_MS)
 #define SCRATCH_BYTES 65536u
 
@@ -338,7 +338,7 @@ static void execute_send(struct sweep_world *world, const struct sweep_host *fro
     }
     if (network->first + network->count == SWEEP_MESSAGES_MAX ||
         network->used + size > SWEEP_WIRE_BYTES)
-        return; /* lost: messages may be */
+        return; /* dropped, as the network may do */
     memcpy(network->bytes + network->used, effect->send.bytes, size);
     network->messages[network->first + network->count++] = (struct sweep_message){
         .at = world->now + NETWORK_NS,
@@ -377,7 +377,7 @@ static void execute(struct sweep_world *world, struct sweep_host *host)
         case OCTO_EFFECT_READ:
         case OCTO_EFFECT_LEAD:
         case OCTO_EFFECT_MEMBERS:
-        case OCTO_EFFECT_ABANDONED: /* the script's clients ask again by themselves */
+        case OCTO_EFFECT_ABANDONED: /* the script's clients retry on their own */
             break;
         }
     }
@@ -412,7 +412,6 @@ void sweep_host_complete(struct sweep_world *world, struct sweep_host *host, uin
     sweep_host_step(world, host, &event);
 }
 
-/* The effects are nobody's state: their buffers are outside the world, and shared. */
 void sweep_effects_create(const struct octo_config *config)
 {
     static struct octo_effect items[512];

@@ -1,4 +1,4 @@
-/* The judge: what was promised, and whether it holds. */
+/* The judge: tracks what the nodes have promised, and checks that it holds. */
 #include "tools/sweep/sweep.h"
 
 #include <stdarg.h>
@@ -33,8 +33,8 @@ void sweep_judge_init(struct sweep_world *world)
 
 /* ---- The replay ------------------------------------------------------------------------------ */
 
-/* Each client sends a command only when the one before is acknowledged, so that in the log a
- * sequence is the next one or one that was there before. */
+/* A client sends a command only after its previous one is acknowledged, so each sequence in the log
+ * is either the next one or a duplicate. */
 static void replay(struct sweep_world *world, const struct octo_entry *entry)
 {
     struct sweep_judge *judge = &world->judge;

@@ -1,4 +1,5 @@
-/* The points: each is found by the base run, affected, run to its end, and judged. */
+/* The points: the base run finds each one, and the sweep injects a fault there, runs to the end and
+ * checks the result. */
 #include "tools/sweep/points.h"
 
 #include <stdlib.h>
@@ -17,7 +18,7 @@ double sweep_clock(void)
 
 static void *must_map(size_t size)
 {
-    void *block = aligned_alloc(4096, size); /* only what is used is ever touched */
+    void *block = aligned_alloc(4096, size); /* unused pages are never touched */
 
     if (block == NULL) {
         fprintf(stderr, "octo-sweep: out of memory\n");
@@ -60,7 +61,7 @@ static void sums_of(const struct sweep_world *world, struct sweep_sums *sums)
     sweep_world_probes(world, sums->probes);
 }
 
-/* What happened in this run, from the fault on. */
+/* Adds the run's counts since the fault to the row. */
 static void count_up(struct sweep_row *row, const struct sweep_sums *from,
                      const struct sweep_world *world)
 {
@@ -121,8 +122,8 @@ static bool power_lost(const struct sweep_world *world)
            last->crash != NULL && last->crash->power;
 }
 
-/* Goes on to the power loss, if the point is one, and says whether what it leaves was there before.
- * What is asked for by number is run in any case. */
+/* If the point is a power loss, runs up to it and returns whether the resulting state was seen
+ * before. A point selected by number is always run. */
 static bool same_as_before(struct sweep_run *run)
 {
     bool seen = false;
@@ -195,7 +196,7 @@ struct way {
     enum octo_disk_chance_kind chance;
     uint64_t answer;
     bool window;
-    bool topics; /* only for files of one topic: their twin must do */
+    bool topics; /* only for log files, whose other copy must suffice */
 };
 
 static const struct way ways[] = {
@@ -224,7 +225,7 @@ static bool way_applies(const struct way *way, const struct sweep_op *op)
 
     if ((op->asked & 1u << way->chance) == 0 || (way->topics && !topic))
         return false;
-    /* Of a change in the directory nothing is ever half done, nor is there more than one loss. */
+    /* Directory operations are never half done, and can fail in only one way. */
     return way->answer == 1 || way->window || !changes_names || way->topics;
 }
 
@@ -271,7 +272,7 @@ static const struct sweep_crash crashes[] = {
 };
 
 #define CRASHES       (sizeof crashes / sizeof crashes[0])
-#define CRASHES_TWICE 3u /* of them: from 1 on, for the sweep that goes two deep */
+#define CRASHES_TWICE 3u /* the sweep `twice` uses crashes[1] up to, but excluding, this one */
 
 static struct sweep_injection crash_inject_drawn(const struct sweep_op *op, bool after,
                                                  uint32_t crash)
@@ -284,7 +285,8 @@ static struct sweep_injection crash_inject_drawn(const struct sweep_op *op, bool
     };
 }
 
-/* A crash before an operation is the crash after the one before, if nothing happened in between. */
+/* A crash before an operation equals the crash after the previous one, if nothing happened
+ * between. */
 static bool crash_differs(const struct sweep_op *op, bool after)
 {
     return after || op->apart;
@@ -337,8 +339,8 @@ void sweep_base_end(struct sweep_run *run)
     tell_failure(run, "the run that nothing strikes");
 }
 
-/* Calls strike for each operation of the affected node, the world being as it was before the event
- * that submits it in copies[SWEEP_COPY_BEFORE]. */
+/* Calls `injection` for each operation of the affected node. copies[SWEEP_COPY_BEFORE] then holds
+ * the world before the event that submits the operation. */
 static void base_run(struct sweep_run *run,
                      void (*injection)(struct sweep_run *run, const struct sweep_op *op))
 {
@@ -386,7 +388,7 @@ static void again_op(struct sweep_run *run, const char *first, const struct swee
     }
 }
 
-/* The node has crashed. Every operation of its recovery, until it is ready and idle. */
+/* The node has crashed. Sweeps every operation of its recovery, until it is ready and idle. */
 void sweep_recovery_run(struct sweep_run *run, const char *first)
 {
     const struct sweep_host *host = &run->world->hosts[run->row->affected - 1];
@@ -412,7 +414,7 @@ void sweep_recovery_run(struct sweep_run *run, const char *first)
     }
 }
 
-/* Two crashes that leave the same have the same recovery, and the same points. */
+/* Two crashes that leave the same state have the same recovery, and the same points. */
 static void recovery_once(struct sweep_run *run, const char *first)
 {
     const uint64_t key = sweep_same_key(run->world, run->row->affected);

@@ -1,5 +1,5 @@
-/* Points that are the same: what a power loss leaves is the disk and nothing else, and most
- * operations of a recovery change nothing on it. */
+/* Detects equivalent points. Only the disk survives a power loss, and most operations of a recovery
+ * do not change it. */
 #include "tools/sweep/points.h"
 
 #include <stdlib.h>

@@ -2,33 +2,45 @@
 #include "tools/sweep/sweep.h"
 
 #define RETRY_NS  (10 * OCTO_MS)
-#define ANSWER_NS (250 * OCTO_MS) /* then it is asked anew, and somebody else */
+#define ANSWER_NS (250 * OCTO_MS) /* then the client retries at another node */
 
-/* Every run ends so: all up and equal; then the power goes everywhere at once, what was not synced
- * is lost, and what was acknowledged must be there again. */
+/* Every run ends this way: all nodes are up and equal, then all lose power at once. Unsynced data
+ * is lost, and all acknowledged data must survive. */
 #define ENDING                                                                              \
     {SWEEP_ACT_LAST, 0, 0}, {SWEEP_ACT_SETTLE, 0, 0}, {SWEEP_ACT_POWER_ALL, 0, 0},          \
         {SWEEP_ACT_SEND, 3, SWEEP_SMALL}, {SWEEP_ACT_WAIT, 0, 0}, {SWEEP_ACT_SETTLE, 0, 0}, \
-        {SWEEP_ACT_END, 0, 0}, /* what follows, only sweep_world_stop_faults asks for */    \
+        {SWEEP_ACT_END, 0, 0}, /* only sweep_world_stop_faults runs the rest */             \
         {SWEEP_ACT_SETTLE, 0, 0}, {SWEEP_ACT_PAUSE, 100, 0}, {SWEEP_ACT_SETTLE, 0, 0},      \
     {                                                                                       \
         SWEEP_ACT_END, 0, 0                                                                 \
     }
 
 static const struct sweep_act one_acts[] = {
-    {SWEEP_ACT_SEND, 2, SWEEP_SMALL}, {SWEEP_ACT_WAIT, 0, 0},
-    {SWEEP_ACT_SEND, 3, SWEEP_MIXED},                                   /* several at a time */
-    {SWEEP_ACT_WAIT, 0, 0},           {SWEEP_ACT_SEND, 1, SWEEP_LARGE}, /* larger than a segment */
-    {SWEEP_ACT_SEND, 2, SWEEP_EMPTY}, {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_SEND, 2, SWEEP_SMALL},
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_SEND, 3, SWEEP_MIXED}, /* several at a time */
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_SEND, 1, SWEEP_LARGE}, /* larger than a segment */
+    {SWEEP_ACT_SEND, 2, SWEEP_EMPTY},
+    {SWEEP_ACT_WAIT, 0, 0},
     {SWEEP_ACT_SEND, 5, SWEEP_MIXED}, /* the first snapshot */
-    {SWEEP_ACT_WAIT, 0, 0},           {SWEEP_ACT_KILL, 0, 1},
-    {SWEEP_ACT_SEND, 4, SWEEP_SMALL}, {SWEEP_ACT_WAIT, 0, 0},
-    {SWEEP_ACT_SEND, 3, SWEEP_LARGE}, {SWEEP_ACT_WAIT, 0, 0},
-    {SWEEP_ACT_POWER, SWEEP_LOST, 1}, {SWEEP_ACT_SEND, 8, SWEEP_MIXED},
-    {SWEEP_ACT_WAIT, 0, 0},           {SWEEP_ACT_SEND, 3, SWEEP_SMALL},
-    {SWEEP_ACT_PAUSE, 1, 0},          {SWEEP_ACT_POWER, SWEEP_EVEN, 1}, /* in the middle of it */
-    {SWEEP_ACT_WAIT, 0, 0},           {SWEEP_ACT_SEND, 9, SWEEP_MIXED},
-    {SWEEP_ACT_WAIT, 0, 0},           ENDING,
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_KILL, 0, 1},
+    {SWEEP_ACT_SEND, 4, SWEEP_SMALL},
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_SEND, 3, SWEEP_LARGE},
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_POWER, SWEEP_LOST, 1},
+    {SWEEP_ACT_SEND, 8, SWEEP_MIXED},
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_SEND, 3, SWEEP_SMALL},
+    /* with commands in flight */
+    {SWEEP_ACT_PAUSE, 1, 0},
+    {SWEEP_ACT_POWER, SWEEP_EVEN, 1},
+    {SWEEP_ACT_WAIT, 0, 0},
+    {SWEEP_ACT_SEND, 9, SWEEP_MIXED},
+    {SWEEP_ACT_WAIT, 0, 0},
+    ENDING,
 };
 
 static const struct sweep_act three_acts[] = {
@@ -36,7 +48,7 @@ static const struct sweep_act three_acts[] = {
     {SWEEP_ACT_WAIT, 0, 0},
     {SWEEP_ACT_SETTLE, 0, 0},
     {SWEEP_ACT_DOWN, 0, 3},
-    {SWEEP_ACT_SEND, 14, SWEEP_MIXED}, /* snapshots; what node 3 lacks is not in the log any more */
+    {SWEEP_ACT_SEND, 14, SWEEP_MIXED}, /* snapshots compact the entries that node 3 lacks */
     {SWEEP_ACT_WAIT, 0, 0},
     {SWEEP_ACT_UP, 0, 3},
     {SWEEP_ACT_SETTLE, 0, 0},
@@ -112,9 +124,9 @@ static uint32_t value_size(enum sweep_shape shape, uint64_t number)
     return sizes[number % (sizeof sizes / sizeof sizes[0])];
 }
 
-/* A small one is appended to its client's key, so that the order and the number of times show in
- * the state; a larger one is set, so that snapshots stay small; every other empty one is nothing at
- * all, which no machine understands. */
+/* A small value is appended to its client's key, so that the state shows order and duplicates. A
+ * larger one is set, so that snapshots stay small. Every other empty one becomes a command of zero
+ * bytes, which the state machine cannot parse. */
 static uint32_t command_write(const struct sweep_client *client, uint32_t at, uint8_t *to)
 {
     uint8_t value[SWEEP_COMMAND_BYTES];

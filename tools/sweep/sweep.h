@@ -1,12 +1,11 @@
-/* octo-sweep from the inside: whole nodes over simulated disks, and every point at which one can
- * fail. Private to tools/.
+/* The internals of octo-sweep, which runs whole nodes on simulated disks and injects a fault at
+ * every point where one can fail. Private to tools/.
  *
- *     script -> world -> base run -> at every disk operation: save, strike, run to the end, judge,
- *                                    restore
+ * A script drives the base run of a world. At every disk operation the sweep saves the world,
+ * injects a fault, runs to the end, checks the result, and restores the world.
  *
- * A world lies in one block of memory and can be saved and restored. Everything in it is fixed:
- * network and disks take always the same time, nothing is drawn, so that a point has a number.
- */
+ * A world lies in one block of memory. Nothing in it is random, and network and disk latencies are
+ * constant, so every point has a stable number. */
 #ifndef OCTO_TOOLS_SWEEP_SWEEP_H
 #define OCTO_TOOLS_SWEEP_SWEEP_H
 
@@ -30,7 +29,7 @@
 /* ---- Faults: what happens to a disk, and when ------------------------------------------------
  */
 
-/* What becomes of the sectors that are not synced when the power goes. */
+/* The outcome of unsynced sectors at a power loss. */
 enum sweep_unsynced {
     SWEEP_KEPT = 1,
     SWEEP_LOST = 2,
@@ -49,16 +48,16 @@ struct sweep_crash {
 };
 
 enum sweep_injection_kind {
-    SWEEP_INJECTION_FAULT = 1, /* one answer of chance */
-    SWEEP_INJECTION_WINDOW,    /* the same answer for a while, from this operation on */
+    SWEEP_INJECTION_FAULT = 1, /* one disk operation fails */
+    SWEEP_INJECTION_WINDOW,    /* operations fail for a while, from this one on */
     SWEEP_INJECTION_BEFORE,    /* a crash just before the operation is submitted */
-    SWEEP_INJECTION_AFTER,     /* and just after */
+    SWEEP_INJECTION_AFTER,     /* a crash just after it */
 };
 
 struct sweep_injection {
     enum sweep_injection_kind kind;
     octo_node_id node;
-    uint64_t op; /* the how manieth of that node, from 1 */
+    uint64_t op; /* number of the node's disk operation, from 1 */
     enum octo_disk_chance_kind chance;
     uint64_t answer;
     const struct sweep_crash *crash;
@@ -70,33 +69,34 @@ struct sweep_op {
     uint64_t number;
     struct octo_disk_op op;
     uint32_t asked; /* bits 1 << enum octo_disk_chance_kind */
-    bool apart;     /* something happened since the operation before it: a crash before this one is
-                       not the crash after that one */
+    /* Something happened since the previous operation, so a crash before this one differs from a
+     * crash after that one. */
+    bool apart;
 };
 
 /* ---- The script --------------------------------------------------------------------------------
  */
 
 enum sweep_act_kind {
-    SWEEP_ACT_SEND = 1,  /* count commands of a shape, by the clients in turn */
+    SWEEP_ACT_SEND = 1,  /* `count` commands of a shape, from the clients in rotation */
     SWEEP_ACT_WAIT,      /* until all are acknowledged */
     SWEEP_ACT_PAUSE,     /* count milliseconds */
     SWEEP_ACT_KILL,      /* node is killed and comes back */
     SWEEP_ACT_POWER,     /* node loses its power and comes back; count: enum sweep_unsynced */
     SWEEP_ACT_DOWN,      /* node is killed and stays down */
-    SWEEP_ACT_UP,        /* until it is started again */
-    SWEEP_ACT_CUT,       /* the leader is cut off; clients talk to it alone */
-    SWEEP_ACT_UNPIN,     /* clients talk to whom they like again */
-    SWEEP_ACT_JOIN,      /* nobody is cut off */
+    SWEEP_ACT_UP,        /* stopped nodes are started again */
+    SWEEP_ACT_CUT,       /* the leader is partitioned; clients talk only to it */
+    SWEEP_ACT_UNPIN,     /* clients may talk to any node again */
+    SWEEP_ACT_JOIN,      /* the partition heals */
     SWEEP_ACT_SETTLE,    /* until all nodes are up, equal, and their disks idle */
-    SWEEP_ACT_LAST,      /* nothing: what follows is how every run ends */
-    SWEEP_ACT_POWER_ALL, /* every node at once */
+    SWEEP_ACT_LAST,      /* marks the start of the common ending */
+    SWEEP_ACT_POWER_ALL, /* every node loses power at once */
     SWEEP_ACT_END,
 };
 
 enum sweep_shape { SWEEP_SMALL, SWEEP_EMPTY, SWEEP_LARGE, SWEEP_MIXED };
 
-#define SWEEP_LEADER 100u /* as a node: who leads now, or the first one */
+#define SWEEP_LEADER 100u /* as a node: the current leader, or else the first node */
 
 struct sweep_act {
     enum sweep_act_kind kind;
@@ -152,15 +152,15 @@ struct sweep_host {
     struct sweep_region node_region, disk_region;
     struct octo_config config;
     octo_time_ns deadline;
-    octo_time_ns boot_at;  /* OCTO_NEVER: not by itself */
+    octo_time_ns boot_at;  /* OCTO_NEVER: no restart is scheduled */
     octo_time_ns ready_by; /* OCTO_NEVER once it is ready */
     uint32_t incarnation;
-    uint32_t halts; /* in a row */
+    uint32_t halts; /* consecutive */
     enum octo_err halt_reason;
     bool up, formatted, cut, dead;
-    bool recovering;      /* said so since its last start */
+    bool recovering;      /* it has reported RECOVERING since its last start */
     uint64_t ops;         /* disk operations submitted since the world began */
-    octo_term saved_term; /* the newest durable promise */
+    octo_term saved_term; /* the newest durable term and vote */
     octo_node_id saved_vote;
     uint64_t probes[OCTO_MARK_COUNT]; /* of incarnations that have ended */
     uint32_t pending_count;
@@ -181,7 +181,7 @@ struct sweep_network { /* first in, first out: every message takes the same time
 
 struct sweep_client {
     uint64_t sequence; /* of the command sent last */
-    bool waiting;      /* for its answer */
+    bool waiting;      /* it awaits a reply */
     enum sweep_shape shape;
     octo_node_id target;
     octo_time_ns at; /* when it is sent, or sent again */
@@ -189,18 +189,18 @@ struct sweep_client {
 
 enum sweep_verdict {
     SWEEP_HELD = 0,
-    SWEEP_OUT,      /* a node stays out, and says why; only where that is allowed */
-    SWEEP_LOSS,     /* something acknowledged is gone */
+    SWEEP_OUT,      /* a node stays unavailable and reports why, where that is allowed */
+    SWEEP_LOSS,     /* acknowledged data is lost */
     SWEEP_DIVERGED, /* two nodes, or a node and a replay, differ */
-    SWEEP_BROKEN,   /* an assert, a term that went back, a node that does not come up */
+    SWEEP_BROKEN,   /* a failed assert or check, or a run that gets stuck */
 };
 
 struct sweep_judge {
     enum sweep_verdict verdict;
     char why[SWEEP_TEXT_BYTES];
-    octo_index top; /* entries committed, as far as any node has applied them */
+    octo_index top; /* highest index that any node has applied */
     uint64_t chains[SWEEP_LOG_MAX];
-    uint64_t digests[SWEEP_LOG_MAX]; /* of a replay up to there */
+    uint64_t digests[SWEEP_LOG_MAX]; /* the replay's digest at each index */
     uint64_t applied[SWEEP_CLIENTS]; /* last sequence in the replay */
     uint64_t acked[SWEEP_CLIENTS];
     octo_node_id leaders[SWEEP_TERMS_MAX];
@@ -224,7 +224,7 @@ struct sweep_world {
     uint32_t injection_count, injection_next;
     octo_time_ns window_end;
     struct sweep_injection window;
-    const struct sweep_injection *armed; /* while the operation that it strikes is submitted */
+    const struct sweep_injection *armed; /* set while the affected operation is submitted */
     const struct sweep_crash *crash;     /* while a power loss is resolved */
     uint32_t asked;
     uint64_t crashes, kills, restarts, halts;
@@ -234,7 +234,7 @@ struct sweep_world {
     struct sweep_network network; /* This is last, because only its used bytes are copied. */
 };
 
-/* sweep_world_create makes the world of a scenario in block (the caller's). */
+/* sweep_world_create creates the world of a scenario in the caller's block. */
 struct sweep_world *sweep_world_create(void *block, size_t size,
                                        const struct sweep_scenario *scenario,
                                        enum sweep_config config);
@@ -249,13 +249,13 @@ void sweep_world_run(struct sweep_world *world);
 void sweep_world_save(struct sweep_world *world, void *copy);
 void sweep_world_restore(struct sweep_world *world, const void *copy);
 
-/* sweep_world_shorten: what is left of the script is how every run ends. */
+/* sweep_world_shorten skips the script ahead to the common ending. */
 void sweep_world_shorten(struct sweep_world *world);
 
-/* sweep_world_stop_faults: nothing is to be done but to settle. */
+/* sweep_world_stop_faults replaces the rest of the script with waiting for the nodes to settle. */
 void sweep_world_stop_faults(struct sweep_world *world);
 
-/* sweep_world_probes adds up the marks of all nodes. */
+/* sweep_world_probes adds up the coverage probes of all nodes. */
 void sweep_world_probes(const struct sweep_world *world, uint64_t *probes);
 
 /* sweep_host_disk returns the disk for a change. */
@@ -269,8 +269,8 @@ void sweep_host_step(struct sweep_world *world, struct sweep_host *host, struct 
 /* sweep_host_complete ends the operation in pending[at] and hands it to the node. */
 void sweep_host_complete(struct sweep_world *world, struct sweep_host *host, uint32_t at);
 
-/* sweep_effects_create: the effects are nobody's state. Their buffers are outside the world, and
- * shared. */
+/* sweep_effects_create sets up the effect buffers. They hold no state, so they are shared and lie
+ * outside the world. */
 void sweep_effects_create(const struct octo_config *config);
 
 /* Operations submitted by the last event, kept outside the world. */
@@ -278,7 +278,7 @@ void sweep_effects_create(const struct octo_config *config);
 extern struct sweep_op sweep_ops[SWEEP_OPS_MAX];
 extern uint32_t sweep_op_count;
 
-/* Where every transition is written as a line; NULL: nowhere. */
+/* The stream that gets a line for every transition, or NULL. */
 extern FILE *sweep_trace;
 
 /* sweep_say writes a line of the trace. printf-like. */
@@ -295,8 +295,8 @@ const char *sweep_op_text(const struct octo_disk_op *op);
 /* ---- Script and judge --------------------------------------------------------------------------
  */
 
-/* sweep_script_advance does what can be done now; sweep_script_next says when there is something to
- * do by itself. */
+/* sweep_script_advance performs the acts that are possible now. sweep_script_next returns when the
+ * script next needs to run. */
 void sweep_script_advance(struct sweep_world *world);
 octo_time_ns sweep_script_next(const struct sweep_world *world);
 void sweep_script_clients(struct sweep_world *world); /* sends what is due */
@@ -305,15 +305,15 @@ void sweep_script_reply(struct sweep_world *world, octo_node_id node,
 bool sweep_script_settled(const struct sweep_world *world);
 const char *sweep_script_act_text(const struct sweep_world *world);
 
-/* sweep_judge_break ends the run; the first verdict stands. printf-like. */
+/* sweep_judge_break ends the run with a verdict; only the first one counts. printf-like. */
 void sweep_judge_break(struct sweep_world *world, enum sweep_verdict verdict, const char *format,
                        ...) __attribute__((format(printf, 3, 4)));
 void sweep_judge_init(struct sweep_world *world);
-/* sweep_judge_step looks at a node after a step, and at what it said. */
+/* sweep_judge_step checks a node and its effects after a step. */
 void sweep_judge_step(struct sweep_world *world, struct sweep_host *host,
                       const struct octo_effects *effects);
 void sweep_judge_acknowledged(struct sweep_world *world, octo_client_id client, uint64_t sequence);
-/* sweep_judge_end looks at a world that has come to its end. */
+/* sweep_judge_end checks a world whose run has ended. */
 void sweep_judge_end(struct sweep_world *world);
 
 /* ---- Sweeps ------------------------------------------------------------------------------------
@@ -339,11 +339,12 @@ struct sweep_row {
     const struct sweep_scenario *scenario;
     enum sweep_config config;
     octo_node_id affected;
-    uint64_t points; /* that exist */
-    uint64_t runs;   /* that were run */
-    uint64_t same;   /* power losses that left what another one had left; not run again */
+    uint64_t points; /* all points */
+    uint64_t runs;   /* points that were run */
+    uint64_t same;   /* power losses skipped because they left an already tested state */
     uint64_t out, lost, diverged, broken;
-    uint64_t faults[OCTO_CHANCE_COUNT]; /* that occurred, by kind, the script's own included */
+    /* faults that occurred, by kind, including the script's own */
+    uint64_t faults[OCTO_CHANCE_COUNT];
     uint64_t power_losses, kills, halts, damaged;
     uint64_t probes[OCTO_MARK_COUNT];
     double seconds;
@@ -353,17 +354,17 @@ struct sweep_row {
 
 struct sweep_options {
     bool quick;
-    bool every;               /* what is the same is run again */
+    bool every;               /* also run points that leave an already tested state */
     uint64_t point;           /* 0: all */
-    uint64_t nodes;           /* of the workloads that are run; 0: all */
+    uint64_t nodes;           /* run only workloads with this many nodes; 0: all */
     enum sweep_config config; /* SWEEP_CONFIG_COUNT selects all. */
     bool split;               /* The rows alternate between the configurations. */
     uint64_t failures_max;
     bool progress;
 };
 
-/* sweep_run runs one row; `point` counts on over the rows of a sweep. Failures are printed to out
- * as they come. */
+/* sweep_run runs one row; `point` keeps counting across the rows of a sweep. Failures are printed
+ * to out as they occur. */
 void sweep_run(struct sweep_row *row, const struct sweep_options *options, uint64_t *point,
                FILE *out);
 

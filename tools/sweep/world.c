@@ -1,4 +1,4 @@
-/* The world: time, network, and what comes next. */
+/* The world: time, the network, and the choice of the next event. */
 #include "tools/sweep/sweep.h"
 
 #include "server/server.h"
@@ -23,7 +23,7 @@
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* What comes next: the earliest, and of equals the first in this order. */
+/* The next event: the earliest, with ties broken in this order. */
 struct next {
     octo_time_ns at;
     enum { NEXT_NONE, NEXT_SCRIPT, NEXT_BOOT, NEXT_DISK, NEXT_MESSAGE, NEXT_TIMER } kind;
@@ -267,7 +267,7 @@ static void host_create(struct sweep_world *world, octo_node_id id, enum sweep_c
     host->boot_at = world->now;
     host->disk = octo_simdisk_create(&host->disk_region.arena, SWEEP_PENDING_MAX);
     octo_assert(host->disk != NULL);
-    /* Until its first start it can be looked at as well. */
+    /* Initialize the node, so that it can be inspected before its first boot. */
     const enum octo_err err =
         octo_node_init(host->block, octo_node_bytes(&host->config), &host->config, &host->node);
     octo_assert(err == OCTO_ERR_OK);

@@ -77,7 +77,7 @@ static bool together(const struct tool_arguments *arguments)
     return true;
 }
 
-/* Flags may stand before, between and after the two words. */
+/* Flags may come before, between and after the two positional arguments. */
 bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv)
 {
     const struct command command = {

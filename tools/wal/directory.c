@@ -1,4 +1,4 @@
-/* The directory: which of a node's files are there, and what they hold. Opened for reading only. */
+/* Lists a node's files and reads their contents. Everything is opened read-only. */
 #include "tools/wal/tool.h"
 
 #include <dirent.h>
@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #define LOCK_NAME    "lock"
-#define MACHINE_NAME "machine" /* of whose data they are */
+#define MACHINE_NAME "machine" /* names the state machine that owns the data */
 #define READ_BYTES   (1u << 20)
-#define BLOCK_BYTES  4096u /* what is given up where the disk fails */
+#define BLOCK_BYTES  4096u /* bytes skipped after a read error */
 
 static const char *kind_text(uint8_t kind)
 {
@@ -38,7 +38,7 @@ void file_name(uint8_t kind, uint32_t number, char name[NAME_BYTES])
         snprintf(name, NAME_BYTES, "%s", kind_text(kind));
 }
 
-/* A name is a file's only if the file would be called like that. */
+/* Accepts a name only if it is exactly what file_name would produce. */
 static bool name_parse(const char *name, struct file_entry *entry)
 {
     const char *dash = strrchr(name, '-');
@@ -90,8 +90,8 @@ static int by_name(const void *left, const void *right)
     return a->number < b->number ? -1 : a->number > b->number;
 }
 
-/* A shared lock is tried only where the file says that somebody had it, and is given back at once:
- * a node that starts in between would be refused. */
+/* Tests the lock with a shared lock, but only if the file names a holder. It is released at once,
+ * because a node that started meanwhile would be refused. */
 static void lock_look(struct directory *directory)
 {
     char text[128];
@@ -156,8 +156,8 @@ const struct file_entry *directory_find(const struct directory *directory, uint8
 
 /* ---- Content --------------------------------------------------------------------------------- */
 
-/* Reads [from, from + want) as far as the file goes; returns where it ends. What the disk does not
- * give is left zero, block by block. */
+/* Reads [from, from + want), or to the end of the file, and returns the end offset. Unreadable
+ * blocks are left as zeros. */
 static uint64_t range_read(struct content *content, int file, uint64_t from, uint64_t want)
 {
     uint64_t at = from;

@@ -1,4 +1,4 @@
-/* octo-wal dump: one line a record. */
+/* octo-wal dump: one line per record. */
 #include "tools/wal/tool.h"
 
 struct dump {
@@ -30,7 +30,7 @@ static const char *topics_text(uint32_t topics)
     return texts[topics];
 }
 
-/* "ok", or what is to be said of the record. */
+/* Returns "ok", or a description of the record's problems. */
 static const char *state_text(const struct record *record, const char *meaning)
 {
     const char *other_copy = "";

@@ -1,4 +1,4 @@
-/* octo-wal explain: the story of a directory, for somebody who has to decide what to do. */
+/* octo-wal explain: describes a directory's state for an operator who has to decide what to do. */
 #include "tools/wal/tool.h"
 
 static unsigned long long wide(uint64_t value)
@@ -6,7 +6,7 @@ static unsigned long long wide(uint64_t value)
     return value;
 }
 
-/* Where the words go: a paragraph for people, an object a paragraph for machines. */
+/* Prints one paragraph, as text or as a JSON object. */
 static void tell(const struct survey *survey, FILE *out, const char *topic, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
@@ -90,7 +90,7 @@ static void tell_snapshot(const struct survey *survey, FILE *out)
         tell(survey, out, "snapshot", "There is no snapshot: the log begins with index 1.");
 }
 
-/* What the log holds, by kind, and how late it is by it. */
+/* Prints the number of entries of each kind, and the log time. */
 static void tell_entries(const struct survey *survey, FILE *out)
 {
     const struct log *log = &survey->log;

@@ -1,5 +1,5 @@
-/* Whose directory it is: docs/formats.md, "identity". Where that cannot be read, what the command
- * line says; where that says nothing, the numbers with which other files verify. */
+/* Finds the directory's owner: docs/formats.md, "identity". If that file is unreadable, the owner
+ * comes from the command line, or else from the IDs with which other files verify. */
 #include "tools/wal/tool.h"
 
 #define IDENTITY_SECTOR_MIN 512u
@@ -40,7 +40,7 @@ static bool sector_ok(uint64_t sector)
 
 /* ---- Guessing -------------------------------------------------------------------------------- */
 
-/* How many things verify with what owner says: vote slots, and the first record of each file. */
+/* Counts the items that verify with owner's IDs: vote slots, and the first record of each file. */
 static uint32_t evidence(const struct directory *directory, const struct owner *owner)
 {
     struct content file;
@@ -65,7 +65,7 @@ static uint32_t evidence(const struct directory *directory, const struct owner *
     return count;
 }
 
-/* The sector size that most vote slots agree with: slot 0 fits every one. */
+/* Chooses the sector size with which most vote slots verify. Slot 0 verifies with any size. */
 static uint32_t sector_try(const struct directory *directory, struct owner *owner)
 {
     uint32_t best = 0;
@@ -100,7 +100,8 @@ static bool cluster_try(const struct directory *directory, struct owner *owner, 
     return false;
 }
 
-/* Clusters that the directory itself names: in what is left of the identity, and in snapshots. */
+/* Tries the cluster IDs found in the directory: in the remains of the identity, and in
+ * snapshots. */
 static bool guess(const struct directory *directory, struct owner *owner, uint64_t named,
                   const struct tool_arguments *arguments)
 {
@@ -153,7 +154,7 @@ void owner_find(struct owner *owner, const struct directory *directory,
         owner->sector = octo_get_u32(file.bytes + 32);
         owner->contradicted = (arguments->cluster != 0 && arguments->cluster != owner->cluster) ||
                               (arguments->node != 0 && arguments->node != owner->node);
-        if (!sector_ok(owner->sector)) /* no code of this project writes that */
+        if (!sector_ok(owner->sector)) /* no node writes such a size */
             owner->state = OWNER_DAMAGED;
     }
     if (owner->state == OWNER_VERSION)

@@ -1,7 +1,7 @@
-/* What is damaged, what a node would do about it, and whether it would start at all. */
+/* Finds damage, and predicts what a node would do about it and whether it would start. */
 #include "tools/wal/tool.h"
 
-/* A finding whose place, twin and remedy the caller fills in. */
+/* Adds a finding. The caller fills in its location, other_copy and remedy. */
 static struct finding *found(struct survey *survey, enum severity severity, const char *file,
                              const char *format, ...) __attribute__((format(printf, 4, 5)));
 
@@ -152,22 +152,22 @@ static bool ahead(const struct position *a, const struct position *b)
     return a->term > b->term || (a->term == b->term && a->index > b->index);
 }
 
-/* Whether the log holds what the marker covers, or what replaced it. */
+/* Whether the log holds the entries that the marker covers, or later ones that replaced them. */
 static bool marked_is_there(const struct survey *survey)
 {
     const struct log *log = &survey->log;
     const struct position *at = &log->marker.at;
 
     if (log->base_sequence > log->marker.sequence || log_replaced(log))
-        return true; /* all that it covered was given up */
+        return true; /* all entries that it covered were discarded */
     if (at->index < log->base.index)
         return true;
     if (at->index < survey->tail)
         return log_position(log, at->index).chain == at->chain;
-    return survey->tail <= log->last; /* what stands there now came later */
+    return survey->tail <= log->last; /* later entries replaced them */
 }
 
-/* The log that a boot comes to, and what it owes: docs/guarantees.md. */
+/* Predicts the log and the high-water mark that a boot would recover: docs/guarantees.md. */
 static void boot_foresee(struct survey *survey)
 {
     const struct log *log = &survey->log;
@@ -256,7 +256,7 @@ static void judge_rubble(struct survey *survey, const struct lack *lack, bool lo
     const bool after = place >= survey->covered_end;
 
     if (after && !lack->looks_like_ours)
-        return; /* what an old file holds beyond the log's end means nothing */
+        return; /* leftovers of a recycled file after the log's end are harmless */
     const bool guilty = lost && !after;
     file_name(lack->topics == IN_RECOVERY ? OCTO_FILE_RECOVERY : OCTO_FILE_MAIN, lack->segment,
               name);

@@ -42,8 +42,8 @@ void log_note(struct log *log, const struct record *record)
     };
 }
 
-/* The cut that makes void what stands at place with this sequence; NULL if none does. Cuts are
- * few: one a start of the node, and gone with their segments. */
+/* Returns the truncation record that voids a record with this location and sequence, or NULL. There
+ * are few: one per start of the node, and they disappear with their segments. */
 static const struct cut *void_by(const struct log *log, uint64_t place, uint64_t sequence)
 {
     for (uint32_t i = 0; i < log->cut_count; i++) {
@@ -140,7 +140,7 @@ static void other_set(struct log *log, uint64_t index, uint64_t chain)
     log->other_last = index;
 }
 
-/* An entry that is not of the log may be of the other one. */
+/* An entry that does not belong to the log may belong to the second log (`other`). */
 static void other_take(struct log *log, const struct record *record)
 {
     const uint64_t base = log->snapshot.index;
@@ -152,7 +152,7 @@ static void other_take(struct log *log, const struct record *record)
     }
     if (record->index == base + 1 && record->chain != log->snapshot.chain) {
         other_set(log, base, record->chain);
-        if (base == 0) /* 0 says that there is none: the entry itself follows */
+        if (base == 0) /* other_last == 0 means none, so add the entry itself */
             other_set(log, 1, entry_chain(record));
     }
     if (log->other_last == 0 || record->index <= base || record->index > log->other_last + 1 ||
@@ -224,7 +224,7 @@ static enum meaning entry_take(struct log *log, const struct record *record)
     return MEANS_TAKEN;
 }
 
-/* A log without foundation is replaced when it goes on from the snapshot that is there. */
+/* A base record at the existing snapshot also replaces a log whose own snapshot is missing. */
 static enum meaning base_take(struct log *log, const struct record *record)
 {
     enum meaning meaning = MEANS_BASE;

@@ -1,4 +1,4 @@
-/* What every report needs: JSON, colour, complaints, memory. */
+/* Helpers for every report: JSON, colour, error messages, memory. */
 #include "common/command/command.h"
 #include "tools/wal/tool.h"
 

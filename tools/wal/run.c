@@ -1,8 +1,8 @@
-/* From the line to the report. */
+/* Runs a command, from parsing its arguments to printing its report. */
 #include "tools/wal/wal.h"
 #include "tools/wal/tool.h"
 
-/* What was printed must have arrived: a script that reads half of it would act on that. */
+/* Fails if the output was not fully written, because a script might act on a partial report. */
 static enum tool_exit finish(enum tool_exit status)
 {
     if (fflush(stdout) == 0 && ferror(stdout) == 0)

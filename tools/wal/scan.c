@@ -1,8 +1,8 @@
-/* The topics, place by place: docs/formats.md, "Log copies". Both files of a segment are looked at
- * together: a record counts if either has it. */
+/* Scans the log copies: docs/formats.md, "Log copies". Both files of a segment are examined
+ * together, and a record counts if either has it. */
 #include "tools/wal/tool.h"
 
-#define ZEROS_MAX (1u << 24) /* of a record, beyond the end of its file */
+#define ZEROS_MAX (1u << 24) /* most bytes of a record that may lie past the file's end */
 
 /* docs/formats.md, "Entries". */
 static bool payload_ok(uint8_t kind, uint32_t size)
@@ -29,7 +29,7 @@ static bool payload_ok(uint8_t kind, uint32_t size)
     return false;
 }
 
-/* Whether the fields that decide how far the checksum reaches are as the format says. */
+/* Validates the header, including the fields that give the checksum's extent. */
 static bool fields_ok(const uint8_t *header)
 {
     const uint8_t type = header[5];
@@ -106,7 +106,7 @@ bool record_parse(const struct content *file, const struct owner *owner, uint32_
         .offset = offset,
     };
     record->bytes = (uint32_t)octo_align_up(OCTO_RECORD_HEADER_BYTES + (uint64_t)record->size, 8);
-    /* A payload that reaches beyond the end ends in zeros; who wants it, copies it. */
+    /* A payload that extends past the file's end ends in zeros, which a user must add in a copy. */
     record->payload = file->bytes + octo_min_u64(file->size, offset + OCTO_RECORD_HEADER_BYTES);
     record->there =
         (uint32_t)octo_min_u64(record->size, there - octo_min_u64(there, OCTO_RECORD_HEADER_BYTES));
@@ -158,7 +158,7 @@ static void rubble_found(struct scan *scan, uint64_t offset, uint64_t end)
     }
 }
 
-/* The record that counts at offset, and who has it; false if there is none. */
+/* Finds the record at offset, and which copies hold it; false if there is none. */
 static bool record_at(const struct scan *scan, uint64_t offset, struct record *record)
 {
     struct record found[TOPICS];
@@ -173,7 +173,7 @@ static bool record_at(const struct scan *scan, uint64_t offset, struct record *r
     record->topics = valid[TOPIC_MAIN] ? IN_MAIN : IN_RECOVERY;
     if (!valid[TOPIC_MAIN] || !valid[TOPIC_RECOVERY])
         return true;
-    /* Valid, of one length and with one checksum: equal. */
+    /* Two valid records with the same length and checksum are equal. */
     const bool equal =
         found[0].size == found[1].size && octo_get_u64(scan->files[0].bytes + offset + 8) ==
                                               octo_get_u64(scan->files[1].bytes + offset + 8);
@@ -187,7 +187,7 @@ static void segment_scan(struct scan *scan)
     struct segment *segment = scan->segment;
     const uint64_t sector = scan->owner->sector;
     const uint64_t size = octo_max_u64(scan->files[0].size, scan->files[1].size);
-    const uint64_t end = octo_min_u64(size, UINT32_MAX); /* a place has 32 bits for it */
+    const uint64_t end = octo_min_u64(size, UINT32_MAX); /* a location has a 32-bit offset */
     uint64_t at = 0;
 
     while (at < end) {

@@ -1,4 +1,4 @@
-/* Snapshot files: docs/formats.md, "snapshot". What the blocks hold is not looked into. */
+/* Snapshot files: docs/formats.md, "snapshot". The blocks' content is not interpreted. */
 #include "tools/wal/tool.h"
 
 #include <lz4.h>
@@ -13,7 +13,7 @@ struct walk {
     const struct content *file;
     uint64_t at;
     uint64_t seed;
-    XXH3_state_t *hash; /* apart: it is aligned beyond what memory for *this is */
+    XXH3_state_t *hash; /* separate, because it needs more alignment than malloc gives */
     uint8_t raw[OCTO_BLOCK_RAW_MAX];
 };
 

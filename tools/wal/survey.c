@@ -1,5 +1,5 @@
-/* Everything that is to be known of a directory, file by file. What it means for the node is
- * judge.c's. */
+/* Collects the facts about a directory, file by file. judge.c decides what they mean for the
+ * node. */
 #include "tools/wal/tool.h"
 
 #include <unistd.h>
@@ -31,7 +31,7 @@ static void snapshots_read(struct survey *survey)
     }
 }
 
-/* The numbers of both topics, merged: entries are sorted by kind, then by number. */
+/* Merges the segment numbers of both log copies. The entries are sorted by kind, then by number. */
 static void segments_list(struct survey *survey)
 {
     const struct directory *directory = &survey->directory;
@@ -77,7 +77,7 @@ static void lack_note(struct survey *survey, const struct record *record)
     struct lack *last = survey->lack_count > 0 ? &survey->lacks[survey->lack_count - 1] : NULL;
     const uint32_t topics = IN_BOTH & ~record->topics;
 
-    /* Two neighbours are one damage, though padding may lie between them. */
+    /* Adjacent records form one damaged run, even with padding between them. */
     if (last == NULL || last->records == 0 || last->segment != record->segment ||
         last->topics != topics || record->offset > octo_align_up(last->end, survey->owner.sector))
         last = lack_add(survey, &(struct lack){
@@ -112,7 +112,7 @@ static void take_record(void *context, const struct record *record)
     }
     if (own && log->marked && meaning != MEANS_VOID && record->sequence <= log->marker.sequence)
         survey->covered_end = end;
-    /* The first one of all was durable before the node was ready. */
+    /* The first marker was durable before the node became ready. */
     if (record->type == OCTO_RECORD_MARKER && survey->counts[OCTO_RECORD_MARKER] == 1 &&
         survey->votes.in_use)
         survey->covered_end = octo_max_u64(survey->covered_end, end);
@@ -148,7 +148,8 @@ static void log_read(struct survey *survey)
 
 /* ---- The whole ------------------------------------------------------------------------------- */
 
-/* Whether something in the directory begins like what nodes write: then one was here. */
+/* Whether any file begins with one of Octo's magic numbers, which shows that a node used the
+ * directory. */
 static bool something_written(const struct survey *survey)
 {
     bool found = false;

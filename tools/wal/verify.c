@@ -8,7 +8,7 @@ static unsigned long long wide(uint64_t value)
 
 /* ---- One line a file ------------------------------------------------------------------------- */
 
-/* The worst that was found in a file. */
+/* Returns the highest severity among a file's findings. */
 static enum severity worst_of(const struct survey *survey, const char *name)
 {
     enum severity worst = SEVERITY_NOTE;

@@ -28,7 +28,7 @@ void ballot_parse(struct ballot *ballot, const struct content *file, uint32_t sl
                     ballot->term <= OCTO_FORMAT_NUMBER_MAX;
 }
 
-/* The first slot fits every spacing; of the second pair one has to be valid. */
+/* The first slot is valid with any spacing, so look for a valid slot of the second pair. */
 static uint32_t spacing_find(const struct content *file, const struct owner *owner)
 {
     for (uint32_t spacing = owner->sector; spacing <= SPACING_MAX && spacing > 0; spacing *= 2) {
