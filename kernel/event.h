@@ -32,7 +32,7 @@ enum octo_file_kind {
 };
 
 struct octo_file {
-    uint8_t kind;    /* This is an enum octo_file_kind. */
+    uint8_t kind;    /* enum octo_file_kind */
     uint32_t number; /* This numbers segments and snapshots. It is 0 for other kinds. */
 };
 
@@ -67,7 +67,7 @@ enum octo_disk_kind {
 
 struct octo_disk_op {
     uint64_t id;  /* IDs are never reused within an incarnation (invariant K3). */
-    uint8_t kind; /* This is an enum octo_disk_kind. */
+    uint8_t kind; /* enum octo_disk_kind */
     struct octo_file file;
     struct octo_file target; /* Only RENAME uses this. */
     uint64_t offset;         /* This is a byte offset, or the lowest file number for LIST. */

@@ -110,7 +110,7 @@ static inline uint32_t octo_kv_call_version(uint32_t call)
 /* This is one row of the table. */
 struct octo_kv_call_info {
     const char *name; /* The name is in lowercase. */
-    uint8_t call;     /* This is an enum octo_kv_call. */
+    uint8_t call;     /* enum octo_kv_call */
     uint8_t flags;    /* The flags are OCTO_KV_READ and OCTO_KV_FREES. */
     int8_t arity;
     int8_t first_key;

@@ -210,7 +210,7 @@ struct octo_node_report {
     uint64_t things; /* This is the number of items in the state, such as keys. */
     uint64_t things_bytes;
     uint32_t sessions;
-    uint8_t disk; /* This is an enum octo_disk_state. */
+    uint8_t disk; /* enum octo_disk_state */
     struct {
         octo_index match;
         uint8_t disk;

@@ -73,7 +73,7 @@ enum octo_trace_kind {
  * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max. */
 
 struct octo_trace {
-    uint32_t kind; /* This is an enum octo_trace_kind. */
+    uint32_t kind; /* enum octo_trace_kind */
     uint32_t reserved;
     uint64_t words[4];
 };

@@ -1,26 +1,27 @@
-/* availability: a sound majority answers in time. The bound is a sum of what a correct cluster may
- * need one after the other (oracle.h has it): elections are repeated when votes split, and of the
- * rounds that are allowed it needs one or two, as a rule. */
+/* availability: a healthy majority answers in time. The bound is the sum of the delays that a
+ * correct cluster may incur in sequence (see oracle.h). Elections are repeated when votes split,
+ * but a cluster usually needs only one or two of the rounds that the bound allows. */
 #include "oracle/oracle_state.h"
 
 #include <stdio.h>
 
-/* A node reads its log, or receives a snapshot, before it counts. A simulated log has at most some
- * tens of segments in two copies, which a boot reads in several passes and then repairs. */
+/* A node must read its log, or receive a snapshot, before it counts towards a majority. A simulated
+ * log has at most a few dozen segments in two copies, which a boot reads in several passes and then
+ * repairs. */
 #define BOOT_DISK   1000u
 /* A snapshot has some tens of chunks, and a boot tries an unreadable sector 33 times. */
 #define BOOT_STEPS  100u
 /* Each round waits up to two timeouts. Even if one round in five has split votes, all of them fail
  * in fewer than one of 10^8 elections. */
 #define ELECTIONS   12u
-/* A leader that cannot serve falls silent after two timeouts (kernel/raft/yield.c), and its
+/* A leader that cannot serve goes silent after two timeouts (kernel/raft/yield.c), and its
  * followers wait up to two more. */
 #define STEP_DOWN   4u
 #define ROUND_TRIPS 4u /* messages of a pre-vote and a vote */
 
-/* Who measures time too fast wins elections, and gives up before anybody can answer. It has done so
- * this often when it waits for longer than all others (IN_VAIN_USUAL, DOUBLINGS_MAX in
- * kernel/raft/election.c: two of them for each lead). */
+/* A node whose clock runs too fast wins elections, and steps down before any node can answer. After
+ * this many such terms, its timeout is longer than that of all other nodes (IN_VAIN_USUAL and
+ * DOUBLINGS_MAX in kernel/raft/election.c: two of them for each term that it leads). */
 #define LEADS_AWAY 5u
 
 octo_time_ns octo_service_bound(const struct octo_service *service)
@@ -111,9 +112,9 @@ bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_
            octo_oracles_waited(oracles, event, now - since, oracles->service_bound, nodes);
 }
 
-/* Once such a change is appended, there is no sound majority for which a wait could be judged.
- * The simulator forces changes itself, or checks that a server forces only those that it was told
- * to (sim/octo/server/operator/results.c). */
+/* Once a change to voters that do not answer is appended, there is no healthy majority, so waits
+ * could not be checked. The simulator either forces changes itself, or checks that a server forces
+ * only those that it was told to force (sim/octo/server/operator/results.c). */
 void oracle_change_available(struct octo_oracles *oracles, const struct oracle_step *step,
                              const struct oracle_members *members)
 {

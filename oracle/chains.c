@@ -1,8 +1,8 @@
-/* The chains of the newest entries, with all that they were made of. */
+/* A cache of the chain hashes of the newest entries, together with all their inputs. */
 #include "oracle/oracle_state.h"
 
 #define KEPT_COUNT         256u
-#define KEPT_COMMAND_BYTES 456u /* longer ones are few, and not kept */
+#define KEPT_COMMAND_BYTES 456u /* longer commands are rare, and are not cached */
 
 struct kept_entry {
     uint64_t chain;
@@ -12,7 +12,7 @@ struct kept_entry {
     uint64_t sequence;
     octo_time_ns time;
     uint32_t kind;
-    uint32_t size; /* 0: a free place */
+    uint32_t size; /* 0: the slot is free */
     uint8_t command[KEPT_COMMAND_BYTES];
 };
 

@@ -1,9 +1,9 @@
 /* convergence: after healing, logs and states agree with the committed sequence and its replay. */
 #include "oracle/oracle_state.h"
 
-/* The first committed index at which the node's log, which may begin after a snapshot, is another
- * one, 0 if there is none. The log as
- * it was followed is compared in any case, what the node shows of it now if this is its turn. */
+/* Returns the first committed index at which the node's log differs, or 0 if there is none. The log
+ * may begin after a snapshot. The oracles' copy of the log is always compared. The node's entries
+ * are read again only if oracle_thorough selects this node. */
 static octo_index log_differs(const struct octo_oracles *oracles, octo_node_id id,
                               const struct octo_node *node)
 {

@@ -1,18 +1,20 @@
-/* XXH3, called by the oracles for themselves, and the chain of docs/formats.md. */
+/* The oracles' own calls of XXH3, and the chain hash of docs/formats.md. */
 #include "oracle/oracle_state.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #define CHAIN_HEADER_BYTES 40u
-#define CHAIN_ONCE_BYTES   512u /* up to here in one piece, which is quicker */
+/* inputs up to this size are hashed in one piece, which is faster */
+#define CHAIN_ONCE_BYTES   512u
 
 uint64_t oracle_hash(const void *bytes, size_t size, uint64_t seed)
 {
     return XXH3_64bits_withSeed(size > 0 ? bytes : "", size, seed);
 }
 
-/* Returns the bytes before the command: kinds from 3 on have a log time there. */
+/* Encodes the fields before the command, and returns their size. Kinds 3 and above have a log
+ * time. */
 static uint32_t chain_header(uint8_t *at, const struct octo_entry *entry)
 {
     octo_put_u64(at, entry->term);
@@ -47,7 +49,8 @@ uint64_t oracle_chain(uint64_t previous, const struct octo_entry *entry)
     if (entry->size > CHAIN_ONCE_BYTES - CHAIN_HEADER_BYTES)
         return chain_long(previous, entry);
     const uint32_t header_bytes = chain_header(bytes, entry);
-    if (entry->size > 0) /* not memcpy: gcc 12 makes `rep movs` of one that it knows to be short */
+    /* not memcpy: gcc 12 compiles one that it knows to be short to `rep movs` */
+    if (entry->size > 0)
         memmove(bytes + header_bytes, entry->command, entry->size);
     return oracle_hash(bytes, header_bytes + entry->size, previous);
 }

@@ -1,23 +1,23 @@
-/* log-time: log time never falls, a leader begins it where a majority's clocks allow, and every
- * replica applies the same.
+/* log-time: log time never falls, a leader starts it within the range that a majority's clocks
+ * allow, and every replica applies the same times.
  *
- * `high` of a node is the latest that its wall clock can have been taken for: the highest that it
- * ever showed, and what has passed since on the fastest clock that there is. What a majority of
- * clocks can have reached, log time may have reached. `low` is the earliest that it has shown since
- * the newest leader was elected: whichever majority told that leader the time, it was told no less
- * than the least of them.
- */
+ * A node's `high` is an upper bound on any estimate of its wall clock: the highest value that the
+ * clock ever showed, plus the time elapsed since then on the fastest possible clock. Log time may
+ * reach any value that a majority of the clocks can have reached. A node's `low` is the lowest
+ * value that its clock has shown since the newest leader was elected. Whichever majority reported
+ * its time to that leader, no report was below the smallest `low`. */
 #include "oracle/oracle_state.h"
 
 #define PPM      1000000u
-#define CATCH_UP 1000u /* Log time may gain one part in so many (docs/clients.md, "Expiry"). */
+/* Log time may gain at most one part in this many (docs/clients.md, "Expiry"). */
+#define CATCH_UP 1000u
 
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm)
 {
     oracles->drift_ppm = drift_ppm;
 }
 
-/* Returns how far any clock can advance in so much virtual time. */
+/* Returns the most that any clock can advance in `elapsed` virtual time. */
 static octo_time_ns passed_at_most(const struct octo_oracles *oracles, octo_time_ns elapsed)
 {
     return elapsed + elapsed * oracles->drift_ppm / PPM + 2;
@@ -49,8 +49,8 @@ void oracle_time_elected(struct octo_oracles *oracles)
     oracles->time_begun = false;
 }
 
-/* The latest that a majority of clocks can have reached, by the members before an entry; its own
- * time, if that is no later. */
+/* Returns the latest time that a majority of the clocks can have reached, by the membership before
+ * the entry. The result is capped at the entry's own time. */
 static octo_time_ns majority_high(const struct octo_oracles *oracles,
                                   const struct oracle_step *step, const struct octo_entry *entry)
 {
@@ -92,8 +92,9 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
 {
     octo_time_ns high = majority_high(oracles, step, entry);
 
-    /* Who belongs to the majority may change; log time goes on from where any before has let it
-     * come. A leader that was replaced without knowing may be ahead of its successor. */
+    /* The membership may change, and log time then continues from the highest value that any
+     * earlier majority allowed. A leader that does not know that it was replaced may be ahead of
+     * its successor. */
     const octo_time_ns gone_on =
         oracles->stamped + passed_at_most(oracles, step->seen->time - oracles->stamped_at);
     if (oracles->members.count > 0 || oracles->inherited > 0)
@@ -121,9 +122,9 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
                      step->node->id, entry->term, entry->index, low - entry->time);
 }
 
-/* Log time advances with the leader's own clock. It may jump ahead in its first election timeout,
- * while the leader learns the other clocks. Later it may only catch up slowly, or locks end early.
- */
+/* Log time advances with the leader's own clock. It may jump ahead during the leader's first
+ * election timeout, while the leader learns the other clocks. Later it may only catch up slowly, or
+ * locks would expire early. */
 void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_log_clock *clock = &step->node->log_clock;

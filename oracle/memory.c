@@ -1,4 +1,4 @@
-/* The oracles' memory: tables that grow in chunks, and bytes that are kept. */
+/* The oracles' memory: tables that grow in chunks, and permanent copies of bytes. */
 #include "oracle/oracle_state.h"
 
 #define KEEP_BYTES 16384u

@@ -1,4 +1,4 @@
-/* The properties' texts, from the table in oracle.h. */
+/* The names and descriptions of the properties, from the table in oracle.h. */
 #include "oracle/oracle.h"
 
 static const char *const texts[OCTO_PROPERTY_COUNT][2] = {

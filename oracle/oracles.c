@@ -1,4 +1,4 @@
-/* The calls of oracle.h, and the order in which the properties are judged. */
+/* The functions of oracle.h, and the order in which the properties are checked. */
 #include "oracle/oracle_state.h"
 
 static bool holds(const struct octo_oracles *oracles)
@@ -87,15 +87,15 @@ struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
 
 /* ---- One step ------------------------------------------------------------------------------ */
 
-/* What a first look at the effects found. */
+/* The results of the first pass over a step's effects. */
 struct findings {
     octo_index log_from;                /* the log changed from here on; 0: it did not */
     const struct octo_trace *ready;     /* NULL: none */
-    const struct octo_trace *installed; /* a snapshot became its state; NULL: none */
-    octo_term abandoned;                /* the term that it says it leads no more; 0: none */
+    const struct octo_trace *installed; /* the node has installed a snapshot; NULL: none */
+    octo_term abandoned;                /* the term that it reports it no longer leads; 0: none */
     bool reads;                         /* READ effects */
     bool leases;                        /* a LEASE_REQUEST */
-    bool closer;                        /* there is something for a second look */
+    bool closer;                        /* some effect needs the second pass */
 };
 
 static uint8_t send_type(const struct octo_effect *effect)
@@ -176,7 +176,7 @@ static struct findings effects_look(struct oracle_step *step)
 
     for (uint32_t i = 0; i < effects->count; i++) {
         const struct octo_effect *effect = &effects->items[i];
-        if (effect->kind == OCTO_EFFECT_DISK) /* most are */
+        if (effect->kind == OCTO_EFFECT_DISK) /* the most common kind */
             continue;
         if (effect->kind == OCTO_EFFECT_TRACE)
             trace_find(&found, step, &effect->trace);
@@ -235,7 +235,7 @@ __attribute__((noinline)) static void effects_look_closer(struct octo_oracles *o
     }
 }
 
-/* The process that was is gone; its promises stay. */
+/* The node's process has ended, but its promises remain. */
 static void node_stop(struct oracle_node *node)
 {
     node->ready = false;
@@ -258,15 +258,15 @@ static void node_stop(struct oracle_node *node)
     oracle_log_restart(&node->log, &(struct oracle_point){.index = 0});
 }
 
-/* A log that changed no longer holds what was promised of it: on a leader's order, or leader.c and
- * durable_ack.c object. */
+/* A changed log may no longer hold the entries that the node acknowledged. Only a leader may order
+ * that, which leader.c and durable_ack.c check. */
 static void promise_shorten(struct octo_oracles *oracles, struct oracle_node *node, octo_index from)
 {
     if (node->acked >= from && !oracle_log_has(&node->log, node->acked, node->acked_chain))
         oracle_promise_move(oracles, node, from - 1);
 }
 
-/* All of the log is new; what was promised of it is not. */
+/* The whole log is read anew, but the promises about it remain. */
 __attribute__((noinline)) static void node_ready(struct octo_oracles *oracles,
                                                  const struct oracle_step *step,
                                                  const struct octo_trace *ready)
@@ -298,7 +298,7 @@ static void log_follow(struct octo_oracles *oracles, const struct oracle_step *s
     const octo_index replaced = oracle_log_base(oracles, step, false);
     if (oracles->stopped)
         return;
-    /* The snapshot that it stands on is durable; one that a leader sent is promised later. */
+    /* The snapshot at the log's base is durable. One that a leader sent is acknowledged later. */
     if (node->acked < node->log.base.index && step->view.durable >= node->log.base.index)
         oracle_promise_move(oracles, node, node->log.base.index);
     if (replaced != 0) {
@@ -307,7 +307,7 @@ static void log_follow(struct octo_oracles *oracles, const struct oracle_step *s
             promise_shorten(oracles, node, replaced);
         return;
     }
-    if (from == 0 && step->view.last != node->log.last) /* a change that nobody told */
+    if (from == 0 && step->view.last != node->log.last) /* a change without a trace record */
         from = octo_min_u64(step->view.last, node->log.last) + 1;
     if (from == 0)
         return;
@@ -339,7 +339,7 @@ static void role_follow(struct octo_oracles *oracles, const struct oracle_step *
     }
 }
 
-/* What a message that the node took means for what it may do. */
+/* Records what a received message allows the node to do. */
 static void message_follow(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     const struct oracle_node *node = step->node;
@@ -368,7 +368,7 @@ static void node_follow(struct octo_oracles *oracles, const struct oracle_step *
         oracle_floor_follow(oracles, step);
     if (oracles->stopped)
         return;
-    if (found->installed != NULL) /* a leader of this term has sent it */
+    if (found->installed != NULL) /* the leader of this term sent it */
         oracle_verified(node, step->view.term, found->installed->words[0]);
     if (step->seen->input->kind == OCTO_EVENT_MESSAGE)
         message_follow(oracles, step);
@@ -394,7 +394,7 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
 {
     octo_assert(observation->node_id >= 1);
     octo_assert(observation->node_id <= oracles->config.node_count);
-    struct oracle_step step; /* its view is filled below: to clear it first is work for nothing */
+    struct oracle_step step; /* not zeroed, because its view is filled below */
     step.seen = observation;
     step.images = images;
     step.node = &oracles->nodes[observation->node_id];
@@ -456,11 +456,11 @@ bool oracle_thorough(const struct octo_oracles *oracles, octo_node_id id)
     return THOROUGH || id == 1 + oracles->event % oracles->config.node_count;
 }
 
-/* Judges the durable image of a node, after reading it as a whole if `whole`. */
+/* Checks the durable image of a node. If `whole`, the image is first read in full. */
 static void image_judge(struct octo_oracles *oracles, struct oracle_node *node, bool whole,
                         const struct octo_images *images)
 {
-    if (node->wiped) /* another disk, which nobody may rely on */
+    if (node->wiped) /* a replacement disk, to which no promise applies */
         return;
     oracle_image_refresh(oracles, node, images);
     if (!oracles->stopped && whole) {
@@ -473,8 +473,8 @@ static void image_judge(struct octo_oracles *oracles, struct oracle_node *node, 
         oracle_promises_kept(oracles, node, images);
 }
 
-/* After a crash the image is read as a whole if much came up since the last time: many crashes then
- * cost no more than one long log. */
+/* After a crash, the image is read in full only if it has doubled since the last full read. Many
+ * crashes then cost no more than one long log. */
 static bool image_grown(const struct oracle_node *node)
 {
     return THOROUGH || node->image.topics[0].accepted >= 2 * node->image.decoded;

@@ -1,18 +1,17 @@
-/* Reads that nodes answer from their state, without a log entry: linearizable; and that a leader
- * which leads no more says so: its clients would wait for nothing.
+/* Checks that reads which nodes answer from their state, without a log entry, are linearizable.
+ * Also checks that a leader reports the end of its leadership, or its clients would wait in vain.
  *
- * What a read shows is judged twice: here by the index that the state holds, at once; at the end by
- * its bytes (replay.c).
- */
+ * A read is checked twice: here, at once, by the applied index of the state that answered it, and
+ * at the end of the run by its bytes (replay.c). */
 #include "oracle/oracle_state.h"
 
-#define READS_USUAL 64u /* octo_config.reads_max, when that is 0 */
+#define READS_USUAL 64u /* the default of octo_config.reads_max */
 
 static uint32_t asked_max(const struct octo_oracles *oracles)
 {
     const uint32_t max = oracles->config.reads_max;
 
-    return 1 + (max != 0 ? max : READS_USUAL); /* and one that is refused */
+    return 1 + (max != 0 ? max : READS_USUAL); /* plus one that is refused */
 }
 
 bool oracle_reads_init(struct octo_oracles *oracles, struct oracle_node *node)

@@ -1,5 +1,5 @@
-/* Nodes of several releases in one cluster. config-safety: no leader writes what a member cannot
- * read; that one would be out of the cluster without having been removed. */
+/* Nodes of several releases in one cluster. config-safety: no leader writes an entry that a member
+ * cannot read, because that member would drop out of the cluster without having been removed. */
 #include "oracle/oracle_state.h"
 
 const struct octo_release octo_release_present = {

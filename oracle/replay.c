@@ -1,8 +1,8 @@
-/* no-lost-write and exactly-once: the committed sequence, applied to a fresh machine with the
- * session rule as it is written down, explains what clients were told. The commit order is also a
- * witness of linearizability, for any machine: every result is the replay's, and it respects real
- * time. In a world of whole servers an entry may hold several operations (outcome/outcome.h).
- */
+/* no-lost-write and exactly-once: applying the committed sequence to a fresh state machine, with
+ * the documented session rule, must explain all replies to clients. The commit order is also a
+ * witness of linearizability for any state machine, if every result equals the replay's and the
+ * order respects real time. In a world of whole servers, an entry may hold several operations
+ * (outcome/outcome.h). */
 #include "oracle/kv/model.h"
 #include "oracle/outcome/state.h"
 
@@ -22,19 +22,19 @@ struct replay {
     struct outcome_watches watches;
     uint32_t *operations; /* open addressing by (client, sequence): number + 1 */
     uint32_t operations_capacity;
-    octo_index *effects; /* of each operation: where it first took effect, 0 if nowhere */
-    uint32_t *reads; /* of each index, 0 .. committed_count: the first read that it answered, + 1 */
-    uint32_t *reads_next; /* of each operation: the next one of its index, + 1 */
-    uint32_t *order;      /* the operations as they take effect or read, without stale reads */
+    octo_index *effects;  /* by operation: the index at which it first took effect, or 0 */
+    uint32_t *reads;      /* by index, 0 .. committed_count: the first read answered there, + 1 */
+    uint32_t *reads_next; /* by operation: the next read at the same index, + 1 */
+    uint32_t *order;      /* the operations in the order of their effects, without stale reads */
     uint32_t order_count;
-    uint32_t misread; /* a read that was told another answer, or NOBODY */
+    uint32_t misread; /* a read whose answer differs from the replay's, or NOBODY */
 
-    uint32_t different;        /* an operation that was told another result, or NOBODY */
+    uint32_t different;        /* an operation whose result differs from the replay's, or NOBODY */
     uint32_t suspect;          /* an operation whose result is to be explained, or NOBODY */
-    bool explained;            /* it is */
-    octo_index repeated;       /* an index that holds a command again, 0 if none */
-    octo_index crowded;        /* the same, put there by the same leader */
-    struct oracle_wrong wrong; /* an answer that anybody was given */
+    bool explained;            /* the replay gives that result */
+    octo_index repeated;       /* an index that repeats a command, 0 if none */
+    octo_index crowded;        /* likewise, if the same leader appended both entries */
+    struct oracle_wrong wrong; /* a wrong reply to any client */
 };
 
 /* ---- Memory -------------------------------------------------------------------------------- */
@@ -53,7 +53,7 @@ static uint64_t operation_hash(octo_client_id client, uint64_t sequence)
     return octo_mix(client ^ octo_mix(sequence));
 }
 
-/* The place of (client, sequence): an operation's number + 1, or 0. */
+/* Returns the slot of (client, sequence), which holds an operation's number + 1, or 0. */
 static uint32_t *operation_slot(const struct replay *replay, octo_client_id client,
                                 uint64_t sequence)
 {
@@ -102,7 +102,8 @@ static bool machine_make(struct replay *replay, struct octo_arena *scratch)
     return true;
 }
 
-/* This destroys the state of a replay that has been made, and returns its digest if wanted. */
+/* Destroys the replay's state machine. If `digest` is not NULL, it first stores the digest
+ * there. */
 static void machine_end(struct replay *replay, uint64_t *digest)
 {
     const struct octo_machine *machine = replay->oracles->config.machine;
@@ -114,7 +115,7 @@ static void machine_end(struct replay *replay, uint64_t *digest)
     replay->oracles->replay_used = replay->outer_used;
 }
 
-/* Files the reads by the index that answered them. */
+/* Groups the reads by the index at which they were answered. */
 static bool reads_make(struct replay *replay, struct octo_arena *scratch)
 {
     const struct octo_oracles *oracles = replay->oracles;
@@ -170,7 +171,7 @@ static bool replay_make(struct replay *replay, struct octo_oracles *oracles, enu
     memset(replay->effects, 0, effects_bytes);
     for (uint32_t i = 0; i < count && oracles->outcomes == NULL; i++) {
         const struct oracle_operation *operation = oracle_operation_at(oracles, i);
-        if (operation->read == NULL) /* a read stands nowhere in the log */
+        if (operation->read == NULL) /* a read has no log entry */
             *operation_slot(replay, operation->client, operation->sequence) = i + 1;
     }
     return reads_make(replay, scratch) && machine_make(replay, scratch);
@@ -184,7 +185,8 @@ static bool result_fits(const struct octo_buffer *result, const struct oracle_op
            oracle_hash(result->bytes, result->size, 0) == operation->result_hash;
 }
 
-/* An operation takes effect at index, with the result that the machine has just given. */
+/* Records that an operation takes effect at `index`, with the result that the state machine has
+ * just returned. */
 static void effect_note(struct replay *replay, uint32_t number, octo_index index,
                         const struct octo_buffer *result)
 {
@@ -194,7 +196,7 @@ static void effect_note(struct replay *replay, uint32_t number, octo_index index
     if (number == replay->suspect && result_fits(result, operation))
         replay->explained = true;
     if (replay->effects[number] != 0)
-        return; /* again */
+        return; /* a repeat */
     replay->effects[number] = index;
     replay->order[replay->order_count++] = number;
     if (operation->outcome == ORACLE_FAILED)
@@ -241,7 +243,7 @@ static void machine_apply(struct replay *replay, const uint8_t *command, uint32_
         oracle_kv_applied(replay->model, (struct octo_kv_argument){command, size}, &replay->result);
 }
 
-/* The machine is told log time as every replica is, and called when it is due. */
+/* Passes log time to the state machine, as a replica does, and fires its timer if that is due. */
 static void time_apply(struct replay *replay, const struct oracle_committed *entry)
 {
     struct octo_machine_context *context = &replay->context;
@@ -303,7 +305,7 @@ static bool scan_was_cramped(const struct oracle_operation *operation)
            octo_kv_calls_next(&calls)->call == OCTO_KV_CALL_SCAN;
 }
 
-/* What the state at index answers is what clients were told. */
+/* Checks that clients received the answers that the state at `index` gives. */
 static void reads_judge(struct replay *replay, octo_index index)
 {
     for (uint32_t next = replay->reads[index]; next != 0; next = replay->reads_next[next - 1]) {
@@ -331,7 +333,7 @@ static void answers_judge(struct replay *replay, octo_index index)
                              &replay->result, &replay->wrong);
 }
 
-/* The machine has as much room as the limits in force say. */
+/* Raises the state machine's capacity to the limits in force. */
 static void machine_grow(struct replay *replay)
 {
     const struct octo_limits *limits = &replay->sessions.limits;
@@ -342,7 +344,7 @@ static void machine_grow(struct replay *replay)
     octo_allocator_grow(replay->context.allocator, limits->machine_memory_bytes);
 }
 
-/* The snapshots that nodes took are compared on the way if `scratch` is given. */
+/* Applies the committed sequence. If `scratch` is given, it also compares the nodes' snapshots. */
 static void commands_apply(struct replay *replay, const struct octo_arena *scratch)
 {
     struct octo_oracles *oracles = replay->oracles;
@@ -359,7 +361,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
             oracle_sessions_entry(&replay->sessions, i, command);
         else if (i > oracles->inherited)
             command_apply(replay, i, command);
-        else /* Earlier oracles have judged what its client was told. */
+        else /* The oracles before the restore have checked its reply. */
             (void)command_execute(replay, command);
         if (command->restored)
             oracle_sessions_clear(&replay->sessions);
@@ -375,7 +377,8 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
 
 /* ---- Judgement ----------------------------------------------------------------------------- */
 
-/* A result that the replay does not give: does it, if commands take effect again? */
+/* A result differs from the replay's. Checks whether applying repeated commands again explains
+ * it. */
 static void different_judge(struct octo_oracles *oracles, const struct replay *once,
                             struct octo_arena scratch)
 {
@@ -401,7 +404,7 @@ static void different_judge(struct octo_oracles *oracles, const struct replay *o
     }
 }
 
-/* Every operation that returned took effect; *missing is the first that did not, or NOBODY. */
+/* Returns the first operation that was acknowledged but did not take effect, or NOBODY. */
 static uint32_t missing_find(const struct octo_oracles *oracles, const struct replay *replay)
 {
     for (uint32_t i = 0; i < oracles->operation_count; i++) {
@@ -413,13 +416,13 @@ static uint32_t missing_find(const struct octo_oracles *oracles, const struct re
     return NOBODY;
 }
 
-/* An operation that returned before another was invoked takes effect before it. Gives one that does
- * not and the other, or NOBODY. The reads of one index stand behind its command, in the order of
- * their calls. */
+/* An operation that returned before another was invoked must take effect before it. Returns one
+ * that does not, or NOBODY, and stores the other in *earlier. The reads at an index follow its
+ * command, in the order of their invocations. */
 static uint32_t late_find(const struct octo_oracles *oracles, const struct replay *replay,
                           uint32_t *earlier)
 {
-    uint64_t latest = 0; /* call, among what has taken effect so far */
+    uint64_t latest = 0; /* the latest invocation among the operations so far */
 
     for (uint32_t i = 0; i < replay->order_count; i++) {
         const struct oracle_operation *operation = oracle_operation_at(oracles, replay->order[i]);
@@ -457,8 +460,8 @@ static void different_broken(struct octo_oracles *oracles, const struct replay *
                  replay->effects[replay->different], operation->ended_event);
 }
 
-/* A retry of a command that waits in the leader's log, or was applied, needs no entry: retries
- * would fill the log. */
+/* A retry needs no new entry if the command is pending in the leader's log or was applied.
+ * Otherwise retries would fill the log. */
 static void crowded_broken(struct octo_oracles *oracles, const struct replay *replay)
 {
     const struct oracle_committed *command = oracle_committed_at(oracles, replay->crowded);
@@ -503,8 +506,8 @@ static void late_broken(struct octo_oracles *oracles, const struct replay *repla
                  effect_index(oracles, replay, number), effect_index(oracles, replay, earlier));
 }
 
-/* Whoever finds something broken may take the replay's memory for a second one: nothing is looked
- * at after that. */
+/* A check that finds a violation may reuse the replay's memory for a second replay, so nothing is
+ * read from it after that. */
 static void replay_judge(struct octo_oracles *oracles, const struct replay *replay,
                          struct octo_arena scratch)
 {
@@ -595,7 +598,8 @@ bool oracle_machine_steady(struct octo_oracles *oracles)
         struct replay replay;
         /* The failure may have come from a replay whose state is yet to be destroyed. */
         scratch.used = octo_max_u64(scratch.used, oracles->replay_used);
-        /* The second machine stands elsewhere: what looks at addresses shows it. */
+        /* The second state machine is at another address, which exposes code that depends on
+         * addresses. */
         if ((i == 1 && octo_arena_alloc(&scratch, 4096) == NULL) ||
             !replay_make(&replay, oracles, ORACLE_ONCE, &scratch))
             return true;

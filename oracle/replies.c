@@ -1,15 +1,14 @@
-/* replies: whatever a node answers is what the committed sequence gives, whether anybody still
- * waits for it or not.
+/* replies: every reply of a node follows from the committed sequence, whether or not a client still
+ * waits for it.
  *
- * An answer to a command is noted when the node gives it, beside the entry that the node had
- * applied last. A read that was answered without a log entry is judged like that by reads.c and
- * replay.c if its client took the answer; here are the answers that came too late. The replay of
- * the end looks at each when it has applied that same entry.
- */
+ * A reply to a command is recorded when the node sends it, with the entry that the node had applied
+ * last. Reads without a log entry are checked in the same way, by reads.c and replay.c if the
+ * client accepted the answer, and here if the answer came too late. The replay at the end of the
+ * run checks each reply when it has applied that same entry. */
 #include "oracle/oracle_state.h"
 
 struct oracle_reply {
-    const struct oracle_reply *next; /* after the same entry, given before */
+    const struct oracle_reply *next; /* the previous reply after the same entry */
     octo_client_id client;
     uint64_t sequence;
     uint64_t event;
@@ -86,7 +85,7 @@ bool octo_oracles_overheard(struct octo_oracles *oracles, uint32_t operation, ui
 
 /* ---- Judgement ----------------------------------------------------------------------------- */
 
-/* What is wrong with an answer to a command; NULL: nothing. */
+/* Returns what is wrong with a reply to a command, or NULL. */
 static const char *command_judge(struct oracle_sessions *sessions, const struct oracle_reply *reply)
 {
     struct oracle_session *session = oracle_sessions_find(sessions, reply->client);

@@ -1,8 +1,8 @@
-/* Sessions as the committed sequence makes them. */
+/* The sessions that result from the committed sequence. */
 #include "oracle/oracle_state.h"
 
-#define SHORT_BYTES 32u  /* a result up to so long stays with its session */
-#define SHARE_BYTES 256u /* of each session, in what long results share */
+#define SHORT_BYTES 32u  /* a result up to this size is stored in its session */
+#define SHARE_BYTES 256u /* each session's share of the space for long results */
 
 /* ---- The table ----------------------------------------------------------------------------- */
 
@@ -63,7 +63,7 @@ bool oracle_session_gone(struct oracle_sessions *sessions, struct oracle_session
     return session->gone;
 }
 
-/* Looks at every session: the limit that it has expired by may be another from now on. */
+/* Checks every session for expiry, because the idle limit may be about to change. */
 static void sessions_look(struct oracle_sessions *sessions)
 {
     for (uint32_t i = 0; i < sessions->capacity; i++) {
@@ -89,7 +89,7 @@ static void session_close(struct oracle_sessions *sessions, octo_client_id clien
     sessions->count--;
 }
 
-/* Limits rise: the larger one of each counts, and the time that the entry says. */
+/* Limits only rise, so the larger value of each counts. The idle time is taken from the entry. */
 static void limits_rise(struct oracle_sessions *sessions, const uint8_t *bytes)
 {
     struct octo_limits *limits = &sessions->limits;
@@ -116,8 +116,8 @@ void oracle_sessions_entry(struct oracle_sessions *sessions, octo_index index,
 
 /* ---- Commands ------------------------------------------------------------------------------ */
 
-/* Only what is newer than the last takes effect (thesis 6.3), and a client for whom there is no
- * room has none; nor has one whose session is gone. */
+/* A command takes effect only if it is newer than the session's last one (thesis 6.3). It has no
+ * effect if the table has no space for the client's session, or if that session is gone. */
 bool oracle_sessions_command(struct oracle_sessions *sessions, enum oracle_rule rule,
                              const struct oracle_committed *command)
 {

@@ -1,12 +1,12 @@
-/* snapshot-equals-prefix: a snapshot is the applied prefix, byte for byte, on every node; and what
- * a node says of its snapshots is true of its disk (durable-ack).
+/* snapshot-equals-prefix: on every node, a snapshot equals the applied prefix, byte for byte.
+ * durable-ack: a node's disk holds the snapshots that the node reports.
  *
- * Snapshots of the same index are compared when they are said to be durable; with the replay of the
- * committed sequence at the end.
- */
+ * Snapshots at the same index are compared with each other when they are reported durable, and with
+ * the replay of the committed sequence at the end of the run. */
 #include "oracle/oracle_state.h"
 
-/* The item of index, made (with `node` 0) if there is none; NULL if memory is full. */
+/* Returns the item for `index`, which it adds with `node` 0 if necessary, or NULL if memory is
+ * full. */
 static struct oracle_saved *saved_at(struct octo_oracles *oracles, octo_index index)
 {
     uint32_t at = oracles->saved_count;
@@ -32,7 +32,8 @@ static bool snapshots_equal(const struct oracle_snapshot *a, const struct oracle
             (a->machine_bytes == b->machine_bytes && a->machine_hash == b->machine_hash));
 }
 
-/* Judges the durable snapshot of a node by what is committed and by other nodes' ones. */
+/* Checks a node's durable snapshot against the committed sequence and the snapshots of other
+ * nodes. */
 static void snapshot_judge(struct octo_oracles *oracles, const struct oracle_node *node)
 {
     const struct oracle_snapshot *snapshot = &node->image.snapshot;
@@ -77,9 +78,9 @@ static bool snapshot_durable(struct octo_oracles *oracles, const struct oracle_s
         return false;
     if (snapshot->at.index == index && (number == 0 || snapshot->number == number))
         return true;
-    /* Another one of this or a higher index may be durable that the node gave up: its name
-     * outlasted a failed sync, or its removal did not. The next start may take it, so it covers
-     * what the node says. */
+    /* A snapshot that the node abandoned may be durable at this or a higher index: its name
+     * survived a failed sync, or its removal did not. The next boot may load it, so it covers what
+     * the node reports. */
     if (snapshot->at.index >= index &&
         oracle_snapshot_durable(oracles, node->id, index, number, step->images))
         return true;
@@ -114,9 +115,9 @@ void oracle_snapshot_saved(struct octo_oracles *oracles, const struct oracle_ste
     snapshot_judge(oracles, step->node);
 }
 
-/* The log that the snapshot replaced is gone in both topics: a base record, or the snapshot's last
- * entry, says from where each goes on. The topics are read as the next start would read them: from
- * the highest durable snapshot, which may be one that the node gave up. */
+/* Checks that the log which the snapshot replaced is gone from both log copies: each must continue
+ * from a base record or from the snapshot's last entry. The copies are read as the next boot would
+ * read them, from the highest durable snapshot, which may be one that the node abandoned. */
 static void base_judge(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
@@ -157,13 +158,15 @@ void oracle_snapshot_installed(struct octo_oracles *oracles, const struct oracle
         return;
     }
     node->applied = index;
-    /* Who lost a later snapshot has a log that goes on from there, until it says otherwise. */
+    /* A node that lost a later snapshot has a log that continues from there, until it reports
+     * otherwise. */
     if (!oracle_may_lose(node))
         base_judge(oracles, step);
 }
 
-/* What was written is read back, and is no snapshot: a disk has lied, here or where it came from,
- * or it was put together of parts that do not belong together. */
+/* The node has read back a snapshot that it wrote, and found it invalid. Either a disk has
+ * corrupted it, here or at its source, or it was assembled from parts that do not belong
+ * together. */
 void oracle_snapshot_failed(struct octo_oracles *oracles, const struct oracle_step *step,
                             const struct octo_trace *trace)
 {
@@ -184,7 +187,7 @@ void oracle_snapshot_restored(struct octo_oracles *oracles, const struct oracle_
     struct oracle_node *node = step->node;
     const octo_index index = step->view.snapshot;
 
-    if (index == 0) /* that one was lost is told by what is missing */
+    if (index == 0) /* a lost snapshot is detected by the missing entries */
         return;
     const bool lost = oracle_may_lose(node);
     if (!lost && !snapshot_durable(oracles, step, index, 0, "starts from"))
@@ -206,7 +209,7 @@ void oracle_snapshot_restored(struct octo_oracles *oracles, const struct oracle_
 
 /* ---- The end ------------------------------------------------------------------------------- */
 
-/* Has the machine write all of its snapshot into out; false if it is longer than that. */
+/* Has the state machine write its whole snapshot to `out`. Returns false if it does not fit. */
 static bool machine_snapshot(const struct octo_machine *machine,
                              const struct octo_machine_context *context, struct octo_buffer *out)
 {
@@ -231,7 +234,7 @@ static void replayed_judge(struct octo_oracles *oracles, const struct octo_machi
                            const struct oracle_saved *saved, struct octo_arena scratch)
 {
     const struct oracle_snapshot *snapshot = &saved->snapshot;
-    /* Up to its last piece the machine has all the room that a node would give it. */
+    /* Even for the last piece, the state machine gets as much space as a node would give it. */
     struct octo_buffer out = {.capacity = (uint32_t)snapshot->machine_bytes + OCTO_BLOCK_RAW_MAX};
 
     out.bytes = octo_arena_alloc(&scratch, out.capacity);

@@ -19,7 +19,7 @@ static void verdict_break(struct octo_oracles *oracles, enum octo_property prope
 
     octo_assert(property != OCTO_PROPERTY_NONE);
     if (verdict->property != OCTO_PROPERTY_NONE || !oracle_judges(oracles, property))
-        return; /* the first one counts */
+        return; /* only the first violation counts */
     verdict->event = event;
     report_write(report, format, arguments);
     verdict_set(verdict, property, report, false);
@@ -36,7 +36,7 @@ void octo_oracles_break(struct octo_oracles *oracles, enum octo_property propert
     va_end(arguments);
 }
 
-/* Whether what broke is what the machine does, and it does not do the same twice. */
+/* Returns true if the property depends on the state machine, and that is not deterministic. */
 static bool machine_unsteady(struct octo_oracles *oracles, enum octo_property property)
 {
     const uint32_t machines = 1u << OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX |
@@ -57,7 +57,7 @@ void oracle_break(struct octo_oracles *oracles, enum octo_property property, con
 {
     va_list arguments;
 
-    /* What an oracle without memory finds is none of the kernel's making. */
+    /* A violation found after the oracles ran out of memory is not the kernel's fault. */
     if (oracles->stopped || oracles->asking)
         return;
     const bool unsteady = machine_unsteady(oracles, property);

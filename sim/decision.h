@@ -85,7 +85,7 @@ enum octo_decision {
 };
 
 struct octo_key {
-    uint8_t purpose; /* This is an enum octo_decision. */
+    uint8_t purpose; /* enum octo_decision */
     /* The meaning depends on the purpose. It is, for example, a message type, a kind of disk fault
      * or an item of the swarm configuration. */
     uint8_t detail;

@@ -254,7 +254,7 @@ struct octo_sim_step {
     octo_time_ns at, until;
     int64_t clock_ns;    /* CLOCK moves the clock forward by this much, or back if negative. */
     uint32_t whom, from; /* These are sets of targets; see enum octo_sim_who. */
-    uint8_t action;      /* This is an enum octo_sim_action. */
+    uint8_t action;      /* enum octo_sim_action */
 };
 
 #define OCTO_SIM_LENGTHS_MAX 16u

@@ -81,7 +81,8 @@ static const char *const consistencies[] = {"", "eventual", "linearizable", NULL
 static const char *const refusals[] = {"", "nothing", "different", NULL};
 static const char *const nil_reads[] = {"", "absent", "unwritten", "nothing", NULL};
 
-/* The number of a word in a list that begins at 1; 0 if it is not given. False: it is none. */
+/* Stores the index of `word` in a list that begins at 1, or 0 if it is not given. Returns false if
+ * it is not in the list. */
 static bool choose(const char *flag, const char *word, const char *const *names, uint32_t *number)
 {
     char quoted[64];
@@ -360,7 +361,8 @@ static int check(const char *path, const struct options *options, void **memory)
     return status;
 }
 
-/* What matters most of several: a violation, then input that was not judged, then the undecided. */
+/* Returns the more severe exit status: a violation, then input that was not checked, then
+ * undecided. */
 static int worse(int a, int b)
 {
     static const int ranks[] = {0, 4, 3, 5, 1}; /* by exit status */

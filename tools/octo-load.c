@@ -1,4 +1,4 @@
-/* octo-load: drives a cluster, and tells how fast it was. */
+/* octo-load: drives a cluster, and reports its throughput and latency. */
 #include "tools/load/clients.h"
 #include "tools/load/report.h"
 
@@ -16,10 +16,10 @@
 enum { EXIT_DONE = 0, EXIT_USAGE = 2, EXIT_NOTHING = 3 };
 
 enum phase {
-    PHASE_NODES = 0,   /* which are there? */
-    PHASE_CLIENTS = 1, /* they connect */
+    PHASE_NODES = 0,   /* finding the reachable nodes */
+    PHASE_CLIENTS = 1, /* connecting the clients */
     PHASE_WORK = 2,
-    PHASE_REST = 3, /* the last answers come */
+    PHASE_REST = 3, /* waiting for the last answers */
 };
 
 _Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
@@ -39,12 +39,12 @@ struct load {
     struct record record;
     struct clients clients;
     enum phase phase;
-    uint64_t since;     /* when it began, or came a step further */
-    uint32_t connected; /* clients, then */
-    bool good;          /* it came to a report */
+    uint64_t since;     /* when the phase began, or last made progress */
+    uint32_t connected; /* clients connected at that time */
+    bool good;          /* a report was produced */
 
     bool shows_progress;
-    uint64_t shown, shown_ok; /* when, and how many operations there were then */
+    uint64_t shown, shown_ok; /* time and operation count of the last progress line */
 };
 
 /* ---- Phases ---------------------------------------------------------------------------------- */
@@ -55,7 +55,7 @@ static void phase_next(struct load *load, uint64_t now)
     load->since = now;
 }
 
-/* Says why there is no work. */
+/* Reports why the run cannot start. */
 static void give_up(struct load *load)
 {
     for (uint32_t i = 0; i < load->nodes.count; i++) {
@@ -107,7 +107,7 @@ static void on_clients(struct load *load, uint64_t now)
     }
 }
 
-/* One line on a terminal, once a second. */
+/* Shows a progress line on a terminal, once a second. */
 static void progress(struct load *load, uint64_t now)
 {
     uint64_t ok = 0;
@@ -165,7 +165,7 @@ static void on_tick(uv_timer_t *ticker)
     }
 }
 
-/* The first signal ends the work early, the second one does not wait for the last answers. */
+/* The first signal ends the run early. The second one also skips the wait for the last answers. */
 static void on_signal(uv_signal_t *signal, int number)
 {
     struct load *load = signal->data;

@@ -1,4 +1,4 @@
-/* octo-sweep: every point at which a node's disk can fail, one after the other. */
+/* octo-sweep: tests every point at which a node's disk can fail, one after the other. */
 #include "common/command/command.h"
 #include "common/json/json.h"
 #include "tools/sweep/points.h"

@@ -1,4 +1,4 @@
-/* octo-view: a picture of a run, from its trace. */
+/* octo-view: draws a diagram of a run from its trace. */
 #include "common/command/command.h"
 #include "sim/view/view.h"
 
@@ -43,7 +43,7 @@ static const struct command command = {
     .words_max = 1,
 };
 
-/* The trace's name with another ending. */
+/* Builds the output name from the trace's name, with the extension .html. */
 static bool output_name(const char *trace, char *out, size_t bytes)
 {
     const char *const slash = strrchr(trace, '/');
@@ -78,7 +78,7 @@ static bool write_story(struct view *view, const struct view_about *about, FILE 
     return view_story(view, NULL, out);
 }
 
-/* One of what there is to write, to a file or, as "-", to standard output. */
+/* Writes one output to a file, or to standard output if the path is "-". */
 static int write_to(const char *path, struct view *view, const struct view_about *about,
                     bool (*write)(struct view *, const struct view_about *, FILE *))
 {
@@ -110,7 +110,7 @@ static bool write_shiviz(struct view *view, const struct view_about *about, FILE
     return view_shiviz(view, out);
 }
 
-/* The trace is not written over, whatever its name. */
+/* The trace is never overwritten, under any of its names. */
 static bool is_trace(const char *path, const char *trace)
 {
     if (path == NULL || strcmp(path, "-") == 0 || strcmp(trace, "-") == 0 ||

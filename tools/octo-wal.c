@@ -1,4 +1,4 @@
-/* octo-wal: looks at a node's directory, and changes nothing in it. */
+/* octo-wal: inspects a node's directory without changing it. */
 #include "tools/wal/tool.h"
 #include "tools/wal/wal.h"
 

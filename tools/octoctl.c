@@ -1,4 +1,4 @@
-/* octoctl: what people do to the nodes of a cluster. */
+/* octoctl: the administration tool for the nodes of a cluster. */
 #include "shim/transport/transport.h"
 #include "tools/octoctl/commands.h"
 #include "tools/octod/settings.h"

@@ -70,8 +70,8 @@ int main(int argc, char **argv)
         return 2;
     }
 #ifdef M_ARENA_MAX
-    /* The disk's threads allocate seldom. glibc would give each a heap of its own when it first
-     * does, so that memory grows long after the start, as by a leak. */
+    /* The disk threads rarely allocate. glibc would give each its own heap on its first allocation,
+     * so memory use would grow long after the start, like a leak. */
     (void)mallopt(M_ARENA_MAX, 1);
 #endif
     struct invocation invocation = {&command, argc, argv};

@@ -20,7 +20,7 @@ const struct octo_kv_call_info *octo_kv_call_at(uint32_t position)
     return position < TABLE_COUNT ? &TABLE[position] : NULL;
 }
 
-/* name is the table's: in lower case, with its end marked. */
+/* `name` comes from the table, so it is in lower case and ends with a NUL. */
 static bool name_is(const char *name, const uint8_t *typed, uint32_t size)
 {
     for (uint32_t i = 0; i < size; i++) {
@@ -42,7 +42,8 @@ const struct octo_kv_call_info *octo_kv_call_named(const uint8_t *name, uint32_t
 
 const struct octo_kv_call_info *octo_kv_call_of(uint32_t call)
 {
-    if (call - 1 < TABLE_COUNT && TABLE[call - 1].call == call) /* as the table stands today */
+    /* the fast path for the table's current order */
+    if (call - 1 < TABLE_COUNT && TABLE[call - 1].call == call)
         return &TABLE[call - 1];
     for (uint32_t i = 0; i < TABLE_COUNT; i++) {
         if (TABLE[i].call == call)
@@ -109,7 +110,7 @@ enum octo_err octo_kv_calls_add(struct octo_buffer *out, enum octo_kv_call call,
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-/* Goes over one call at *at; false if it is none, or does not end before end. */
+/* Skips one call at *at. Returns false if it is invalid or extends beyond `end`. */
 static bool call_skip(const uint8_t **at, const uint8_t *end)
 {
     const uint8_t *next = *at;

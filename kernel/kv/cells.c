@@ -200,13 +200,13 @@ uint32_t octo_kv_chain_cells(const struct octo_allocator *allocator, kv_at at)
     return cells;
 }
 
-/* Whether so many bytes of a string, from offset on, lie in its first cell: as most keys do. */
+/* Returns true if this range of the string lies in its first cell, as most keys do. */
 static bool in_first(uint32_t offset, uint32_t size)
 {
     return (uint64_t)offset + size <= FIRST_BYTES;
 }
 
-/* A run of bytes of a chain that lie together in memory. */
+/* A run of a chain's bytes that is contiguous in memory. */
 struct span {
     const uint8_t *at;
     uint32_t size;
@@ -240,7 +240,7 @@ static void span_skip(const struct octo_allocator *allocator, struct span *span,
     }
 }
 
-/* How much of size can be done in span's present run. */
+/* Returns how many of `size` bytes lie in the span's current run. */
 static uint32_t span_run(const struct span *span, uint32_t size)
 {
     const uint32_t run = (uint32_t)octo_min_u64(span->size, size);
@@ -331,7 +331,7 @@ void octo_kv_chain_copy(const struct octo_allocator *allocator, kv_at to, kv_at 
     }
 }
 
-/* Cell by cell: where cells end is a function of the sizes. */
+/* It hashes cell by cell. The cell boundaries depend only on the sizes. */
 uint64_t octo_kv_chain_digest(const struct octo_allocator *allocator, kv_at at)
 {
     const struct kv_entry *entry = octo_kv_entry_at(allocator, at);

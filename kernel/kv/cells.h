@@ -1,9 +1,8 @@
-/* Chains of equal cells: how the key-value machine keeps its bytes. Private to kernel/kv*.c.
+/* The key-value machine stores its bytes in chains of fixed-size cells. Private to kernel/kv/.
  *
  * An entry is a chain that holds one string: its key, then its value. Cells come from the machine's
- * allocator, all of one size, so that counting them is enough to know what fits. An entry that
- * expires has one cell more, its alarm, between the first cell and the others.
- */
+ * allocator and all have the same size, so counting them is enough to know what fits. An entry that
+ * expires has one more cell, its alarm, between the first cell and the others. */
 #ifndef OCTO_KERNEL_KV_CELLS_H
 #define OCTO_KERNEL_KV_CELLS_H
 
@@ -11,16 +10,15 @@
 
 #define KV_CELL_BYTES 64u
 
-typedef uint32_t
-    kv_at; /* where a cell stands: its offset from the allocator, in units; 0 is none */
+typedef uint32_t kv_at; /* a cell's offset from the allocator, in units; 0 is none */
 
-/* Bytes where they stand in memory. */
+/* A reference to bytes in memory. */
 struct kv_bytes {
     const uint8_t *at;
     uint32_t size;
 };
 
-/* How many cells there are. What there is of the allocator from `first` on is theirs. */
+/* The cell counts. The cells own all of the allocator's memory from `first` on. */
 struct kv_pool {
     uint32_t first;
     uint32_t used;
@@ -29,8 +27,8 @@ struct kv_pool {
     kv_at dropped_tree, dropped_chain;
 };
 
-/* What makes a cell a node of a tree (kernel/kv/tree.h), and some small things of an entry that
- * have room here. */
+/* The part of a cell that makes it a tree node (kernel/kv/tree.h), plus a few small fields of an
+ * entry that fit here. */
 struct kv_node {
     kv_at left;
     kv_at right;
@@ -38,14 +36,14 @@ struct kv_node {
     uint32_t value_size : 24;
     uint32_t tilt : 2;    /* enum kv_tilt */
     uint32_t expires : 1; /* the entry has an alarm */
-    uint32_t fresh : 1;   /* it was made since octo_kv_store_save */
+    uint32_t fresh : 1;   /* it was created since octo_kv_store_save */
 };
 
-/* The first cell of a chain: what is known of the entry, and the string's beginning. */
+/* The first cell of a chain: the entry's metadata, and the start of its string. */
 struct kv_entry {
-    kv_at next;          /* cell of the chain */
-    struct kv_node node; /* among the keys; it weighs nothing */
-    uint32_t hash;       /* the upper half of the key's */
+    kv_at next;          /* the next cell of the chain */
+    struct kv_node node; /* in the tree of keys, with weight 0 */
+    uint32_t hash;       /* the upper half of the key's hash */
     uint64_t digest;     /* of key, value and expiry */
     uint16_t key_size;
     uint8_t bytes[30];
@@ -54,10 +52,10 @@ struct kv_entry {
 /* The second cell of an entry that expires. */
 struct kv_alarm {
     kv_at next;
-    struct kv_node node; /* among the alarms; each weighs 1 */
+    struct kv_node node; /* in the tree of alarms, with weight 1 */
     kv_at entry;
-    uint64_t when;   /* ms since 1970: from then on the entry is absent; not 0 */
-    uint64_t string; /* the digest of key and value by themselves */
+    uint64_t when;   /* ms since 1970, never 0; the entry is absent from then on */
+    uint64_t string; /* the digest of key and value without the expiry */
     uint8_t spare[24];
 };
 
@@ -132,26 +130,30 @@ static inline uint64_t octo_kv_when(const struct octo_allocator *allocator,
     return entry->node.expires ? octo_kv_alarm_at(allocator, entry->next)->when : 0;
 }
 
-/* octo_kv_cells_for is the number of cells of a chain with a string of size bytes, without an
- * alarm; 1 or more. */
+/* octo_kv_cells_for returns the number of cells, at least 1, that a string of `size` bytes needs,
+ * not counting an alarm. */
 uint32_t octo_kv_cells_for(uint32_t size);
 
-/* octo_kv_pool_init makes a pool of all that is left of the allocator; octo_kv_pool_follow sees
- * that the allocator has become larger. */
+/* octo_kv_pool_init creates a pool from all of the allocator's remaining memory.
+ * octo_kv_pool_follow extends the pool after the allocator has grown. */
 void octo_kv_pool_init(struct kv_pool *pool, const struct octo_allocator *allocator);
 void octo_kv_pool_follow(struct kv_pool *pool, const struct octo_allocator *allocator);
 
-/* octo_kv_pool_has says whether a chain of `now` cells (0: none yet) can become one of `then`. */
+/* octo_kv_pool_has returns true if a chain of `now` cells (0: a new one) can be resized to
+ * `then`. */
 bool octo_kv_pool_has(const struct kv_pool *pool, uint32_t now, uint32_t then);
 
-/* octo_kv_pool_drop gives up a tree of entries without visiting them. The caller subtracts their
+/* octo_kv_pool_drop releases a tree of entries without visiting them. The caller subtracts their
  * cells from pool->used. */
 void octo_kv_pool_drop(const struct octo_allocator *allocator, struct kv_pool *pool, kv_at root);
 
-/* octo_kv_chain_new makes a chain of count zeroed cells; octo_kv_chain_resize makes the string's
- * part of a chain count cells long (1 or more), new ones zeroed; octo_kv_chain_alarm gives the
- * chain an alarm or takes it away (that must not be in the tree of alarms any more);
- * octo_kv_chain_free gives all of it back. There must be room. */
+/* These functions require that the pool has enough free cells:
+ * - octo_kv_chain_new creates a chain of `count` zeroed cells.
+ * - octo_kv_chain_resize resizes the string's part of a chain to `count` cells, at least 1. New
+ *   cells are zeroed.
+ * - octo_kv_chain_alarm adds or removes the chain's alarm. An alarm that is removed must have left
+ *   the tree of alarms.
+ * - octo_kv_chain_free frees the whole chain. */
 kv_at octo_kv_chain_new(struct octo_allocator *allocator, struct kv_pool *pool, uint32_t count);
 void octo_kv_chain_resize(struct octo_allocator *allocator, struct kv_pool *pool, kv_at at,
                           uint32_t count);
@@ -162,8 +164,9 @@ void octo_kv_chain_free(struct octo_allocator *allocator, struct kv_pool *pool, 
 /* octo_kv_chain_cells counts a chain's cells, its alarm included. */
 uint32_t octo_kv_chain_cells(const struct octo_allocator *allocator, kv_at at);
 
-/* These work on the string from offset on; it must end within the chain's cells. compare is memcmp
- * of the string with bytes; copy takes the first size bytes of another chain. */
+/* These work on the string from `offset` on, and the range must end within the chain's cells.
+ * octo_kv_chain_compare is memcmp of the string with `bytes`. octo_kv_chain_copy copies the first
+ * `size` bytes of another chain. */
 void octo_kv_chain_write(const struct octo_allocator *allocator, kv_at at, uint32_t offset,
                          struct kv_bytes bytes);
 void octo_kv_chain_read(const struct octo_allocator *allocator, kv_at at, uint32_t offset,
@@ -173,8 +176,8 @@ int octo_kv_chain_compare(const struct octo_allocator *allocator, kv_at at, uint
 void octo_kv_chain_copy(const struct octo_allocator *allocator, kv_at to, kv_at from,
                         uint32_t size);
 
-/* octo_kv_chain_digest is a hash of an entry's key and value; octo_kv_digest_until makes it one of
- * its expiry as well. */
+/* octo_kv_chain_digest hashes an entry's key and value. octo_kv_digest_until mixes the expiry time
+ * into that hash. */
 uint64_t octo_kv_chain_digest(const struct octo_allocator *allocator, kv_at at);
 uint64_t octo_kv_digest_until(uint64_t string, uint64_t when);
 

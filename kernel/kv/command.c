@@ -8,7 +8,7 @@
 
 _Static_assert(AT_EXPECTED_SIZE + 4 == OCTO_KV_HEADER_BYTES, "the header is packed");
 
-/* Which parts a command may have: a part that it has not is empty. */
+/* The parts that a command may have. Any other part is empty. */
 static bool parts_ok(const struct octo_kv_command *command)
 {
     if (command->key_size > OCTO_KV_KEY_MAX)
@@ -64,7 +64,7 @@ enum octo_err octo_kv_decode(const uint8_t *bytes, uint32_t size, struct octo_kv
     const uint32_t key_size = octo_get_u16(bytes + AT_KEY_SIZE);
     const uint32_t value_size = octo_get_u32(bytes + AT_VALUE_SIZE);
     const uint32_t expected_size = octo_get_u32(bytes + AT_EXPECTED_SIZE);
-    /* In 64 bits: the sizes are anybody's. */
+    /* The sum has 64 bits, because the sizes are untrusted. */
     if (OCTO_KV_HEADER_BYTES + (uint64_t)key_size + value_size + expected_size != size)
         return OCTO_ERR_MALFORMED;
     const struct octo_kv_command read = {

@@ -1,4 +1,4 @@
-/* Redis's commands about when keys expire. */
+/* Redis's commands for key expiry. */
 #include "kernel/kv/run.h"
 
 /* Now, in ms since 1970, rounded up. */
@@ -11,8 +11,8 @@ enum kv_outcome octo_kv_lifetime_end(struct kv_run *run, const struct kv_lifetim
                                      bool positive, uint64_t *when)
 {
     const int64_t unit = lifetime->seconds ? 1000 : 1;
-    /* A key lives for at least as long as was asked, which is what makes a lock of it; what asks
-     * for no time gets none. */
+    /* A key lives for at least the requested time, so that it can serve as a lock. A time of zero
+     * or less is not rounded up. */
     const uint64_t now = lifetime->number > 0 ? now_up(run) : run->time / OCTO_MS;
     const uint64_t base = lifetime->absolute ? 0 : now;
 
@@ -54,7 +54,7 @@ static enum kv_outcome flags_take(struct kv_run *run, uint32_t *flags)
     return KV_DONE;
 }
 
-/* Whether the flags let `when` replace `present`, 0 being never. */
+/* Returns true if the flags let `when` replace `present`. A `present` of 0 means no expiry. */
 static bool flags_allow(uint32_t flags, uint64_t present, uint64_t when)
 {
     if ((flags & ONLY_IF_NONE) != 0 && present != 0)
@@ -114,7 +114,7 @@ enum kv_outcome octo_kv_persist(struct kv_run *run)
         return octo_kv_answer_integer(run, 0);
     if (!octo_kv_store_write(run->allocator, run->store, &key,
                              octo_kv_value_size(run->allocator, at), (struct kv_bytes){NULL, 0}, 0))
-        return KV_NO_MEMORY; /* to undo it */
+        return KV_NO_MEMORY; /* no memory for the undo copy */
     return octo_kv_answer_integer(run, 1);
 }
 

@@ -1,7 +1,7 @@
 #include "kernel/kv/glob.h"
 
-/* Whether byte is in the set that begins after '[' at *at; moves *at behind its end. A set that
- * does not end goes to the end of the pattern. */
+/* Returns true if `byte` is in the set that begins at *at, after '['. Moves *at past the set. An
+ * unterminated set extends to the end of the pattern. */
 static bool set_matches(struct kv_bytes pattern, uint32_t *at, uint8_t byte)
 {
     const bool inverted = *at < pattern.size && pattern.at[*at] == '^';
@@ -25,7 +25,7 @@ static bool set_matches(struct kv_bytes pattern, uint32_t *at, uint8_t byte)
     return found != inverted;
 }
 
-/* Whether byte matches what stands at *at, which is no '*'; moves *at behind it. */
+/* Returns true if `byte` matches the element at *at, which is not '*'. Moves *at past it. */
 static bool one_matches(struct kv_bytes pattern, uint32_t *at, uint8_t byte)
 {
     const uint8_t wanted = pattern.at[*at];
@@ -40,12 +40,13 @@ static bool one_matches(struct kv_bytes pattern, uint32_t *at, uint8_t byte)
     return wanted == byte;
 }
 
-/* Only the last star ever has to take more: what the ones before it took is as good as any. */
+/* Only the last star ever needs to backtrack. Any match of the earlier stars is as good as
+ * another. */
 bool octo_kv_glob(struct kv_bytes pattern, struct kv_bytes text)
 {
-    uint32_t at = 0;            /* in the pattern */
-    uint32_t star = UINT32_MAX; /* behind the last star */
-    uint32_t taken = 0;         /* where its bytes end */
+    uint32_t at = 0;            /* position in the pattern */
+    uint32_t star = UINT32_MAX; /* position after the last star */
+    uint32_t taken = 0;         /* end of the text that this star has matched */
 
     for (uint32_t i = 0; i < text.size;) {
         if (at < pattern.size && pattern.at[at] == '*') {

@@ -2,7 +2,7 @@
 
 #include "kernel/kv_calls.h"
 
-/* The hash's key: the digits of pi after the point, as Blowfish begins. */
+/* The hash's key is the fractional digits of pi, like the first constants of Blowfish. */
 #define HASH_KEY_0 0x243f6a8885a308d3ull
 #define HASH_KEY_1 0x13198a2e03707344ull
 
@@ -77,7 +77,7 @@ struct kv_key octo_kv_key_of(const struct octo_allocator *allocator, kv_at at, u
     return octo_kv_key(copy, size);
 }
 
-/* The order of two keys of which half a hash is equal. */
+/* Compares two keys whose hashes have the same upper half. */
 __attribute__((noinline)) static int order_in_full(const struct octo_allocator *allocator, kv_at at,
                                                    const struct kv_key *key)
 {

@@ -1,4 +1,4 @@
-/* The built-in key-value machine: its own commands; those of Redis are in kernel/kv/run.c. */
+/* The built-in key-value machine and its own commands. Redis's commands are in kernel/kv/run.c. */
 #include "kernel/kv/frozen.h"
 #include "kernel/kv/run.h"
 #include "kernel/kv/sample.h"
@@ -32,7 +32,7 @@ static enum octo_kv_status kv_get(const struct octo_machine_context *context,
     return OCTO_KV_OK;
 }
 
-/* A new value does not expire, whatever the old one did. */
+/* A new value does not expire, even if the old one did. */
 static enum octo_kv_status kv_set(struct octo_machine_context *context, const struct kv_key *key,
                                   struct kv_bytes value)
 {
@@ -103,7 +103,7 @@ static enum octo_kv_status kv_execute(struct octo_machine_context *context,
     return OCTO_KV_MALFORMED;
 }
 
-/* Brings memory and time up to date: whatever was applied before, this is first. */
+/* Brings memory and time up to date. Every apply begins with this. */
 static void kv_follow(struct octo_machine_context *context)
 {
     struct kv *kv = context->state;
@@ -114,7 +114,7 @@ static void kv_follow(struct octo_machine_context *context)
     context->keys += count - kv->store.count;
 }
 
-/* No room for even a status is the host's choice: the command still takes effect. */
+/* The host may provide no space even for a status. The command still takes effect. */
 static void kv_apply(struct octo_machine_context *context, const uint8_t *command, uint32_t size,
                      struct octo_buffer *result)
 {
@@ -179,13 +179,13 @@ uint32_t octo_kv_expiring(const struct octo_machine_context *context)
 
 const struct octo_machine octo_machine_kv = {
     .name = "kv",
-    .version = 2, /* It adds the calls from TYPE on, and watches. */
+    .version = 2, /* Version 2 adds the calls from TYPE on, and watches. */
     .init = kv_init,
     .apply = kv_apply,
     .query = kv_query,
     .snapshot = octo_kv_snapshot,
     .restore = octo_kv_restore,
-    .compact = NULL, /* cells are equal: there are no gaps to close */
+    .compact = NULL, /* cells have one size, so there is no fragmentation */
     .digest = octo_kv_digest,
     .sample = octo_kv_sample,
     .reads = kv_reads,

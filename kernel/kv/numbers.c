@@ -1,7 +1,7 @@
 /* INCR, DECR, INCRBY, DECRBY. */
 #include "kernel/kv/run.h"
 
-/* The number that an entry holds, 0 if there is none. */
+/* Reads the number that an entry holds; 0 if there is no entry. */
 static bool number_of(const struct kv_run *run, kv_at at, int64_t *number)
 {
     uint8_t text[20];

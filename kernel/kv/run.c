@@ -171,7 +171,7 @@ static enum kv_outcome call_dispatch(struct kv_run *run)
     return KV_REFUSED;
 }
 
-/* Takes back what a call that was not done has written, and what it has begun to reply. */
+/* Runs one call. If it runs out of space or memory, its partial reply is discarded. */
 static enum kv_outcome call_run(struct kv_run *run)
 {
     run->reply_at = run->out->size;
@@ -187,7 +187,7 @@ static enum kv_outcome call_run(struct kv_run *run)
 
 /* ---- All of them ----------------------------------------------------------------------------- */
 
-/* Goes through the calls one by one until a reply does not fit; returns how many were done. */
+/* Runs the calls in order until a reply does not fit. Returns how many were run. */
 static uint32_t calls_run(struct kv_run *run)
 {
     uint32_t done = 0;
@@ -199,14 +199,14 @@ static uint32_t calls_run(struct kv_run *run)
             octo_kv_refuse(run, OOM);
         if (outcome == KV_NO_ROOM && done > 0)
             break;
-        if (outcome == KV_NO_ROOM) /* nor would it in a result of its own */
+        if (outcome == KV_NO_ROOM) /* it would not fit even as the only reply */
             octo_kv_refuse(run, run->version < 2 ? TOO_LONG_1 : TOO_LONG);
         done++;
     }
     return done;
 }
 
-/* Tells the store of every key that the calls may have written. */
+/* Calls octo_kv_store_settle for every key that the calls may have written. */
 static void keys_settle(struct kv_run *run, struct octo_kv_calls calls, bool undo)
 {
     for (const struct octo_kv_call_info *info = octo_kv_calls_next(&calls); info != NULL;
@@ -225,7 +225,7 @@ static void keys_settle(struct kv_run *run, struct octo_kv_calls calls, bool und
     }
 }
 
-/* All calls, or none and one error. */
+/* Runs all calls, or undoes them all and replies with one error. */
 static uint32_t calls_run_all(struct kv_run *run, bool writes)
 {
     const struct octo_kv_calls all = run->calls;
@@ -260,7 +260,7 @@ static uint32_t calls_run_all(struct kv_run *run, bool writes)
     return 0;
 }
 
-/* Version 1 does not know the later calls, and takes a command that has one for malformed. */
+/* Version 1 does not know the later calls, and treats a command that has one as malformed. */
 static bool calls_known(struct octo_kv_calls calls, uint32_t version)
 {
     while (version < 2 && calls.calls > 0) {

@@ -1,8 +1,7 @@
-/* Running Redis's commands. Private to kernel/kv*.c.
+/* Executes Redis's commands. Private to kernel/kv/.
  *
- * A call is a function of a struct kv_run: it takes its arguments, of which there are as many as
- * the table of calls asks for, and writes one reply.
- */
+ * Each call is a function of a struct kv_run. It consumes its arguments, whose number has been
+ * checked against the table of calls, and writes one reply. */
 #ifndef OCTO_KERNEL_KV_RUN_H
 #define OCTO_KERNEL_KV_RUN_H
 
@@ -25,53 +24,54 @@ struct kv_run {
     struct octo_kv_calls calls; /* the arguments that are left */
     struct octo_buffer *out;
     uint32_t reply_at; /* where the reply begins */
-    uint32_t keys;     /* This counts the keys that the calls have visited. */
-    uint32_t version;  /* This version of the state machine is in force. */
+    uint32_t keys;     /* number of keys that the calls have visited */
+    uint32_t version;  /* the state machine's version in force */
     struct kv_flush flush;
 };
 
-/* Errors of more than one call, as Redis words them. */
+/* Errors that several calls share, in Redis's wording. */
 #define KV_NOT_A_NUMBER   "ERR value is not an integer or out of range"
 #define KV_KEY_TOO_LONG   "ERR key is longer than 4096 bytes"
 #define KV_VALUE_TOO_LONG "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
 
-/* How a call went. */
+/* The outcome of a call. */
 enum kv_outcome {
     KV_DONE = 0,      /* there is a reply */
-    KV_REFUSED = 1,   /* there is a reply, an error; nothing was changed */
+    KV_REFUSED = 1,   /* the reply is an error; nothing was changed */
     KV_NO_ROOM = 2,   /* the reply does not fit; nothing was changed */
-    KV_NO_MEMORY = 3, /* what the call would store does not fit; nothing was changed */
+    KV_NO_MEMORY = 3, /* the data does not fit; nothing was changed */
     KV_CHANGED = 4,   /* A watched key has changed, so the transaction must have no effect. */
 };
 
-/* octo_kv_run runs a command of calls, whose bytes begin with OCTO_KV_CALLS, and writes its result.
- * time is the context's; writes: calls that change something are allowed. It returns the number of
- * keys visited. */
+/* octo_kv_run runs a command that consists of calls, whose bytes begin with OCTO_KV_CALLS, and
+ * writes its result. It uses the context's time. Calls that write are allowed only if `writes` is
+ * true. It returns the number of keys visited. */
 uint32_t octo_kv_run(const struct octo_machine_context *context, const uint8_t *command,
                      uint32_t size, bool writes, struct octo_buffer *result);
 
 /* ---- For calls ------------------------------------------------------------------------------- */
 
-/* octo_kv_refuse answers an error in place of whatever reply was begun; '%' in text stands for the
- * call's name, or for detail. */
+/* octo_kv_refuse replaces any partial reply with an error. A '%' in `text` stands for the call's
+ * name, or for `detail`. */
 enum kv_outcome octo_kv_refuse(struct kv_run *run, const char *text);
 enum kv_outcome octo_kv_refuse_name(struct kv_run *run, const char *text);
 enum kv_outcome octo_kv_refuse_with(struct kv_run *run, const char *text,
                                     struct octo_kv_argument detail);
 
-/* octo_kv_run_key takes the next argument as a key, octo_kv_run_number as a number: false if it is
- * none. octo_kv_word_is compares an argument with a word in lower case. */
+/* octo_kv_run_key consumes the next argument as a key. octo_kv_run_number consumes it as a number,
+ * and returns false if it is not one. octo_kv_word_is compares an argument with a lower-case
+ * word. */
 struct kv_key octo_kv_run_key(struct kv_run *run);
 bool octo_kv_run_number(struct kv_run *run, int64_t *value);
 bool octo_kv_word_is(struct octo_kv_argument argument, const char *word);
 
-/* octo_kv_run_find is octo_kv_store_find; octo_kv_run_write is octo_kv_store_write, but refuses
- * keys and values that are too long: no reply if it returns KV_DONE. */
+/* octo_kv_run_find is octo_kv_store_find. octo_kv_run_write is octo_kv_store_write, but refuses
+ * keys and values that are too long. If it returns KV_DONE, it has written no reply. */
 kv_at octo_kv_run_find(const struct kv_run *run, const struct kv_key *key);
 enum kv_outcome octo_kv_run_write(struct kv_run *run, const struct kv_key *key, uint32_t keep,
                                   struct octo_kv_argument value, uint64_t when);
 
-/* Replies. octo_kv_answer_value answers the value of an entry, null if at is 0. */
+/* Replies. octo_kv_answer_value replies with an entry's value, or with null if `at` is 0. */
 enum kv_outcome octo_kv_answer_integer(struct kv_run *run, int64_t value);
 enum kv_outcome octo_kv_answer_ok(struct kv_run *run);
 enum kv_outcome octo_kv_answer_value(struct kv_run *run, kv_at at);
@@ -84,9 +84,9 @@ struct kv_lifetime {
     bool absolute;
 };
 
-/* octo_kv_lifetime_end finds out when (ms since 1970) that ends; *when may be past, or 0 for any
- * time before 1970. KV_REFUSED if there is no such time, or no clock; positive: also if the number
- * is not. */
+/* octo_kv_lifetime_end computes when the lifetime ends, in ms since 1970. *when may be in the past,
+ * and is 0 for any time before 1970. It returns KV_REFUSED if the time is out of range or there is
+ * no clock. With `positive`, it also refuses a number that is not positive. */
 enum kv_outcome octo_kv_lifetime_end(struct kv_run *run, const struct kv_lifetime *lifetime,
                                      bool positive, uint64_t *when);
 

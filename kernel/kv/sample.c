@@ -1,7 +1,8 @@
-/* What the simulator's clients ask of the key-value machine.
+/* Generates the simulated clients' commands for the key-value machine.
  *
- * Few keys, so that clients meet; most values unique, so that a lost or doubled write shows; some
- * of a set of eight, so that a CAS sometimes finds what it expects. */
+ * There are few keys, so that clients conflict. Most values are unique, so that a lost or
+ * duplicated write is visible. Some come from a set of eight, so that a CAS sometimes finds the
+ * value that it expects. */
 #include "kernel/kv/sample.h"
 
 #define KEYS         KV_SAMPLE_KEYS
@@ -9,10 +10,10 @@
 #define VALUE_SMALL  8u
 #define VALUE_MEDIUM 64u
 #define VALUE_LARGE  1024u
-#define VALUE_MOST   3072u /* of a workload that says how large */
+#define VALUE_MOST   3072u /* the limit for a workload that sets the value size */
 #define APPEND_MAX   8u
 
-/* The nth of the independent draws that come from one word. */
+/* Returns the nth independent random number derived from `word`. */
 static uint64_t draw(uint64_t word, uint64_t n)
 {
     return octo_mix(word + (n + 1) * 0x9e3779b97f4a7c15ull);
@@ -23,7 +24,7 @@ static bool chance(uint64_t drawn, uint32_t percent)
     return drawn % 100 < percent;
 }
 
-/* One of the values that recur: a letter, repeated. */
+/* Writes one of the recurring values, which is a repeated letter. */
 static uint32_t common_value(uint64_t drawn, uint8_t *value)
 {
     const uint32_t which = (uint32_t)(drawn % COMMON);
@@ -31,7 +32,7 @@ static uint32_t common_value(uint64_t drawn, uint8_t *value)
     return VALUE_SMALL + which;
 }
 
-/* Text from [a-p], from its word alone: no two are likely to be equal. */
+/* Writes text from [a-p] that depends only on `word`. Two such texts are unlikely to be equal. */
 static void unique_text(uint64_t word, uint8_t *value, uint32_t size)
 {
     uint64_t drawn = 0;
@@ -70,7 +71,7 @@ static enum octo_kv_op sample_op(const struct octo_workload *workload, uint64_t 
     uint64_t sort = draw(random, 0) % 100;
     if (workload->mixed && draw(random, 2) % 1000000 < workload->reads_ppm)
         return OCTO_KV_GET;
-    if (workload->mixed) { /* the writes among themselves as usual */
+    if (workload->mixed) { /* the kinds of writes keep their usual proportions */
         sort = draw(random, 0) % 65;
         sort += sort < 30 ? 0 : 35;
     }
@@ -120,7 +121,7 @@ void octo_kv_sample(const struct octo_workload *workload, uint64_t random, uint6
     case OCTO_KV_DEL:
         break;
     }
-    /* A small buffer gets a shorter value: every buffer with room for a read gets a command. */
+    /* A small buffer gets a shorter value, so any buffer that can hold a read gets a command. */
     const uint32_t fixed = OCTO_KV_HEADER_BYTES + command.key_size + command.expected_size;
     if (out->capacity >= fixed)
         command.value_size = (uint32_t)octo_min_u64(command.value_size, out->capacity - fixed);

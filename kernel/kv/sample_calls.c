@@ -1,8 +1,8 @@
-/* What the simulator's clients ask of the key-value machine as Redis's clients do.
+/* Generates the simulated clients' Redis commands for the key-value machine.
  *
- * A single call that a history of registers can express goes to any key. All others, which expire,
- * count, or touch several keys, stay among the upper half: what happens to the lower half is judged
- * as a history as well (oracle/history/clients.c). */
+ * A single call that can be expressed as a register operation may use any key. All other commands,
+ * which expire, count or touch several keys, use only the upper half of the keys. The lower half
+ * can therefore also be checked as a history (oracle/history/clients.c). */
 #include "kernel/kv_calls.h"
 #include "kernel/kv/reply.h"
 #include "kernel/kv/sample.h"
@@ -10,11 +10,11 @@
 #define CALLS_MOST 4u
 #define LIFE_MOST  2000u /* ms */
 
-/* A call that is being made up. */
+/* A call that is being generated. */
 struct sample {
-    uint64_t random; /* what is asked of which key */
-    uint64_t choice; /* values */
-    uint64_t drawn;  /* how many draws there were */
+    uint64_t random; /* selects the operation and the key */
+    uint64_t choice; /* selects the values */
+    uint64_t drawn;  /* number of draws so far */
     uint32_t keys;
     uint8_t texts[8][24];
     struct octo_kv_argument arguments[8];
@@ -56,7 +56,7 @@ static void add_key_of(struct sample *sample, uint32_t number)
     add_bytes(sample, key, sizeof key);
 }
 
-/* The last key is for numbers. */
+/* The last key is reserved for numbers. */
 static void add_key(struct sample *sample, bool any)
 {
     const uint32_t first = any ? 0 : sample->keys / 2;
@@ -64,7 +64,7 @@ static void add_key(struct sample *sample, bool any)
     add_key_of(sample, first + below(sample, sample->random, count > 1 ? count - 1 : 1));
 }
 
-/* One of eight that recur, a number, or one that is most likely unique. */
+/* Adds one of eight recurring values, a number, or a value that is most likely unique. */
 static void add_value(struct sample *sample)
 {
     const uint32_t sort = below(sample, sample->choice, 20);
@@ -86,7 +86,7 @@ static void add_life(struct sample *sample)
     add_number(sample, 1 + (int64_t)below(sample, sample->choice, LIFE_MOST));
 }
 
-/* SET lock TOKEN NX PX LIFE: a lock that is never given back, but ends by itself. */
+/* SET lock TOKEN NX PX LIFE: a lock that is never released, but expires. */
 static enum octo_kv_call lock_call(struct sample *sample)
 {
     add_word(sample, "lock");
@@ -97,7 +97,7 @@ static enum octo_kv_call lock_call(struct sample *sample)
     return OCTO_KV_CALL_SET;
 }
 
-/* What a history of registers can express. */
+/* A call that can be expressed as a register operation. */
 static enum octo_kv_call plain_call(struct sample *sample)
 {
     const uint32_t sort = below(sample, sample->random, 100);
@@ -125,7 +125,7 @@ static enum octo_kv_call plain_call(struct sample *sample)
     return OCTO_KV_CALL_SET;
 }
 
-/* SET with some of its options; most often as a lock is taken. */
+/* SET with some of its options, most often those that acquire a lock. */
 static enum octo_kv_call set_call(struct sample *sample)
 {
     const uint32_t sort = below(sample, sample->random, 8);
@@ -219,6 +219,6 @@ void octo_kv_sample_calls(const struct octo_workload *workload, uint64_t random,
         if (octo_kv_calls_add(out, call, sample.arguments, sample.count) != OCTO_ERR_OK)
             break;
     }
-    if (octo_get_u16(out->bytes + 2) == 0) /* not even one fits */
+    if (octo_get_u16(out->bytes + 2) == 0) /* not even one call fits */
         out->size = 0;
 }

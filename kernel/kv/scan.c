@@ -1,26 +1,26 @@
 /* SCAN.
  *
- * The cursor is the hash of the next key (kernel/kv/key.h), so that it means the same after a
- * failover or a restore, whatever came and went: a key that is there all the time is returned. Keys
- * of equal hash are returned together. A call looks at COUNT keys, at most COUNT_MAX, or stops
- * earlier when the matching took long or the reply is full.
- */
+ * The cursor is the hash of the next key (kernel/kv/key.h), so it stays valid after a failover or a
+ * restore, whichever keys were added or removed. A key that exists throughout a scan is returned.
+ * Keys with equal hashes are returned together. A call examines COUNT keys, at most COUNT_MAX. It
+ * stops earlier if pattern matching takes long or the reply is full. */
 #include "kernel/kv/frozen.h"
 #include "kernel/kv/glob.h"
 #include "kernel/kv/run.h"
 
 #define COUNT_USUAL   10u
 #define COUNT_MAX     4096u
-#define STEPS_MAX     (1u << 20) /* of comparing keys with a pattern */
+#define STEPS_MAX     (1u << 20) /* limit on the steps of pattern matching */
 #define PATTERN_MAX   1024u
-#define HEADERS_BYTES 64u /* what stands before the keys: at most 1 + 1 + 20 + 1 numbers */
+/* space for the headers before the keys: at most 1 + 1 + 20 + 1 numbers */
+#define HEADERS_BYTES 64u
 
 struct scan {
     uint64_t cursor;
     int64_t count;
-    struct octo_kv_argument pattern; /* no bytes at all: every key */
+    struct octo_kv_argument pattern; /* without a pattern, every key matches */
     bool matches;
-    bool none; /* of the type that was asked for */
+    bool none; /* no key has the requested type */
 };
 
 /* Goes to the first entry with a hash at or above `hash`, expired or not. */
@@ -28,7 +28,7 @@ static kv_at walk_begin(struct kv_walk *walk, const struct kv_view *view, uint64
 {
     uint8_t copy[OCTO_KV_CALL_KEY_MAX];
 
-    if (hash > INT64_MAX) /* no key has such a one */
+    if (hash > INT64_MAX) /* no key has such a hash */
         return 0;
     octo_kv_walk_begin(walk, view, KV_HASH_UPPER(hash));
     kv_at at = octo_kv_walk_next(walk);
@@ -79,7 +79,7 @@ static enum kv_outcome options_take(struct kv_run *run, struct scan *scan)
 
 /* ---- Keys ------------------------------------------------------------------------------------ */
 
-/* Adds an entry's key to the reply if it is asked for; false if there is no room. */
+/* Adds an entry's key to the reply if it matches. Returns false if it does not fit. */
 static bool key_return(const struct kv_run *run, const struct scan *scan, kv_at at,
                        struct kv_bytes key, uint32_t *returned)
 {
@@ -99,14 +99,15 @@ static bool key_return(const struct kv_run *run, const struct scan *scan, kv_at 
     return true;
 }
 
-/* Returns keys from the cursor on, and moves it: to 0 after the last. False if not even the keys of
- * the first hash fit. */
+/* Adds keys from the cursor on to the reply, and advances the cursor, which is 0 after the last
+ * key. Returns false if not even the keys of the first hash fit. */
 static bool keys_return(struct kv_run *run, struct scan *scan, uint32_t *returned)
 {
     const struct kv_view view = {.allocator = run->allocator, .store = run->store};
     struct kv_walk walk;
     const uint64_t count = octo_min_u64((uint64_t)scan->count, COUNT_MAX);
-    uint32_t returned_before = 0; /* and out_before: without the keys of the present hash */
+    /* with out_before: the state before the keys of the current hash */
+    uint32_t returned_before = 0;
     uint32_t out_before = 0;
     uint64_t steps = 0;
     uint64_t hashes = 0;
@@ -151,7 +152,7 @@ enum kv_outcome octo_kv_scan(struct kv_run *run)
     if (outcome != KV_DONE)
         return outcome;
     uint8_t *const begin = run->out->bytes + run->out->size;
-    run->out->size += HEADERS_BYTES; /* until it is known what they say */
+    run->out->size += HEADERS_BYTES; /* reserved until the headers are known */
     if (!keys_return(run, &scan, &returned))
         return KV_NO_ROOM;
     const uint32_t digits_count = octo_kv_number_write(digits, (int64_t)scan.cursor);

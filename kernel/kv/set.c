@@ -1,7 +1,7 @@
 /* SET with its options, SETEX, PSETEX and GETEX. */
 #include "kernel/kv/run.h"
 
-/* When SET writes. */
+/* The condition under which SET writes. */
 enum condition {
     ALWAYS = 0,
     IF_ABSENT = 1,  /* NX */
@@ -16,7 +16,7 @@ struct options {
     bool keep_expiry;
     bool expires;
     struct kv_lifetime lifetime;
-    const char *unit; /* the option that gave it */
+    const char *unit; /* the option that set the lifetime */
 };
 
 static const struct {
@@ -26,8 +26,8 @@ static const struct {
 } UNITS[] = {
     {"ex", true, false}, {"px", false, false}, {"exat", true, true}, {"pxat", false, true}};
 
-/* Takes an option that says when the key expires: false if it is none, goes with no other that was
- * given, or its number is missing. An option may be repeated, the last one counts. */
+/* Parses an expiry option. Returns false if it is not one, conflicts with an earlier option, or
+ * lacks its number. An option may be repeated, and the last one counts. */
 static bool option_lifetime(struct kv_run *run, struct octo_kv_argument option,
                             struct octo_kv_argument *number, struct options *options)
 {
@@ -97,7 +97,7 @@ static bool condition_holds(const struct kv_run *run, const struct options *opti
     return false;
 }
 
-/* Writes, or removes what would have expired already. */
+/* Writes the value, or removes the key if the value would have expired already. */
 static enum kv_outcome set_until(struct kv_run *run, const struct kv_key *key, kv_at at,
                                  struct octo_kv_argument value, uint64_t when)
 {
@@ -126,7 +126,7 @@ enum kv_outcome octo_kv_set(struct kv_run *run)
             return octo_kv_refuse(run, KV_NOT_A_NUMBER);
         outcome = octo_kv_lifetime_end(run, &options.lifetime, true, &when);
     }
-    /* As a rule what is there does not matter, and the tree is walked once, by the write. */
+    /* The old value usually does not matter, so only the write walks the tree. */
     const bool matters = options.get || options.condition != ALWAYS || options.keep_expiry ||
                          (when != 0 && when <= run->store->now);
     const kv_at at = matters ? octo_kv_run_find(run, &key) : 0;

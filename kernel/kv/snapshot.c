@@ -53,7 +53,7 @@ void octo_kv_due(struct octo_machine_context *context)
 {
     const struct kv *kv = context->state;
     const uint64_t due = kv->store.due;
-    context->due = due <= UINT64_MAX / OCTO_MS ? due * OCTO_MS : 0; /* never, as good as */
+    context->due = due <= UINT64_MAX / OCTO_MS ? due * OCTO_MS : 0; /* in practice, never */
 }
 
 static void header_write(const struct kv_store *store, uint8_t header[KV_SNAPSHOT_HEADER_BYTES])
@@ -202,14 +202,14 @@ OCTO_FLAT bool octo_kv_snapshot(const struct octo_machine_context *context, uint
 
 /* ---- Restore --------------------------------------------------------------------------------- */
 
-/* What is left of a piece. */
+/* The unread rest of a piece. */
 struct piece {
     const uint8_t *at;
     uint32_t left;
     struct kv_path *edge; /* This leads towards the last entry. */
 };
 
-/* Copies from the piece until target holds size bytes; true when it does. */
+/* Copies from the piece until `target` holds `size` bytes. Returns true when it does. */
 static inline bool piece_fill(struct piece *piece, uint8_t *target, uint32_t size, uint32_t *have)
 {
     const uint32_t run = (uint32_t)octo_min_u64(size - *have, piece->left);
@@ -293,7 +293,7 @@ static enum octo_err restore_sizes(struct octo_allocator *allocator, struct kv *
     return OCTO_ERR_OK;
 }
 
-/* Whether the draft comes after the entry before it, as its version orders them. */
+/* Returns true if the draft follows the previous entry, in the order of the snapshot's version. */
 static bool restore_in_order(const struct octo_allocator *allocator,
                              const struct kv_restore *restore, const struct kv_key *key)
 {
@@ -334,7 +334,7 @@ static enum octo_err restore_bytes(struct octo_allocator *allocator, struct kv *
     return OCTO_ERR_OK;
 }
 
-/* Does what the present stage can do with the piece: moves on, or uses up the piece. */
+/* Feeds the piece to the current stage, until that stage ends or the piece is used up. */
 static enum octo_err restore_some(struct octo_machine_context *context, struct piece *piece)
 {
     struct kv *kv = context->state;
@@ -373,7 +373,7 @@ static enum octo_err restore_some(struct octo_machine_context *context, struct p
     return OCTO_ERR_MALFORMED;
 }
 
-/* With the last piece in: whole, and what its header said it would be. */
+/* After the last piece, returns true if the snapshot is complete and matches its header. */
 static bool restore_complete(const struct octo_machine_context *context)
 {
     const struct kv *kv = context->state;
@@ -399,7 +399,7 @@ enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_
     octo_kv_pool_follow(&kv->store.pool, context->allocator);
     if (kv->restore.stage == RESTORE_FAILED)
         return OCTO_ERR_MALFORMED;
-    /* An entry of no bytes at all is entered although nothing of the piece is left. */
+    /* An entry with an empty key and value is inserted even if the piece is used up. */
     while (err == OCTO_ERR_OK &&
            (piece.left > 0 || (kv->restore.stage == RESTORE_BYTES &&
                                draft_bytes(context->allocator, &kv->restore) == 0)))

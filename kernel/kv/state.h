@@ -1,4 +1,4 @@
-/* The root object of the built-in key-value machine. Private to kernel/kv*.c. */
+/* The root object of the built-in key-value machine. Private to kernel/kv/. */
 #ifndef OCTO_KERNEL_KV_STATE_H
 #define OCTO_KERNEL_KV_STATE_H
 
@@ -6,13 +6,13 @@
 
 #define KV_SNAPSHOT_HEADER_BYTES 32u
 
-/* A snapshot that is being read: its pieces may end anywhere. */
+/* A snapshot that is being read. Its pieces may end at any byte. */
 struct kv_restore {
     uint8_t stage; /* enum kv_restore_stage */
     uint8_t version;
-    uint8_t totals[16]; /* The header gives these: the entries, their size and the digest. */
+    uint8_t totals[16]; /* from the header: the number of entries, their size and the digest */
     uint8_t field[16];  /* This collects what is being read, unless that is a key or a value. */
-    uint32_t have;      /* bytes of the field or the string that are there */
+    uint32_t have;      /* bytes of the field or string that have arrived */
     kv_at draft;
     kv_at last; /* the entry before the draft */
 };
@@ -22,11 +22,11 @@ struct kv {
     struct kv_restore restore;
 };
 
-/* The root takes a block of 128 bytes, as it always has: what fitted into a machine's memory still
- * does. */
+/* The root must stay within a block of 128 bytes, so that a state which fitted into a machine's
+ * memory in an earlier release still does. */
 _Static_assert(sizeof(struct kv) <= 128, "the root takes 128 bytes");
 
-/* octo_kv_digest, octo_kv_snapshot and octo_kv_restore are the machine's. */
+/* These are the state machine's digest, snapshot and restore functions. */
 uint64_t octo_kv_digest(const struct octo_machine_context *context);
 bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
                       struct octo_buffer *out);

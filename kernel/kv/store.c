@@ -4,14 +4,14 @@
 #include "kernel/kv/watch.h"
 #include "kernel/kv_calls.h"
 
-/* What octo_kv_store_sweep frees at a time: entries, and about so many cells. */
+/* One call of octo_kv_store_sweep frees at most this many entries, and about this many cells. */
 #define SWEEP_ENTRIES 32u
 #define SWEEP_CELLS   4096u
 
 _Static_assert(OCTO_KV_CALL_KEY_MAX <= UINT16_MAX, "a key's size has 16 bits");
 _Static_assert(OCTO_KV_CALL_VALUE_MAX < 1u << 24, "a value's size has 24 bits");
 
-/* What an entry takes in a snapshot. */
+/* Returns an entry's size in a snapshot. */
 static uint32_t image_of_one(const struct kv_entry *entry)
 {
     return KV_ENTRY_HEADER_BYTES + (entry->node.expires ? KV_ENTRY_ALARM_BYTES : 0) +
@@ -32,8 +32,8 @@ static bool has_expired(const struct octo_allocator *allocator, const struct kv_
 
 /* ---- Alarms ---------------------------------------------------------------------------------- */
 
-/* Goes to where the alarm of an entry with key stands, or would. They are in the order of time, and
- * then of their keys. */
+/* Finds the position where the alarm of the entry with this key is, or would be. Alarms are ordered
+ * by time, and then by key. */
 static void alarm_path(const struct octo_allocator *allocator, struct kv_store *store,
                        struct kv_path *path, const struct kv_key *key, uint64_t when)
 {
@@ -86,7 +86,7 @@ static void alarm_leave(const struct octo_allocator *allocator, struct kv_store 
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
-/* Goes to the entry with key, expired or not, or to where it would stand. */
+/* Finds the entry with this key, expired or not, or the position where it would be. */
 static kv_at entry_path(const struct octo_allocator *allocator, struct kv_store *store,
                         struct kv_path *path, const struct kv_key *key)
 {
@@ -107,7 +107,7 @@ static kv_at entry_path(const struct octo_allocator *allocator, struct kv_store 
     return 0;
 }
 
-/* The digest of the entry's string, as it was found out. */
+/* Returns the stored digest of the entry's key and value. */
 static uint64_t string_digest(const struct octo_allocator *allocator, const struct kv_entry *entry)
 {
     return entry->node.expires ? octo_kv_alarm_at(allocator, entry->next)->string : entry->digest;
@@ -121,7 +121,7 @@ static void digest_set(const struct octo_allocator *allocator, struct kv_entry *
         ((struct kv_alarm *)octo_kv_cell_edit(allocator, entry->next))->string = string;
 }
 
-/* Enters a chain whose bytes are complete, where path ends. */
+/* Inserts a chain whose bytes are complete at the end of the path. */
 static void entry_enter(const struct octo_allocator *allocator, struct kv_store *store, kv_at at,
                         struct kv_path *path, const struct kv_key *key)
 {
@@ -137,7 +137,7 @@ static void entry_enter(const struct octo_allocator *allocator, struct kv_store 
     store->image_bytes += image_of_one(entry);
 }
 
-/* Takes out the entry where path ends, and frees it unless it may have to come back. */
+/* Removes the entry at the end of the path, and frees it unless an undo may need it. */
 static void entry_leave(struct octo_allocator *allocator, struct kv_store *store,
                         struct kv_path *path, const struct kv_key *key)
 {
@@ -188,7 +188,7 @@ void octo_kv_store_sweep(struct octo_allocator *allocator, struct kv_store *stor
         cells += entry_expire(allocator, store);
 }
 
-/* Changes the entry where path ends: see octo_kv_store_write. */
+/* Changes the entry at the end of the path. See octo_kv_store_write. */
 static void entry_change(struct octo_allocator *allocator, struct kv_store *store,
                          const struct kv_path *path, const struct kv_key *key, uint32_t keep,
                          struct kv_bytes bytes, uint64_t when)
@@ -199,12 +199,12 @@ static void entry_change(struct octo_allocator *allocator, struct kv_store *stor
     const uint32_t image = image_of_one(entry);
     const uint32_t value_size = keep + bytes.size;
     const bool same =
-        bytes.size == 0 && keep == entry->node.value_size; /* only the expiry is not */
+        bytes.size == 0 && keep == entry->node.value_size; /* only the expiry changes */
     const uint64_t string = string_digest(allocator, entry);
 
     if (when_before != 0 && when != when_before)
         alarm_leave(allocator, store, at, key);
-    if (when == 0) /* what frees a cell comes first */
+    if (when == 0) /* changes that free a cell come first */
         octo_kv_chain_alarm(allocator, &store->pool, at, 0);
     if (value_size != entry->node.value_size) {
         octo_kv_chain_resize(allocator, &store->pool, at,
@@ -222,7 +222,7 @@ static void entry_change(struct octo_allocator *allocator, struct kv_store *stor
         alarm_enter(allocator, store, at, key);
 }
 
-/* A chain for a key and a value, in no tree yet. */
+/* Creates a chain for a key and a value, which is not in any tree yet. */
 static kv_at entry_new(struct octo_allocator *allocator, struct kv_store *store, uint32_t key_size,
                        uint32_t value_size, uint64_t when)
 {
@@ -480,7 +480,7 @@ void octo_kv_draft_append(struct octo_allocator *allocator, struct kv_store *sto
 
 /* ---- Check ----------------------------------------------------------------------------------- */
 
-/* Asserts what must hold of an entry by itself, and returns its number of cells. */
+/* Asserts the invariants of a single entry, and returns its number of cells. */
 static uint32_t entry_check(const struct octo_allocator *allocator, struct kv_store store, kv_at at,
                             const struct kv_key *key)
 {

@@ -1,4 +1,4 @@
-/* Redis's commands for strings, but SET's options (kernel/kv/set.c) and numbers. */
+/* Redis's commands for strings, except SET with its options (kernel/kv/set.c) and numbers. */
 #include "kernel/kv/run.h"
 
 enum kv_outcome octo_kv_get(struct kv_run *run)
@@ -81,7 +81,7 @@ enum kv_outcome octo_kv_append(struct kv_run *run)
 
 /* ---- Several keys ---------------------------------------------------------------------------- */
 
-/* Whether all keys and values may be as long as they are. */
+/* Returns true if no key or value is too long. */
 static enum kv_outcome pairs_check(struct kv_run *run, struct octo_kv_calls calls)
 {
     while (calls.arguments > 0) {
@@ -135,7 +135,7 @@ static bool pairs_absent(struct kv_run *run, struct octo_kv_calls calls)
     return true;
 }
 
-/* All pairs, or none if there is no room for all. */
+/* Writes all pairs, or none if they do not all fit. */
 enum kv_outcome octo_kv_mset(struct kv_run *run)
 {
     struct octo_kv_calls pairs = run->calls;

@@ -18,7 +18,7 @@ static uint32_t weight_of(const struct octo_allocator *allocator, const struct k
            octo_kv_total(allocator, node->right);
 }
 
-/* Turns the subtree at link so that its child on the side `right` becomes its root. */
+/* Rotates the subtree at `link` so that its child on the side `right` becomes its root. */
 static void rotate(const struct octo_allocator *allocator, kv_at *link, bool right)
 {
     const kv_at at = *link;
@@ -36,15 +36,15 @@ static void rotate(const struct octo_allocator *allocator, kv_at *link, bool rig
     *link = risen_at;
 }
 
-/* Mends the subtree at link, which is too high by one on the side `right`; true if it is lower
- * than before. */
+/* Rebalances the subtree at `link`, which is too high by one on the side `right`. Returns true if
+ * its height has decreased. */
 static bool balance(const struct octo_allocator *allocator, kv_at *link, bool right)
 {
     struct kv_node *top = octo_kv_node_edit(allocator, *link);
     struct kv_node *high = octo_kv_node_edit(allocator, *child(top, right));
 
     if (high->tilt != tilt_to(!right)) {
-        const bool lower = high->tilt != KV_EVEN; /* even: only after a node has left */
+        const bool lower = high->tilt != KV_EVEN; /* it is even only after a removal */
         top->tilt = lower ? KV_EVEN : tilt_to(right) & 3u;
         high->tilt = lower ? KV_EVEN : tilt_to(!right) & 3u;
         rotate(allocator, link, right);
@@ -105,8 +105,8 @@ OCTO_FLAT void octo_kv_tree_enter(const struct octo_allocator *allocator, struct
     }
 }
 
-/* Puts the node after the one where the path ends, the lowest of its right subtree, into its place,
- * and leaves the path where that one was. */
+/* Replaces the node at the end of the path with its successor, the least node of its right subtree.
+ * The path then ends where the successor was. */
 static void replace_by_next(const struct octo_allocator *allocator, struct kv_path *path)
 {
     const uint32_t depth = path->depth;

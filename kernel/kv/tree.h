@@ -1,9 +1,8 @@
-/* Balanced trees of cells. Private to kernel/kv*.c.
+/* Balanced trees of cells. Private to kernel/kv/.
  *
- * AVL trees (Adelson-Velsky and Landis 1962): no key is chosen so badly that a way down is longer
- * than 1.45 log2 n. Nobody knows their order but the caller, who goes down a path by comparing;
- * then the tree is changed where the path ends. Every node knows the weight of its subtree.
- */
+ * These are AVL trees (Adelson-Velsky and Landis 1962), so no choice of keys makes a path longer
+ * than 1.45 log2 n. Only the caller knows the order. It descends a path by comparing keys, and the
+ * tree is then changed at the end of that path. Every node stores the weight of its subtree. */
 #ifndef OCTO_KERNEL_KV_TREE_H
 #define OCTO_KERNEL_KV_TREE_H
 
@@ -16,18 +15,18 @@ enum kv_tilt {
     KV_RIGHT = 2,
 };
 
-/* There are below 2^29 cells: 1.45 * 29 links, and one for good measure. */
+/* There are fewer than 2^29 cells, so a path has at most 1.45 * 29 links. One more is a margin. */
 #define KV_PATH_MAX 44u
 
-/* A way down: from the root's link to that of a node, or to an empty one. */
+/* A path from the root's link down to the link of a node, or to an empty link. */
 struct kv_path {
     kv_at *root;
     const kv_at *links[KV_PATH_MAX];
-    bool right[KV_PATH_MAX]; /* where the way goes on from there */
+    bool right[KV_PATH_MAX]; /* the direction taken from each link */
     uint32_t depth;          /* of the last link */
 };
 
-/* octo_kv_node_at is the node in a cell, be it an entry's or an alarm's. */
+/* octo_kv_node_at returns the tree node in a cell, whether that is an entry or an alarm. */
 static inline const struct kv_node *octo_kv_node_at(const struct octo_allocator *allocator,
                                                     kv_at at)
 {
@@ -52,8 +51,8 @@ static inline const kv_at *octo_kv_link(const struct kv_node *node, bool right)
     return (const kv_at *)((const uint8_t *)node + right * offsetof(struct kv_node, right));
 }
 
-/* octo_kv_path_begin stands at the root; octo_kv_path_at is the node where the path ends, 0 if the
- * link is empty; octo_kv_path_down goes on from there. */
+/* octo_kv_path_begin starts a path at the root. octo_kv_path_at returns the node at the end of the
+ * path, or 0 if the link is empty. octo_kv_path_down extends the path by one link. */
 static inline void octo_kv_path_begin(struct kv_path *path, kv_at *root)
 {
     path->links[0] = path->root = root;
@@ -75,9 +74,9 @@ static inline void octo_kv_path_down(const struct octo_allocator *allocator, str
     path->links[path->depth] = octo_kv_link(node, right);
 }
 
-/* octo_kv_tree_enter puts a node of some weight at the empty link where the path ends;
- * octo_kv_tree_leave takes out the node where it ends. The path is then used up, except that after
- * entering it leads to the node or an ancestor. */
+/* octo_kv_tree_enter inserts a node with the given weight at the empty link where the path ends.
+ * octo_kv_tree_leave removes the node where it ends. The path is then invalid, except that after an
+ * insertion it leads to the node or an ancestor. */
 void octo_kv_tree_enter(const struct octo_allocator *allocator, struct kv_path *path, kv_at at,
                         uint32_t weight);
 void octo_kv_tree_leave(const struct octo_allocator *allocator, struct kv_path *path);

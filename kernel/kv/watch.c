@@ -3,10 +3,10 @@
 #include "kernel/kv/run.h"
 
 #define WATCHES_MAX  65536u
-#define MEMORY_SHARE 16u /* Watches take at most one in this many cells. */
+#define MEMORY_SHARE 16u /* Watches take at most one cell in this many. */
 
 struct kv_watch {
-    kv_at next;          /* This is always 0. */
+    kv_at next;          /* always 0 */
     struct kv_node node; /* The tree is ordered by hash, and each node weighs 1. */
     bool present;
     uint64_t hash;

@@ -1,9 +1,9 @@
-/* What clients asked and were told; and, for the key-value machine, whether that is one register
- * per key in real time. */
+/* Records the clients' requests and replies. For the key-value machine, it also checks that they
+ * are linearizable as one register per key. */
 #include "oracle/oracle_state.h"
 
-/* Steps of the search for one key. If the commit order is a witness already, it is only a second
- * opinion. */
+/* Step limits of the search for one key. If the commit order is already a witness, the search is
+ * only a cross-check. */
 #define STEPS_MAX         4000000u
 #define STEPS_MAX_WITNESS 20000u
 
@@ -31,7 +31,7 @@ static uint8_t history_kind(enum octo_kv_op op)
     return 0;
 }
 
-/* A command that is none names no key. */
+/* Returns false for a malformed command, which names no key. */
 static bool history_command(struct octo_history_operation *history, const uint8_t *bytes,
                             uint32_t size)
 {
@@ -46,7 +46,8 @@ static bool history_command(struct octo_history_operation *history, const uint8_
     return true;
 }
 
-/* Fills in what the result says; false if it says that nothing happened, and nothing more. */
+/* Fills in the outcome from the result. Returns false if the result says only that the command had
+ * no effect. */
 static bool history_result(struct octo_history_operation *history, const uint8_t *result,
                            uint32_t size)
 {
@@ -54,7 +55,7 @@ static bool history_result(struct octo_history_operation *history, const uint8_t
 
     if (status == OCTO_KV_TOO_LARGE || status == OCTO_KV_MALFORMED)
         return false;
-    history->outcomes = 0; /* an answer that is none fits nothing */
+    history->outcomes = 0; /* an invalid result matches no outcome */
     if (status == OCTO_KV_OK)
         history->outcomes = OCTO_OUTCOME_OK;
     else if (status == OCTO_KV_MISSING)
@@ -115,7 +116,7 @@ bool octo_oracles_asked(struct octo_oracles *oracles, uint32_t operation, uint64
     return true;
 }
 
-/* The pending operation that ends now. */
+/* Ends a pending operation, and returns it. */
 static struct oracle_operation *operation_end(struct octo_oracles *oracles, uint32_t operation,
                                               uint64_t event, enum oracle_outcome outcome)
 {
@@ -171,7 +172,7 @@ static void history_broken(struct octo_oracles *oracles, uint32_t number,
 {
     const struct oracle_operation *operation = oracle_operation_at(oracles, number);
 
-    if (witness) { /* one of the two is wrong */
+    if (witness) { /* either the search or the replay is wrong */
         oracle_break(oracles, OCTO_PROPERTY_ASSERT,
                      "the oracles find no order that explains operation " SAY_OPERATION
                      ", although the commit order does",
@@ -218,7 +219,7 @@ void oracle_history_check(struct octo_oracles *oracles, struct octo_arena scratc
         history_broken(oracles, numbers[report.operation], &report, witness);
         break;
     case OCTO_LINEARIZABLE_UNDECIDED:
-        if (!witness) /* else the commit order is an order that explains everything */
+        if (!witness) /* otherwise the commit order already explains the history */
             oracle_undecided(oracles,
                              "linearizability of %u operations: no answer in %" PRIu64 " steps",
                              count, report.steps);

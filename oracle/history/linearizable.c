@@ -1,4 +1,4 @@
-/* A history taken apart by key, each searched by itself. */
+/* Partitions a history by key, and searches each key separately. */
 #include "oracle/history/linearizable.h"
 #include "oracle/history/search.h"
 
@@ -8,18 +8,18 @@
 struct group {
     uint64_t key;
     uint32_t count;
-    uint32_t first; /* in the list of operations by key */
+    uint32_t first; /* offset in by_key */
 };
 
 struct partition {
     struct group *groups;
     uint32_t group_count;
-    uint32_t largest; /* operations in one group */
-    uint32_t *by_key; /* numbers of operations, group after group */
+    uint32_t largest; /* size of the largest group */
+    uint32_t *by_key; /* operation numbers, group by group */
 };
 
-/* Numbers the keys in the order in which they come up. slots: open addressing, capacity a power of
- * two, group number + 1. */
+/* Numbers the keys in order of first appearance. `slots` is a hash table with open addressing that
+ * holds group number + 1. Its capacity is a power of two. */
 static uint32_t group_of(struct partition *partition, uint32_t *slots, uint32_t capacity,
                          uint64_t key)
 {
@@ -88,7 +88,8 @@ static void operation_add(struct search *search, const struct octo_history_opera
     search->count++;
 }
 
-/* Known ones, then unknown ones. A read of unknown outcome says nothing and does nothing. */
+/* Adds the operations with known outcomes, then the others. A read with an unknown outcome is
+ * skipped, because it has no effect and gives no information. */
 static void operations_make(struct search *search, const struct octo_history_operation *operations,
                             const struct partition *partition, const struct group *group)
 {
@@ -108,7 +109,8 @@ static void operations_make(struct search *search, const struct octo_history_ope
     }
 }
 
-/* Sorts the returns of the known operations into order[]: they nearly are, so by insertion. */
+/* Sorts the known operations by return time into order[]. Insertion sort suits them, because they
+ * are nearly sorted. */
 static void returns_sort(const struct search *search, uint32_t *order)
 {
     for (uint32_t i = 0; i < search->known; i++) {
@@ -151,7 +153,7 @@ static void moments_make(struct search *search, const uint32_t *returns)
             continue;
         }
         const uint32_t operation = returns[returned];
-        octo_assert(operation < called); /* called before it returned */
+        octo_assert(operation < called); /* it was called before it returned */
         moment_add(search, at, back, operation);
         search->moments[search->operations[operation].call].other = at;
         returned++;
@@ -160,8 +162,8 @@ static void moments_make(struct search *search, const uint32_t *returns)
 
 /* ---- All of them --------------------------------------------------------------------------- */
 
-/* Searches one key. `prunes`: without orders that cannot be completed because of what somebody must
- * still find. order: scratch. */
+/* Searches one key. With `prunes`, it skips orders that cannot be completed because a remaining
+ * operation must still observe some value. `order` is scratch space. */
 static enum octo_linearizability group_search(struct search *search, uint32_t *order,
                                               struct octo_history_value initial, uint64_t key,
                                               bool prunes)
@@ -223,7 +225,8 @@ static enum octo_linearizability judge(const struct octo_history_operation *oper
         return OCTO_LINEARIZABLE_UNDECIDED;
     for (uint32_t i = 0; i < partition.group_count; i++) {
         const struct group *group = &partition.groups[i];
-        const struct octo_arena before = *scratch; /* what one key's memo took, the next may use */
+        /* the next key reuses the memory of this key's memo */
+        const struct octo_arena before = *scratch;
         operations_make(search, operations, &partition, group);
         const enum octo_linearizability found =
             group_search(search, order, initial, group->key, true);
@@ -231,7 +234,8 @@ static enum octo_linearizability judge(const struct octo_history_operation *oper
         report->steps += search->steps;
         if (found == OCTO_NOT_LINEARIZABLE ||
             (found == OCTO_LINEARIZABLE_UNDECIDED && search->order != NULL)) {
-            /* How far one comes is told best by orders that nobody broke off early. */
+            /* A search without pruning gives the best explanation, because it abandons no order
+             * early. */
             search->steps_max = octo_min_u64(search->steps_max, EXPLAIN_STEPS_MAX);
             operations_make(search, operations, &partition, group);
             (void)group_search(search, order, initial, group->key, false);
@@ -241,7 +245,7 @@ static enum octo_linearizability judge(const struct octo_history_operation *oper
         if (found == OCTO_NOT_LINEARIZABLE)
             return found;
         if (found == OCTO_LINEARIZABLE_UNDECIDED)
-            verdict = found; /* another key may still be broken */
+            verdict = found; /* another key may still have a violation */
     }
     return verdict;
 }

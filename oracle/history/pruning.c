@@ -1,19 +1,21 @@
-/* What was taken in vain: the operation behind it would have done the same without it.
+/* An operation in an order is redundant ("in vain") if the next operation would have done the same
+ * without it.
  *
- * Orders that differ only in that need not all be tried. That matters where values are told apart
- * by little, as by their sizes for appends: then each set of writes that nobody has read would be
- * tried in each order.
+ * Orders that differ only in redundant operations need not all be tried. That matters when values
+ * are hard to tell apart, for example only by their sizes for appends. Each set of unread writes
+ * would then be tried in every order. There are two rules:
  *
- *   - An operation with an unknown outcome is never taken in vain: it need not have happened, or
- * not yet.
- *   - A write must have happened. But it may wait, until just before the write that returns first
- * of those that are left, which hides it as well. So in vain they are taken by return.
+ * - An operation with an unknown outcome is never placed where it is redundant. It need not have
+ *   happened, or not yet.
+ * - A write must have happened. But it can wait until just before the remaining write that returns
+ *   first, which overwrites it as well. So redundant writes are placed in the order of their
+ *   returns.
  *
- * That an order exists for which both hold: of all orders take one with the fewest unknown
- * operations; of those, one where they stand in front of as few operations that only look as can
- * be; of those, the one whose writes in vain stand last. What a rule forbids could be mended in it,
- * and the mended order would have been taken instead.
- */
+ * If any valid order exists, one exists that obeys both rules. Among all valid orders, take those
+ * with the fewest unknown operations. Among these, take those in which the unknown operations
+ * precede the fewest read-only operations. Among these, take the one whose redundant writes come
+ * last. If it broke a rule, that could be fixed, and the fixed order would have been chosen
+ * instead. */
 #include "oracle/history/search.h"
 
 static bool is_same(struct octo_history_value a, struct octo_history_value b)
@@ -21,7 +23,7 @@ static bool is_same(struct octo_history_value a, struct octo_history_value b)
     return a.hash == b.hash && a.size == b.size;
 }
 
-/* Whether next does the same from `before` as it does now, when it leaves `after`. */
+/* Returns true if `next`, which now leaves `after`, would do the same from the value `before`. */
 static bool does_the_same(const struct search *search, const struct octo_history_operation *next,
                           struct octo_history_value before, struct octo_history_value after)
 {
@@ -47,7 +49,8 @@ uint32_t search_writes_due(const struct search *search, uint32_t operation)
     return count;
 }
 
-/* Whether a write with others due is not to be hidden by next, which would leave `after`. */
+/* Returns true if `next`, which would leave `after`, must not overwrite this write yet, because
+ * other writes return earlier. */
 static bool is_too_early(const struct search *search, const struct search_frame *write,
                          const struct octo_history_operation *next, struct octo_history_value after)
 {

@@ -1,10 +1,9 @@
-/* Redis's commands on the key-value machine as operations of registers.
+/* Converts Redis commands on the key-value machine to operations on registers.
  *
- * A command of a single call that writes one key, once and for good, is such an operation. INCR is
- * none, for what it does when nobody hears of it depends on the number that was there; nor is what
- * expires. A key that such a command may have written is left out of the history altogether: the
- * replay of the log judges it (oracle/replay.c).
- */
+ * A command qualifies if it is a single call on one key, and its write does not expire. INCR does
+ * not qualify, because its effect, when the reply is lost, depends on the previous number. A key
+ * that any other command may have written is left out of the history altogether. The replay of the
+ * log checks it instead (oracle/replay.c). */
 #include "oracle/oracle_state.h"
 
 static bool word_is(struct octo_kv_argument argument, const char *word)
@@ -21,7 +20,7 @@ static struct octo_history_value value_of(struct octo_kv_argument argument)
     return octo_history_value(argument.bytes, argument.size);
 }
 
-/* SET, but for the value: false with an option that no register has. */
+/* Converts the options of SET. Returns false for an option that a register does not have. */
 static bool set_history(struct octo_kv_calls *call, struct octo_history_operation *history)
 {
     history->kind = OCTO_HISTORY_WRITE;
@@ -38,7 +37,7 @@ static bool set_history(struct octo_kv_calls *call, struct octo_history_operatio
     return true;
 }
 
-/* What the call does if nobody hears of it. */
+/* Describes the call's effect as far as it is known without the reply. */
 static bool call_history(uint32_t name, struct octo_kv_calls *call,
                          struct octo_history_operation *history)
 {
@@ -88,7 +87,7 @@ bool oracle_key_unjudged(const struct octo_oracles *oracles, uint64_t key)
     return false;
 }
 
-/* All keys that the calls may write are left out. */
+/* Leaves all keys that the calls may write out of the history. */
 static void keys_unjudged(struct octo_oracles *oracles, struct octo_kv_calls calls)
 {
     for (const struct octo_kv_call_info *info = octo_kv_calls_next(&calls); info != NULL;
@@ -143,7 +142,7 @@ bool oracle_calls_result(struct octo_history_operation *history, uint8_t call,
 {
     struct octo_kv_replies replies;
 
-    history->outcomes = 0; /* an answer that is none fits nothing */
+    history->outcomes = 0; /* an invalid result matches no outcome */
     if (octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK)
         return true;
     if (replies.status != OCTO_KV_OK || replies.bytes[0] == '-')
@@ -158,7 +157,7 @@ bool oracle_calls_result(struct octo_history_operation *history, uint8_t call,
         history->value = seen;
         history->outcomes = none ? OCTO_OUTCOME_MISSING : OCTO_OUTCOME_OK;
     } else if (call == OCTO_KV_CALL_GETSET || call == OCTO_KV_CALL_GETDEL) {
-        history->kind = OCTO_HISTORY_CAS; /* what was there is known now */
+        history->kind = OCTO_HISTORY_CAS; /* the previous value is now known */
         history->expected = seen;
     } else if (call == OCTO_KV_CALL_DEL) {
         history->outcomes = zero ? OCTO_OUTCOME_MISSING : OCTO_OUTCOME_OK;

@@ -1,9 +1,9 @@
-/* What operations must find in the register, which others can make it, and which are the same.
+/* Tracks the values that operations must observe in the register, the operations that can produce
+ * them, and the operations that are interchangeable.
  *
- * This ends most searches that would otherwise try every order of concurrent writes: while somebody
- * must still find what the register holds, and nobody can make the same again before he has to have
- * found it, nothing may change it.
- */
+ * This cuts short most searches that would otherwise try every order of concurrent writes. The
+ * register must not change while a remaining operation has to observe its value, unless another
+ * operation can produce that value again before the first one returns. */
 #include "oracle/history/search.h"
 
 #define SLOTS_MIN 8u
@@ -15,7 +15,7 @@ static bool equal(struct octo_history_value a, struct octo_history_value b)
     return a.hash == b.hash && a.size == b.size;
 }
 
-/* Any value of a size; an absent one has none. */
+/* Stands for any value of this size. An absent value has size 0. */
 static struct octo_history_value any_of_size(uint64_t size)
 {
     return (struct octo_history_value){.hash = SEARCH_SIZE,
@@ -32,7 +32,7 @@ static uint32_t *slot_of(const struct search *search, struct octo_history_value 
     return &search->need_slots[at];
 }
 
-/* SEARCH_NONE if nobody needs it: that is 0 - 1. */
+/* Returns SEARCH_NONE, which equals 0 - 1, if no operation needs the value. */
 static uint32_t need_find(const struct search *search, struct octo_history_value value)
 {
     return *slot_of(search, value) - 1;
@@ -102,7 +102,7 @@ static void list_restore(struct search *search, uint32_t operation, enum search_
         search->operations[link->next].links[list].previous = operation;
 }
 
-/* Puts an operation at the beginning of a list: they are made from behind. */
+/* Inserts an operation at the head of a list. Lists are built back to front. */
 static void list_push(struct search *search, uint32_t operation, enum search_list list,
                       uint32_t owner)
 {
@@ -127,7 +127,8 @@ void search_needs_give_back(struct search *search, uint32_t operation)
 
 /* ---- Who must find what ---------------------------------------------------------------------- */
 
-/* What an operation must find; false if that can be more than one value or size. */
+/* Stores the value or size that an operation must observe. Returns false if several are
+ * possible. */
 static bool must_find(const struct octo_history_operation *operation,
                       struct octo_history_value *value)
 {
@@ -163,8 +164,8 @@ static uint64_t among_count(const struct octo_history_operation *operation)
     return operation->before == OCTO_APPEND_AMONG ? operation->among.count : 0;
 }
 
-/* What a CAS expects is told from other values, whatever came of it; so is what an append may show
- * behind. */
+/* A value that a CAS expects is kept distinct from other values, whatever the outcome. So is a
+ * value that an append may follow. */
 static void finder_list(struct search *search, uint32_t number)
 {
     const struct octo_history_operation *operation = search->operations[number].history;
@@ -178,7 +179,8 @@ static void finder_list(struct search *search, uint32_t number)
         (void)need_add(search, operation->among.values[i]);
 }
 
-/* By return. Of those with unknown outcomes, only appends that were seen must find something. */
+/* Builds the lists in order of return. Among operations with unknown outcomes, only appends that
+ * were observed require a value. */
 static void finders_list(struct search *search, const uint32_t *returns)
 {
     for (uint32_t i = search->known; i < search->count; i++)
@@ -194,7 +196,7 @@ static bool is_append(const struct octo_history_operation *operation)
     return operation->kind == OCTO_HISTORY_APPEND;
 }
 
-/* What an operation leaves in the register if it changes it. */
+/* Returns the value that an operation leaves in the register, if it changes it. */
 static struct octo_history_value made_by(const struct octo_history_operation *operation)
 {
     if (operation->kind == OCTO_HISTORY_DELETE)
@@ -220,7 +222,8 @@ static void maker_list(struct search *search, uint32_t number)
     }
 }
 
-/* By call, as known and unknown ones are each sorted. */
+/* Builds the lists in order of call, by merging the known and the unknown operations, which are
+ * each sorted. */
 static void makers_list(struct search *search)
 {
     uint32_t known = search->known;
@@ -234,7 +237,7 @@ static void makers_list(struct search *search)
     }
 }
 
-/* Notes what an append makes in each of the places where it may show. */
+/* Records the value that an append produces at each of its possible positions. */
 static void among_note(struct search *search, const struct octo_history_operation *operation)
 {
     for (uint64_t i = 0; i < among_count(operation); i++) {
@@ -247,7 +250,8 @@ static void among_note(struct search *search, const struct octo_history_operatio
     }
 }
 
-/* Notes what appends of which little is known may make: at least their own value's size. */
+/* Records which needs an append with an unknown position may meet. Its result is at least as long
+ * as its own value. */
 static void appends_note(struct search *search)
 {
     uint64_t least_value = OCTO_HISTORY_ABSENT;
@@ -275,7 +279,7 @@ static void appends_note(struct search *search)
 /* ---- Who does the same ------------------------------------------------------------------------
  */
 
-/* A value as the search knows it. */
+/* Returns the form in which the search represents a value. */
 static struct octo_history_value known_value(const struct search *search,
                                              struct octo_history_value value)
 {
@@ -283,7 +287,7 @@ static struct octo_history_value known_value(const struct search *search,
     return value;
 }
 
-/* What an operation does and says, as far as the search can tell. */
+/* Returns an operation's effect and answer, as far as the search can distinguish them. */
 static struct octo_history_operation effect_of(const struct search *search, uint32_t number)
 {
     struct octo_history_operation effect = *search->operations[number].history;
@@ -356,7 +360,8 @@ bool search_is_first(const struct search *search, uint32_t operation, uint64_t b
 
 /* ---- Together -------------------------------------------------------------------------------- */
 
-/* How many needs there are at most. Notes whether all values can be told apart that must be. */
+/* Returns an upper bound on the number of needs. It also sets `merges` if all values that must be
+ * distinguished are known. */
 static uint64_t needs_count(struct search *search)
 {
     uint64_t count = 0;
@@ -395,7 +400,7 @@ bool search_needs_make(struct search *search, const uint32_t *returns)
     return twins_list(search, returns);
 }
 
-/* Whether the register may stop to meet a need. */
+/* Returns true if the register may stop meeting a need. */
 static bool may_end(const struct search *search, uint32_t number, uint32_t operation)
 {
     const struct search_need *need = &search->needs[number];

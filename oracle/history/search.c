@@ -1,41 +1,41 @@
-/* The search for one key: choose an operation that may come next, go on, take it back if that leads
- * nowhere.
+/* The backtracking search for one key: choose an operation that may come next, continue, and undo
+ * the choice at a dead end.
  *
- * What may come next is any operation called before the first return of one that is not in the
- * order yet. Seven things keep this short:
+ * An operation may come next if it was called before the first return of any operation that is not
+ * in the order yet. Seven techniques keep the search short:
  *
- *   - An operation that changes nothing wherever it stands (a read that fits, a refusal) is never
- * wrong to take now: in any order that begins here it could be moved to the front. So nothing else
- * is tried in its place.
- *   - Operations with unknown outcomes are tried last.
- *   - Of several with the same effect only the one that returns first is tried.
- *   - What somebody must still find in the register is not changed, unless it can be made again
- *     (requirements.c).
- *   - What would be hidden at once is taken in one order only (pruning.c).
- *   - The memo: a set of operations with a register that has failed once fails again. Sets are
- *     remembered by 128-bit hashes; that two of them ever collide in a run is out of the question.
- *   - Where it is stuck for long, it leaps back and goes another way (roam).
- */
+ * - An operation that changes nothing at any position (a matching read, a refusal) is always safe
+ *   to take now, because it could be moved to the front of any order that continues from here. So
+ *   no alternative is tried.
+ * - Operations with unknown outcomes are tried last.
+ * - Of several operations with the same effect, only the one that returns first is tried.
+ * - A value that a remaining operation must observe is not overwritten, unless it can be produced
+ *   again (requirements.c).
+ * - Writes that would be overwritten at once are tried in only one order (pruning.c).
+ * - Memoization: a set of operations and a register value that have failed once will fail again.
+ *   Sets are stored as 128-bit hashes, so the chance of a collision in a run is negligible.
+ * - When the search is stuck for long, it jumps back and tries a random other path (roam). */
 #include "oracle/history/search.h"
 
 #define MEMO_CAPACITY_MIN 16u
 #define MAKERS_MAX        16u
 
-/* Steps before the search roams; how many times as many it does then, and how many in a row; how
- * far it leaps back at first. */
-#define STEPS_EACH    20u /* for each operation, and */
+/* The search starts to roam after STEPS_EACH steps per operation plus STEPS_FIRST. It then roams
+ * for STEPS_ROAMING times as many steps, with STEPS_OF_LEAP between jumps. The first jump undoes
+ * LEAP_MIN operations. */
+#define STEPS_EACH    20u
 #define STEPS_FIRST   1000u
 #define STEPS_ROAMING 8u
 #define STEPS_OF_LEAP 5000u
 #define LEAP_MIN      16u
-#define ODD_ONE_IN    4u         /* choices that are drawn */
-#define ROAM_MEMO_MAX (1u << 16) /* it grows no further by that */
+#define ODD_ONE_IN    4u         /* while roaming, one choice in this many is random */
+#define ROAM_MEMO_MAX (1u << 16) /* roaming does not grow the memo beyond this */
 
 /* Where to look for the next operation. */
 struct cursor {
     uint32_t moment;
     uint32_t unknown;
-    bool late; /* what must come soon was tried already */
+    bool late; /* the preferred operations have been tried already */
 };
 
 enum attempt { ATTEMPT_TAKEN = 1, ATTEMPT_PASSED = 2, ATTEMPT_NO_MEMORY = 3 };
@@ -133,7 +133,8 @@ static void memo_clear(struct search_memo *memo)
     memo->count = 0;
 }
 
-/* What search_was_in_vain asks of the last operation, beside the set and the register. */
+/* Returns a hash of what search_was_in_vain needs to know about the last operation, in addition to
+ * the set and the register. */
 static uint64_t memo_past(const struct search *search, const struct search_operation *operation,
                           uint32_t due)
 {
@@ -144,7 +145,8 @@ static uint64_t memo_past(const struct search *search, const struct search_opera
     return due == 0 ? 0 : 2 * due + (search->value.size == OCTO_HISTORY_ABSENT);
 }
 
-/* Remembers the set with operation and the register after it; PASSED if they are known. */
+/* Records the current set plus `operation`, with the register's value after it. Returns PASSED if
+ * the memo already has them. */
 static enum attempt memo_add(struct search *search, const struct search_operation *operation,
                              uint32_t due, struct octo_history_value value)
 {
@@ -189,7 +191,7 @@ static void set_toggle(struct search *search, const struct search_operation *ope
     search->set[1] ^= operation->power[1];
 }
 
-/* Tries an operation next. */
+/* Tries to place an operation next in the order. */
 static enum attempt operation_try(struct search *search, uint32_t number)
 {
     struct search_operation *operation = &search->operations[number];
@@ -238,7 +240,7 @@ static enum attempt operation_try(struct search *search, uint32_t number)
     return ATTEMPT_TAKEN;
 }
 
-/* Takes the last operation back. */
+/* Undoes the last operation. */
 static const struct search_frame *operation_undo(struct search *search)
 {
     search->depth--;
@@ -279,7 +281,8 @@ static void order_keep(struct search *search)
         search->order[search->same] = search->frames[search->same].operation;
 }
 
-/* Remembers the attempt that explained most: what it could not get past is the one to report. */
+/* Records the attempt that explained the most. The operation that blocked it is the one to
+ * report. */
 static void blocked(struct search *search, uint32_t operation)
 {
     if (search->blocked != SEARCH_NONE && search->depth <= search->explained)
@@ -295,9 +298,9 @@ static uint32_t first_return(const struct search *search, uint32_t moment)
     return moment;
 }
 
-/* Tries before all others what must come next at the latest; if that finds something else in the
- * register, then who makes what it must find, and so on. This only changes the order of trying: it
- * goes straight on where the other way round many writes are taken too early. */
+/* First tries the most urgent operation. If that requires another value in the register, tries the
+ * operation that produces the value, and so on. This only changes the order of the attempts. It
+ * avoids much backtracking in histories where many writes would otherwise be placed too early. */
 static enum attempt choose_early(struct search *search, uint32_t number, uint64_t bound)
 {
     for (uint32_t i = 0; i < MAKERS_MAX && number != SEARCH_NONE; i++) {
@@ -313,7 +316,8 @@ static enum attempt choose_early(struct search *search, uint32_t number, uint64_
     return ATTEMPT_PASSED;
 }
 
-/* Tries any of those that may come next, or who makes what it must find. */
+/* Tries a random operation of those that may come next, or the one that produces the value it
+ * requires. */
 static enum attempt choose_any(struct search *search, uint64_t bound)
 {
     uint32_t drawn = SEARCH_NONE;
@@ -331,8 +335,8 @@ static enum attempt choose_any(struct search *search, uint64_t bound)
     return choose_early(search, drawn, bound);
 }
 
-/* Tries what seems best: what need not wait, what cannot wait, or while it roams now and then
- * another. */
+/* Tries the most promising operation: one that need not wait, or else one that cannot wait. While
+ * roaming, it sometimes tries a random one. */
 static enum attempt choose_best(struct search *search, uint32_t last, uint64_t bound)
 {
     const uint32_t finder = search_finder_here(search, bound);
@@ -347,7 +351,7 @@ static enum attempt choose_best(struct search *search, uint32_t last, uint64_t b
     return attempt == ATTEMPT_PASSED ? choose_early(search, last, bound) : attempt;
 }
 
-/* Takes one more operation, looking on from the cursor. */
+/* Places one more operation, searching from the cursor on. */
 static enum attempt choose(struct search *search, struct cursor *cursor)
 {
     const struct search_moment *last = &search->moments[first_return(search, cursor->moment)];
@@ -378,7 +382,8 @@ static enum attempt choose(struct search *search, struct cursor *cursor)
     return ATTEMPT_PASSED;
 }
 
-/* Goes back to the last real choice and sets the cursor behind it; false if there is none. */
+/* Backtracks to the last real choice, and sets the cursor after it. Returns false if there is
+ * none. */
 static bool back(struct search *search, struct cursor *cursor)
 {
     while (search->depth > 0) {
@@ -388,7 +393,7 @@ static bool back(struct search *search, struct cursor *cursor)
         *cursor = cursor_begin(search);
         cursor->late = true;
         if (frame->early)
-            return true; /* now the others, in their turn */
+            return true; /* the others are now tried in their normal order */
         if (frame->moment != SEARCH_NONE) {
             cursor->moment = search->moments[frame->moment].next;
             return true;
@@ -401,7 +406,8 @@ static bool back(struct search *search, struct cursor *cursor)
     return false;
 }
 
-/* Looks on until all is in order, nothing is left to try, or `steps` more are done. */
+/* Searches until all operations are placed, nothing is left to try, or `steps` more steps are
+ * done. */
 static enum octo_linearizability go_on(struct search *search, uint64_t steps)
 {
     const uint64_t until = octo_min_u64(search->steps + steps, search->steps_max);
@@ -434,9 +440,9 @@ static void leap_back(struct search *search, uint32_t depth)
         (void)operation_undo(search);
 }
 
-/* A bad choice may have more orders behind it than can be tried. So this leaves them, leaps back,
- * further each time, and goes on another way. It finds an order, or it does not: that there is none
- * it cannot tell. */
+/* A bad choice may be followed by more orders than can be tried. So this abandons them, jumps back
+ * further each time, and continues on another path. It may find an order, but it cannot prove that
+ * there is none. */
 static bool roam(struct search *search, uint64_t steps)
 {
     const uint64_t until = search->steps + steps;

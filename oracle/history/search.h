@@ -1,4 +1,4 @@
-/* The search for an order of one key's operations. Private to oracle/linearizable*.c. */
+/* The search for an order of one key's operations. Private to oracle/history/. */
 #ifndef OCTO_ORACLE_HISTORY_SEARCH_H
 #define OCTO_ORACLE_HISTORY_SEARCH_H
 
@@ -6,12 +6,12 @@
 
 #define SEARCH_NONE UINT32_MAX
 
-/* What the register must hold for some operation: a value, or any value of a size. */
+/* A need is a value, or any value of a size, that the register must hold for some operation. */
 struct search_need {
     struct octo_history_value value; /* hash: SEARCH_SIZE if only the size matters */
-    uint32_t finder;    /* of those that must find it, the one that returns first, or SEARCH_NONE */
-    uint32_t maker;     /* of those that can make it, the one called first */
-    bool from_anywhere; /* an append whose place is not known may make it, too */
+    uint32_t finder;    /* of the operations that need it, the first to return, or SEARCH_NONE */
+    uint32_t maker;     /* of the operations that can produce it, the first to be called */
+    bool from_anywhere; /* an append with an unknown position may also produce it */
 };
 
 /* Hashes that no value has. */
@@ -20,21 +20,23 @@ struct search_need {
 
 enum search_list {
     SEARCH_FINDS = 0,
-    SEARCH_MAKES = 1, /* a value */
-    SEARCH_SIZES = 2, /* something of a size */
-    SEARCH_TWINS = 3, /* what has the same effect and says the same, by return */
+    SEARCH_MAKES = 1, /* operations that produce a value */
+    SEARCH_SIZES = 2, /* operations that produce a size */
+    SEARCH_TWINS = 3, /* operations with the same effect and answer, in order of return */
     SEARCH_LISTS = 4,
 };
 
-/* A place in a list of operations that are not in the order yet. */
+/* A link in a list of operations that are not in the order yet. */
 struct search_link {
     uint32_t
-        owner; /* of the list: number in search->needs, or the first of its twins; SEARCH_NONE */
+        /* The list's owner: an index in search->needs, the first of the equivalent operations, or
+         * SEARCH_NONE. */
+        owner;
     uint32_t next;
     uint32_t previous;
 };
 
-/* The needs that a register meets: by its value and by its size; or SEARCH_NONE. */
+/* The needs that a register meets by its value and by its size. Each may be SEARCH_NONE. */
 struct search_held {
     uint32_t value;
     uint32_t size;
@@ -43,38 +45,39 @@ struct search_held {
 /* One operation of the key. */
 struct search_operation {
     const struct octo_history_operation *history;
-    uint64_t power[2]; /* stands for it in the memo's hash of a set */
-    uint32_t number;   /* in the caller's history */
-    uint32_t call;     /* its moment; SEARCH_NONE: unknown outcome */
-    bool taken;        /* unknown outcome: is in the order */
+    uint64_t power[2]; /* its contribution to the memo's hash of a set */
+    uint32_t number;   /* index in the caller's history */
+    uint32_t call;     /* the moment of its call; SEARCH_NONE: unknown outcome */
+    bool taken;        /* for an unknown outcome: it is in the order */
     struct search_link links[SEARCH_LISTS];
-    uint32_t twin; /* head of the list that this owns */
+    uint32_t twin; /* head of the SEARCH_TWINS list that it owns */
 };
 
-/* A call or a return of an operation with a known outcome, in real time. A circular list: item 0 is
- * its head. What is in the order is unlinked. */
+/* A call or a return of an operation with a known outcome. The moments form a circular list in
+ * real-time order, whose head is item 0. Operations that are in the order are unlinked. */
 struct search_moment {
     uint64_t time;
     uint32_t operation;
     uint32_t next;
     uint32_t previous;
-    uint32_t other; /* of a call, its return; SEARCH_NONE for a return */
+    uint32_t other; /* for a call, its return; SEARCH_NONE for a return */
 };
 
-/* One decision on the way to here. */
+/* One choice on the current search path. */
 struct search_frame {
-    struct octo_history_value before; /* the register */
+    struct octo_history_value before; /* the register's previous value */
     uint32_t operation;
     uint32_t moment; /* its call; SEARCH_NONE: unknown outcome */
     struct search_held held;
-    uint32_t due; /* a write: search_writes_due */
-    bool forced;  /* it only looked: no other choice is better */
-    bool early;   /* it was tried before its turn */
+    uint32_t due; /* for a write: the result of search_writes_due */
+    bool forced;  /* it is read-only, so no other choice is better */
+    bool early;   /* it was tried ahead of the normal order */
 };
 
-/* Sets of operations that were tried with a register, and lead nowhere: 128-bit hashes. */
+/* 128-bit hashes of the operation sets and register values that have been tried and led to a dead
+ * end. */
 struct search_memo {
-    uint64_t (*items)[2]; /* {0, 0} is free */
+    uint64_t (*items)[2]; /* {0, 0} marks a free slot */
     uint32_t capacity;    /* a power of two */
     uint32_t count;
 };
@@ -82,95 +85,98 @@ struct search_memo {
 struct search {
     struct octo_arena *scratch;
     struct search_memo memo;
-    struct search_operation *operations; /* known ones, then unknown ones; each by call */
+    struct search_operation *operations; /* known, then unknown outcomes; each in order of call */
     uint32_t known;
     uint32_t count;
     struct search_moment *moments; /* 2 * known + 1 */
     struct search_frame *frames;   /* count */
-    struct search_need *needs;     /* NULL: they are not looked at, and all is tried */
+    struct search_need *needs;     /* NULL: needs are ignored, and every order is tried */
     uint32_t *need_slots;          /* number + 1, by hash; 0: free */
     uint32_t need_count;
     uint32_t slot_count; /* a power of two */
     bool needs_sizes;
-    bool merges; /* values that nobody knows are one */
-    bool prunes; /* what somebody must still find is not changed */
+    bool merges; /* values that no operation needs are treated as equal */
+    bool prunes; /* a value that is still needed is not overwritten */
     uint64_t steps_max;
-    uint64_t salt; /* not 0: it roams, and this draws where */
+    uint64_t salt; /* nonzero while roaming: the seed of the random choices */
     bool out_of_memory;
 
-    /* Where it is. */
+    /* The current position. */
     struct octo_history_value value;
     struct search_held held;
-    uint64_t set[2]; /* hash of what is in the order, the key included */
+    uint64_t set[2]; /* hash of the key and the operations in the order */
     uint32_t depth;
     uint64_t steps;
 
     /* The best attempt. */
     uint32_t explained;
-    uint32_t blocked; /* operation */
-    uint32_t *order;  /* NULL, or its operations, explained of them */
-    uint32_t same;    /* that are still those of frames[] */
+    uint32_t blocked; /* the operation that it could not place */
+    uint32_t *order;  /* NULL, or its `explained` operations */
+    uint32_t same;    /* how many of them still match frames[] */
 };
 
-/* search_looks_only: whether an operation with these outcomes changes nothing, wherever it stands.
- * (A write of what the register holds already is not one: it may be needed later, after a different
- * one.) */
+/* search_looks_only returns true if an operation with these outcomes changes nothing at any
+ * position. A write of the register's current value does not qualify, because it may be needed
+ * later, after a different write. */
 bool search_looks_only(const struct octo_history_operation *operation);
 
-/* search_run looks for an order. Unless there is one, explained and blocked tell how far it came.
- */
+/* search_run looks for an order. If it finds none, `explained` and `blocked` tell how far it
+ * got. */
 enum octo_linearizability search_run(struct search *search);
 
-/* search_apply is what operation does to value: true if its outcome is one that it may have had. */
+/* search_apply applies the operation to *value. It returns true if the resulting outcome is one
+ * that the operation may have had. */
 bool search_apply(const struct octo_history_operation *operation, struct octo_history_value *value);
 
 /* ---- What must be found (requirements.c) ------------------------------------------------
  */
 
-/* search_needs_make lists who must find and who can make what. returns: the known operations by
- * their returns. False: no memory. */
+/* search_needs_make lists the operations that need each value, and those that can produce it.
+ * `returns` holds the known operations in order of return. It returns false if memory runs out. */
 bool search_needs_make(struct search *search, const uint32_t *returns);
 
-/* search_needs_of are the needs that a register with this value meets. A value that no operation
- * can tell from others of its size becomes SEARCH_UNKNOWN, and where no size matters, of size 1. */
+/* search_needs_of returns the needs that a register with this value meets. A value that no
+ * operation can distinguish from others of its size becomes SEARCH_UNKNOWN. If sizes do not matter,
+ * its size also becomes 1. */
 struct search_held search_needs_of(const struct search *search, struct octo_history_value *value);
 
-/* search_is_first: whether no other operation with the same effect, called before bound, returns
- * earlier. If one does it may as well come first: where the two stand can be exchanged. */
+/* search_is_first returns true if no other operation with the same effect, called before `bound`,
+ * returns earlier. If one does, it may as well come first, because the two can be swapped. */
 bool search_is_first(const struct search *search, uint32_t operation, uint64_t bound);
 
-/* search_may_change: whether operation may change the register, so that it meets `after`. Not if
- * somebody must still find what it holds, and nobody can make that again in time. */
+/* search_may_change returns true if the operation may change the register so that it meets `after`.
+ * It may not if another operation still needs the current value, and none can produce that again in
+ * time. */
 bool search_may_change(const struct search *search, uint32_t operation, struct search_held after);
 
-/* search_finder_here is an operation, called before bound, that finds what it must and changes
- * nothing; SEARCH_NONE if there is none. */
+/* search_finder_here returns a read-only operation, called before `bound`, that needs the
+ * register's current value, or SEARCH_NONE. */
 uint32_t search_finder_here(const struct search *search, uint64_t bound);
 
-/* search_last_chance is an append, called before bound, that the register has the right size for,
- * while nobody else who was called by then can make that size again; SEARCH_NONE if there is none.
- */
+/* search_last_chance returns an append, called before `bound`, that needs the register's current
+ * size, provided that no operation called by then can produce that size again. Otherwise it returns
+ * SEARCH_NONE. */
 uint32_t search_last_chance(const struct search *search, uint64_t bound);
 
-/* search_maker_of is who can make what operation must find: of those called before bound, the one
- * that returns first, for others may still wait. SEARCH_NONE if there is none, or the register
- * meets it already. */
+/* search_maker_of returns an operation that can produce the value which `operation` needs. Among
+ * those called before `bound`, it picks the first to return, because the others can still wait. It
+ * returns SEARCH_NONE if there is none, or if the register already meets the need. */
 uint32_t search_maker_of(const struct search *search, uint32_t operation, uint64_t bound);
 
-/* search_needs_take takes an operation that comes into the order off its lists.
- * search_needs_give_back puts it back, if it was the last one. */
+/* search_needs_take removes an operation from its lists when it enters the order.
+ * search_needs_give_back reverses that for the operation that was removed last. */
 void search_needs_take(struct search *search, uint32_t operation);
 void search_needs_give_back(struct search *search, uint32_t operation);
 
 /* ---- What was in vain (pruning.c) ---------------------------------------------------
  */
 
-/* search_writes_due is how many writes that are not in the order return before `operation`, which
- * is not in it either. */
+/* search_writes_due counts the writes that are not in the order and return before `operation`,
+ * which is not in the order either. */
 uint32_t search_writes_due(const struct search *search, uint32_t operation);
 
-/* search_was_in_vain: whether next, which would leave `after`, need not be tried behind the last
- * operation, since it would do the same without that. */
+/* search_was_in_vain returns true if `next`, which would leave `after`, need not be tried after the
+ * last operation, because it would do the same without that operation. */
 bool search_was_in_vain(const struct search *search, const struct octo_history_operation *next,
                         struct octo_history_value after);
 

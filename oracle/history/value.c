@@ -1,6 +1,7 @@
-/* Values as polynomial hashes: sum of (byte + 1) * BASE^(bytes after it), modulo 2^61 - 1. So the
- * hash of two strings in a row follows from theirs and the second one's length. Values come from
- * the simulator's clients, not from an adversary, and lengths are compared as well. */
+/* Values as polynomial hashes: the sum of (byte + 1) * BASE^(bytes after it), modulo 2^61 - 1. The
+ * hash of a concatenation therefore follows from the hashes of both strings and the length of the
+ * second. Values come from the simulator's clients, not from an adversary, and lengths are compared
+ * as well. */
 #include "oracle/history/linearizable.h"
 
 __extension__ typedef unsigned __int128 wide;
@@ -8,7 +9,7 @@ __extension__ typedef unsigned __int128 wide;
 #define PRIME ((1ull << 61) - 1)
 #define WORD  8u
 
-/* BASE^0 .. BASE^8; the base was drawn once. */
+/* BASE^0 .. BASE^8, for a fixed base that was chosen at random. */
 static const uint64_t powers[WORD + 1] = {
     0x1,
     0x1f6d8fecf88eecd9,

@@ -1,9 +1,9 @@
-/* commit-monotone, state-machine-safety, and what being committed rests on. Raft,
- * sections 5.3, 5.4.
+/* commit-monotone, state-machine-safety, and the conditions for committing an entry. Raft, sections
+ * 5.3 and 5.4.
  *
- * The committed sequence is what leaders were first seen committing. Every node's commit and apply
- * is held against it, by chain, O(1) whatever the distance.
- */
+ * The committed sequence consists of the entries that leaders were first seen committing. Every
+ * node's commits and applies are compared with it by chain hash, in O(1) for any number of
+ * entries. */
 #include "oracle/oracle_state.h"
 
 octo_index oracle_committed_common(const struct octo_oracles *oracles, const struct oracle_log *log)
@@ -25,7 +25,7 @@ octo_index oracle_committed_common(const struct octo_oracles *oracles, const str
 
 /* ---- Clients' newest commands -------------------------------------------------------------- */
 
-/* The item of client, or the free one where it belongs. */
+/* Returns the client's item, or the free slot where it belongs. */
 static struct oracle_client *client_at(const struct oracle_clients *clients, octo_client_id client)
 {
     uint64_t at = octo_mix(client) & (clients->capacity - 1);
@@ -82,8 +82,7 @@ void oracle_reply(struct octo_oracles *oracles, const struct oracle_step *step,
 
 /* ---- What being committed rests on --------------------------------------------------------- */
 
-/* Whether a node whose log ends like `candidate` would get the vote of voter, after a power loss.
- */
+/* Returns true if `voter`, after a power loss, would vote for a node with the log `candidate`. */
 static bool would_vote(const struct oracle_log *candidate, const struct oracle_node *voter)
 {
     const struct oracle_point own = oracle_floor_durable(voter);
@@ -95,9 +94,9 @@ static bool would_vote(const struct oracle_log *candidate, const struct oracle_n
                                    own.term, own.index);
 }
 
-/* The harm that section 5.4.2 is about (figure 8): a node with this log could win an election, at
- * the latest after a power loss of all. If the log lacks a committed entry, that would replace it,
- * and by the rules it cannot be. */
+/* Returns true if a node with this log could win an election, at the latest after all nodes lose
+ * power. If the log lacks a committed entry, that leader would overwrite the entry, which the rules
+ * forbid. This is the harm described in section 5.4.2 (figure 8). */
 static bool could_lead(const struct octo_oracles *oracles, const struct oracle_log *log)
 {
     const struct oracle_members *members = oracle_members_of(oracles, log);
@@ -113,8 +112,9 @@ static bool lacks(const struct oracle_log *log, octo_index index, uint64_t chain
     return index > log->base.index && !oracle_log_has(log, index, chain);
 }
 
-/* A node that lacks the committed entry, on disk or in memory, and could lead; 0 if there is none.
- * One that lost what it acknowledged does not campaign until it has it again. */
+/* Returns a node that lacks the committed entry, on disk or in memory, and could be elected; 0 if
+ * there is none. A node that lost acknowledged entries does not campaign until it has them
+ * again. */
 static octo_node_id eraser_find(const struct octo_oracles *oracles, octo_index index,
                                 uint64_t chain)
 {
@@ -132,9 +132,10 @@ static octo_node_id eraser_find(const struct octo_oracles *oracles, octo_index i
     return 0;
 }
 
-/* A node that lost an entry which it acknowledged still votes as one that holds it; one that lost
- * its disk votes for nobody any more, which keeps the entry just as well; and one whose disk has
- * lied may hold it in one topic alone, until it has started again. */
+/* These nodes also count as holders of an entry that they acknowledged:
+ * - A node that lost the entry still votes as if it held it.
+ * - A node that lost its disk no longer votes, which protects the entry just as well.
+ * - A node whose disk has corrupted data may hold it in only one log copy, until it restarts. */
 static bool counts_as_holder(const struct octo_oracles *oracles, const struct oracle_step *step,
                              const struct oracle_node *node, octo_index index, uint64_t chain)
 {
@@ -144,7 +145,7 @@ static bool counts_as_holder(const struct octo_oracles *oracles, const struct or
         return index <= node->acked && term <= node->acked_term;
     if (oracle_image_holds(oracles, node, index, chain))
         return true;
-    /* What the leader says of itself in this step is judged by oracle_durable, after its commit. */
+    /* oracle_durable checks the leader's own report from this step later, after the commit. */
     if (node->lied && node == step->node && index <= step->view.durable)
         return true;
     if (!node->lied && !(node->impaired && oracle_floor_ahead(node, oracle_image_log(node))))
@@ -161,8 +162,8 @@ static bool would_miss(const struct octo_oracles *oracles, const struct oracle_n
            oracle_image_marked(oracles, holder, index);
 }
 
-/* A majority holds the committed entry durably, and that suffices to keep it: a majority that would
- * notice its loss, or else all nodes whose disks are sound. */
+/* Checks that a majority holds the committed entry durably, and that this is enough to preserve it.
+ * Either a majority would notice its loss, or all nodes with healthy disks hold it. */
 static void committed_held(struct octo_oracles *oracles, const struct oracle_step *step,
                            octo_index index)
 {
@@ -170,7 +171,7 @@ static void committed_held(struct octo_oracles *oracles, const struct oracle_ste
     const octo_term term = oracle_log_term(&step->node->log, index);
     const struct oracle_members *members = oracle_members_of(oracles, &step->node->log);
     const uint32_t voters = oracle_voters(members);
-    uint32_t holders = 0; /* as bits */
+    uint32_t holders = 0; /* bit mask */
     uint32_t sure = 0;
     octo_node_id without = 0;
 
@@ -348,11 +349,11 @@ void oracle_verify(const struct oracle_step *step)
 
     if (step->refused != 0 && step->refused != (uint64_t)-OCTO_ERR_RANGE &&
         step->refused != (uint64_t)-OCTO_ERR_MALFORMED)
-        return; /* not even read; a range error may come up in the middle of it */
+        return; /* it was refused unread; a range error may arise partway through it */
     if (term != step->view.term ||
         (step->view.role != OCTO_ROLE_FOLLOWER && step->view.role != OCTO_ROLE_HALTED))
-        return; /* who halts over what it was sent has taken it first */
-    /* Below the base all is committed, and every leader's. */
+        return; /* a node that halts because of a message has processed it first */
+    /* All entries below the base are committed, so every leader has them. */
     if (prev > node->log.last ||
         (prev >= node->log.base.index &&
          oracle_log_term(&node->log, prev) != octo_get_u64(bytes + ORACLE_REQUEST_PREV_TERM)))

@@ -1,8 +1,7 @@
-/* election-safety and vote-once: who voted for whom, and who led. Raft, section 5.2.
+/* election-safety and vote-once: the votes and the leader of each term. Raft, section 5.2.
  *
- * A vote counts from the moment it leaves its voter: that is the promise. It is kept for ever, so
- * that a voter which forgets it, in a restart for example, is caught by its second one.
- */
+ * A vote counts as a promise from the moment the voter sends it. It is recorded forever, so a voter
+ * that forgets it, for example in a restart, is caught when it votes again. */
 #include "oracle/oracle_state.h"
 
 #define TERMS_MIN 32u
@@ -24,7 +23,7 @@ static bool terms_grow(struct octo_oracles *oracles)
     return true;
 }
 
-/* Terms nearly always rise. */
+/* The search starts at the end, because terms nearly always rise. */
 struct oracle_term *oracle_term_of(struct octo_oracles *oracles, octo_term term)
 {
     struct oracle_terms *terms = &oracles->terms;
@@ -64,7 +63,7 @@ void oracle_voted(struct octo_oracles *oracles, octo_node_id voter, octo_node_id
     item->vote_events[voter] = oracles->event;
 }
 
-/* The nodes that have voted for it, as bits. */
+/* Returns the bit mask of the nodes that have voted for the candidate. */
 static uint32_t votes_for(const struct octo_oracles *oracles, const struct oracle_term *item,
                           octo_node_id candidate)
 {

@@ -1,7 +1,7 @@
 /* leader-append-only and leader-completeness. Raft, sections 5.3 and 5.4. */
 #include "oracle/oracle_state.h"
 
-/* The log of the node is about to change at index `from`, which it has. */
+/* The node's log is about to change at index `from`, which it contains. */
 static void committed_removed(struct octo_oracles *oracles, const struct oracle_step *step,
                               octo_index from)
 {
@@ -11,13 +11,15 @@ static void committed_removed(struct octo_oracles *oracles, const struct oracle_
 
     if (from > kept)
         return;
-    /* A leader of a term before the one in which it was committed need not have it, and a follower
-     * that is late may still take its order: those who committed it are a majority without him. */
+    /* The leader of a term before the one in which the entry was committed need not have it, and a
+     * lagging follower may still obey that leader. The nodes that committed the entry are a
+     * majority without that follower. */
     if (oracle_committed_at(oracles, from)->commit_term > step->view.term)
         return;
-    /* The same entry again is no harm. The chain shown is checked when the log is read. */
+    /* Rewriting the same entry is harmless. The reported chain hash is checked when the log is
+     * read. */
     if (kept <= step->view.base)
-        return; /* a snapshot covers what is committed; oracle_log_base judges it */
+        return; /* a snapshot covers the committed entries; oracle_log_base checks it */
     if (step->node->release->entry(step->seen->node, kept, &entry) &&
         entry.chain == oracle_log_chain(log, kept))
         return;
@@ -68,7 +70,8 @@ void oracle_leader_complete(struct octo_oracles *oracles, const struct oracle_st
 {
     octo_index index = oracles->committed_count;
 
-    /* A deposed leader may learn late that it committed: not before this term, hence no matter. */
+    /* A deposed leader may learn of a commit late. Entries that were not committed before this term
+     * are skipped. */
     while (index > 0 && oracle_committed_at(oracles, index)->commit_term >= step->view.term)
         index--;
     if (index > 0)

@@ -80,7 +80,7 @@ static void promise_judge(struct octo_oracles *oracles, const struct oracle_step
     const bool votes = view->vote != 0 && (view->vote != node->voted || view->term != node->term);
     if (votes && handed_over(oracles, view->term, view->vote)) {
         oracles->lease_cases.handed_over++;
-        if (view->term != promise->term) /* Or else the promise is to the successor. */
+        if (view->term != promise->term) /* Otherwise the promise was made to the successor. */
             promise->until = 0;
         return;
     }
@@ -134,7 +134,8 @@ static void leader_follow(struct octo_oracles *oracles, const struct oracle_step
         *lease = (struct oracle_lease){.term = step->view.term, .reads = reads};
     if (took(step, OCTO_MESSAGE_LEASE_RESPONSE))
         promise_receive(oracles, step);
-    /* node->log is as before this step. If the step has appended, the members may be others. */
+    /* node->log is the log before this step. If the step has appended, the membership may
+     * differ. */
     if (reads != lease->reads && step->view.last == node->log.last)
         read_judge(oracles, step, oracle_members_of(oracles, &node->log));
     lease->reads = reads;

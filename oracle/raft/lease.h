@@ -8,8 +8,8 @@
 
 /* A node's latest promise not to vote. It outlives the incarnation. */
 struct oracle_promise {
-    octo_time_ns length_ns; /* This is 0 if there is no promise. */
-    octo_time_ns until;     /* This is on the clock of the present incarnation. */
+    octo_time_ns length_ns; /* 0 if there is no promise */
+    octo_time_ns until;     /* on the clock of the current incarnation */
     octo_term term;
     uint64_t event;
     bool restarted; /* An earlier incarnation gave it. */
@@ -18,7 +18,7 @@ struct oracle_promise {
 /* The promises that a leader has received. All times are on its own clock. */
 struct oracle_lease {
     octo_term term;
-    uint32_t reads; /* It has answered so many reads by lease. */
+    uint32_t reads; /* number of reads that it has answered by lease */
     bool handed_over;
     /* A later round replaces an earlier one, which can only make a lease seem longer. */
     octo_time_ns asked_at[ORACLE_LEASE_ROUNDS];
@@ -27,7 +27,8 @@ struct oracle_lease {
 
 struct oracle_step;
 
-/* oracle_lease_follow checks a step, before the node's log, term and vote are taken over. */
+/* oracle_lease_follow checks a step, before the oracles record the node's new log, term and
+ * vote. */
 void oracle_lease_follow(struct octo_oracles *oracles, const struct oracle_step *step);
 
 #endif

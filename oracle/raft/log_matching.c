@@ -1,11 +1,13 @@
-/* log-matching: same index and term, same entry and same prefix. Raft, section 5.3.
+/* log-matching: entries with the same index and term are equal and have the same prefix. Raft,
+ * section 5.3.
  *
- * The chain of an entry stands for the entry and all before it, and is computed here, from the
- * entries that the node shows. So (index, term) -> chain is all that must agree, O(1) an append.
- */
+ * An entry's chain hash covers the entry and all entries before it, and is computed here from the
+ * entries that the node reports. So only the mapping (index, term) -> chain must agree, which takes
+ * O(1) per append. */
 #include "oracle/oracle_state.h"
 
-/* The place of `term` in the list at index, which begins in the table itself. */
+/* Returns the item for `term` in the list at `index`. The list's first item is in the table
+ * itself. */
 static struct oracle_position *position_find(struct octo_oracles *oracles, octo_index index,
                                              octo_term term)
 {
@@ -64,7 +66,7 @@ static void position_match(struct octo_oracles *oracles, const struct oracle_ste
                      step->node->id, index, slot->term, known->node, known->event);
 }
 
-/* What one log must satisfy by itself. */
+/* Checks the rules that a single log must satisfy. */
 static bool entry_sound(struct octo_oracles *oracles, const struct oracle_step *step,
                         const struct octo_entry *entry, octo_term term_before, uint64_t chain)
 {
@@ -114,7 +116,7 @@ static bool base_sound(struct octo_oracles *oracles, const struct oracle_step *s
     return true;
 }
 
-/* The log does not hold the base: it was replaced by a snapshot, on a leader's order. */
+/* The log does not contain the new base, so a leader's snapshot has replaced it. */
 static octo_index log_replaced(struct octo_oracles *oracles, const struct oracle_step *step,
                                const struct oracle_point *base)
 {
@@ -149,7 +151,7 @@ __attribute__((noinline)) static octo_index base_moved(struct octo_oracles *orac
     if (ready)
         oracle_log_restart(&node->log, &base);
     else if (oracle_log_has(&node->log, base.index, base.chain))
-        node->log.base = base; /* the same log, a shorter part of it in memory */
+        node->log.base = base; /* the same log, with fewer entries in memory */
     else
         from = log_replaced(oracles, step, &base);
     return from;

@@ -1,14 +1,13 @@
-/* config-safety: who belongs to the cluster changes so that no two majorities ever miss each other.
+/* config-safety: the membership changes in such a way that any two majorities overlap.
  *
- * Members are read here, from the entries that logs show, by docs/formats.md. Every check that
- * counts nodes takes those of the log that it is about: the newest entry of that kind, committed or
- * not.
- */
+ * Memberships are decoded here from the entries in the nodes' logs, following docs/formats.md.
+ * Every check that counts nodes uses the membership of the log in question: its newest MEMBERS
+ * entry, committed or not. */
 #include "oracle/oracle_state.h"
 
 #define MEMBERS_MIN 16u
 
-/* In the command of a MEMBERS entry. */
+/* Offsets in the command of a MEMBERS entry. */
 enum { AT_VOTERS = 0, AT_OUTGOING = 2, AT_LEARNERS = 4, AT_MEMBERS = 16 };
 enum { MEMBER_ABOUT_SIZE = 8, MEMBER_ABOUT = 12 };
 
@@ -153,7 +152,7 @@ uint32_t octo_oracles_quorums(const struct octo_oracles *oracles, uint16_t voter
 
 /* ---- What a leader appends ----------------------------------------------------------------- */
 
-/* Whether one half of `nodes` can be a majority by the one, and the rest by the other. */
+/* Returns true if a majority of `a` and a majority of `b` can be disjoint. */
 static bool miss_each_other(const struct oracle_members *a, const struct oracle_members *b)
 {
     const uint32_t all = oracle_voters(a) | oracle_voters(b);
@@ -223,7 +222,7 @@ static struct oracle_members *item_add(struct octo_oracles *oracles)
     return &changes->items[changes->count++];
 }
 
-/* Returns the nodes in a set of slots. A learner that was added but never set up is no node. */
+/* Returns the nodes in a set of slots. A learner that was added but never set up has no node. */
 static uint32_t nodes_of(const struct octo_oracles *oracles, const struct octo_member *items,
                          uint32_t slots)
 {
@@ -265,7 +264,8 @@ void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *
 
 /* ---- What a node goes by ------------------------------------------------------------------- */
 
-/* By any members that its log has held: it may not know that a later change is committed. */
+/* Returns true if the node is a voter in any membership in its log. It may not know that a later
+ * change is committed. */
 static bool has_voted(const struct octo_oracles *oracles, const struct oracle_node *node)
 {
     uint32_t voters = oracles->members.first.voters;
@@ -325,7 +325,7 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
     struct oracle_changes *changes = &oracles->members;
     struct octo_members own;
 
-    /* What this step has committed counts. */
+    /* Entries that this step has committed count as committed. */
     for (; changes->judged < changes->count && !oracles->stopped; changes->judged++)
         change_judge(oracles, step, &changes->items[changes->judged]);
     solicitation_follow(step);
@@ -336,7 +336,7 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
                      " stands for election, and nothing in its log has made it a voter",
                      step->node->id);
     if (oracles->stopped || members->index <= oracles->inherited)
-        return; /* who has joined knows of nobody before */
+        return; /* a node that joined does not know the earlier members */
     octo_node_members(step->seen->node, &own);
     const uint32_t present = (1u << ORACLE_RETIRED) - 1;
     if (nodes_of(oracles, own.items, own.voters) != (members->voters & present) ||

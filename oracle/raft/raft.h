@@ -1,4 +1,5 @@
-/* What the simulator asks of the oracles of Raft, beside oracle/oracle.h. It is not installed. */
+/* The simulator's interface to the Raft oracles, in addition to oracle/oracle.h. It is not
+ * installed. */
 #ifndef OCTO_ORACLE_RAFT_RAFT_H
 #define OCTO_ORACLE_RAFT_RAFT_H
 

@@ -1,5 +1,5 @@
-/* A node's number passes to a new node. The former ID then belongs to no number, so that its late
- * messages and the votes for it are those of a stranger. */
+/* A node's number passes to a new node. The former ID then has no number, so its late messages and
+ * the votes for it count as those of an unknown node. */
 #include "oracle/backup/backup.h"
 #include "oracle/oracle_state.h"
 

@@ -1,20 +1,21 @@
-/* steady-lead: nobody replaces a leader that it hears, and none gives up without cause. Raft's
- * thesis, sections 4.2.3, 6.2 and 9.6.
+/* steady-lead: no node replaces a leader that it hears from, and no leader steps down without
+ * cause. Raft thesis, sections 4.2.3, 6.2 and 9.6.
  *
- * Each rule speaks of one node and of its own clock, so it holds under any faults:
+ * Each rule concerns one node and its own clock, so it holds under any faults:
  *
- *     who has heard its leader within an election time-out    does not stand for election, unless
- *                                                             that leader hands over to it
- *     ... or leads itself                                     does not help another one to
- *     a leader whom a majority has answered within one        does not give up for want of it
- *     a term in which nobody has stood                        is taken over by nobody
+ * - A node that has heard from its leader within an election timeout does not campaign, unless that
+ *   leader transfers leadership to it.
+ * - Such a node does not grant pre-votes, and neither does a leader.
+ * - A leader that a majority has answered within an election timeout does not step down for lack of
+ *   a majority.
+ * - No node moves to a term that has had no candidate.
  *
- * Together they are the ceiling: as long as a majority hears its leader, and is heard, there is no
- * other one. A sound majority (availability.c) has a few rounds to find one, and then keeps it.
+ * Together, the rules limit the number of elections: as long as a majority and its leader hear each
+ * other, there is no other leader. A healthy majority (availability.c) has a few rounds to elect a
+ * leader, and must then keep it.
  *
- * These rules accept a hand-over, and a leader that steps down because of its disk. Whether there
- * was a cause for those is known to the simulator, which checks it (sim/octo/leaders.c).
- */
+ * These rules allow a leadership transfer, and a leader that steps down because of its disk. The
+ * simulator knows whether there was a cause for those, and checks that (sim/octo/leaders.c). */
 #include "oracle/oracle_state.h"
 #include "oracle/raft/raft.h"
 
@@ -40,7 +41,7 @@ void oracle_lead_message(const struct octo_oracles *oracles, const struct oracle
     if (step->refused != 0 || from == 0)
         return;
     if (type == OCTO_MESSAGE_TIMEOUT_NOW && term >= node->term)
-        node->heard = 0; /* the leader itself wants this one to stand */
+        node->heard = 0; /* the leader itself asks this node to campaign */
     if (term != step->view.term)
         return;
     if (type == OCTO_MESSAGE_APPEND_REQUEST || type == OCTO_MESSAGE_SNAPSHOT_REQUEST ||
@@ -67,7 +68,7 @@ void oracle_lead_receiving(const struct octo_oracles *oracles, const struct orac
         step->node->heard = step->seen->input->now;
 }
 
-/* It was a leader, and is none in the same term: its own decision. */
+/* The node was the leader and is not any more, in the same term, so it chose to step down. */
 static void lead_given_up(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
@@ -98,7 +99,7 @@ static bool role_stands(enum octo_role role)
     return role == OCTO_ROLE_PRE_CANDIDATE || role == OCTO_ROLE_CANDIDATE;
 }
 
-/* Terms come from candidates alone: any other way to a higher one deposes a leader for nothing. */
+/* Only candidates create terms. Any other rise of the term deposes a leader needlessly. */
 static void term_taken(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     const octo_term term = step->view.term;

@@ -13,9 +13,9 @@
 #include "server/base/text.h"
 #include "server/process/state.h"
 
-#define ROUNDS       4u /* They take an election timeout together. */
+#define ROUNDS       4u /* Together, the rounds take one election timeout. */
 #define ANSWER_BYTES 19u
-#define REASON_BYTES 80u /* A node's ID and condition need no more. */
+#define REASON_BYTES 80u /* This is enough for a node's ID and condition. */
 
 static const char question[] = "condition";
 static const char unknown[] = "{\"error\":\"requests are";

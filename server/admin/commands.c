@@ -25,7 +25,7 @@ void admin_release(struct octo_server *server, struct admin_connection *connecti
 
 static void connection_close(struct octo_server *server, struct admin_connection *connection)
 {
-    octo_assert(!connection->remote); /* It would have no socket. */
+    octo_assert(!connection->remote); /* A remote command has no socket. */
     server_command(server, OCTO_SERVER_CLOSE, number_of(server, connection));
     admin_release(server, connection);
 }
@@ -223,7 +223,8 @@ static void snapshot_begin(struct octo_server *server, struct admin_connection *
         answer_error(server, connection, "too many ask for one, or the node stops");
 }
 
-/* Executes the commands that only a leader can execute. Returns false if the line is none. */
+/* Executes the commands that only a leader can execute. Returns false if the line is not one of
+ * them. */
 static bool leader_command(struct octo_server *server, struct admin_connection *connection)
 {
     struct octo_event event;
@@ -291,7 +292,7 @@ static void received(struct octo_server *server, struct admin_connection *connec
 
     if (connection->state == ADMIN_WRITING)
         return;
-    /* A client that hangs up, or sends more, cancels the command that waits. */
+    /* A client that hangs up, or sends more, cancels its pending command. */
     if (size == 0 || connection->state != ADMIN_READING) {
         connection_close(server, connection);
         return;
@@ -305,7 +306,8 @@ static void received(struct octo_server *server, struct admin_connection *connec
         *end = '\0';
         if (!admin_execute(server, connection))
             connection_close(server, connection);
-        octo_assert(connection->state != ADMIN_READING); /* It waits, or it has been answered. */
+        /* The command is pending, or has been answered. */
+        octo_assert(connection->state != ADMIN_READING);
     } else if (taken == space) {
         connection_close(server, connection);
     }

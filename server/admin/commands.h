@@ -52,7 +52,7 @@ struct server_admin {
     uint64_t last_token;
     struct admin_snapshots snapshots;
     struct admin_readiness readiness;
-    uint64_t version_logged; /* This is 1 + the version in force, as far as it has been logged. */
+    uint64_t version_logged; /* 1 + the last version in force that was logged */
 };
 
 void server_admin_init(struct octo_server *server);

@@ -5,7 +5,7 @@
 
 #define HEADER_BYTES      9u
 #define REMOTE_MAX        (ADMIN_CONNECTIONS_MAX / 2) /* The other connections are for local commands. */
-/* The leader may need this many election timeouts beside the time of a request. */
+/* The leader may need this many election timeouts in addition to the time of a request. */
 #define ELECTION_TIMEOUTS 4u
 
 bool admin_frame_send(struct octo_server *server, octo_node_id to, enum server_frame kind,

@@ -118,7 +118,8 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node does not run, or stops");
         return;
     }
-    server_membership_follow_log(server); /* The previous change may be from this turn. */
+    /* The previous change may be from this iteration of the event loop. */
+    server_membership_follow_log(server);
     octo_node_members(server->kernel.node, &members);
     /* A kernel that does not lead refuses the change by itself. */
     if (adds && server->kernel.view.role == OCTO_ROLE_LEADER &&

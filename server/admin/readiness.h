@@ -9,9 +9,8 @@
 
 #include "server/server.h"
 
-/* The table lists the conditions of a node as (name, what is said of the node). Nodes send these
- * numbers to each other, so new ones go before COUNT. SILENT and the last three apply only to
- * peers. */
+/* The table lists the conditions of a node as (name, description). Nodes send these numbers to each
+ * other, so new ones go before COUNT. SILENT and the last three apply only to peers. */
 #define ADMIN_CONDITIONS(C)                                 \
     C(SILENT, "does not answer")                            \
     C(READY, "is ready")                                    \
@@ -34,29 +33,30 @@ enum admin_condition {
         ADMIN_NODE_COUNT,
 };
 
-/* The node takes a sample of the leader's commit index, and takes the next goal once it has applied
- * that one. A node that keeps up under load therefore stays ready, although it always lags. */
+/* The node uses a sample of the leader's commit index as its goal, and takes the next goal once it
+ * has applied that far. A node that keeps up under load therefore stays ready, although it always
+ * lags. */
 struct admin_readiness {
     octo_term term;           /* The samples are from the leader of this term. */
-    octo_index leader_commit; /* This is the latest one. */
-    octo_time_ns sample_at;   /* The next one is taken no earlier. */
+    octo_index leader_commit; /* the latest sample */
+    octo_time_ns sample_at;   /* the earliest time of the next sample */
     octo_index goal;
     octo_time_ns goal_until;    /* Applying the goal makes the node ready until this time. */
-    octo_time_ns reached_until; /* The previous goal has done that. */
+    octo_time_ns reached_until; /* likewise for the previous goal, which was applied */
 
-    uint64_t no_space_count;  /* So many operations have found the file system full, */
-    octo_time_ns no_space_at; /* and the last one did at this time. */
+    uint64_t no_space_count;  /* number of operations that found the file system full */
+    octo_time_ns no_space_at; /* time of the last such operation */
 };
 
-/* This is the state of the command `can-stop`. */
+/* The state of the command `can-stop`. */
 struct admin_poll {
-    octo_index commit;        /* The other nodes must hold this much, */
-    octo_index members_index; /* and have these members. */
+    octo_index commit;        /* The other nodes must hold the log up to this index. */
+    octo_index members_index; /* They must have the membership of this index. */
     octo_time_ns began;
     uint32_t rounds;
     uint32_t leading; /* These slots have said that they may lead. */
     bool trusts_old;  /* A connected node of an earlier release counts as ready. */
-    uint8_t conditions[OCTO_NODES_MAX]; /* These are enum admin_condition, by slot - 1. */
+    uint8_t conditions[OCTO_NODES_MAX]; /* enum admin_condition, by slot - 1 */
 };
 
 struct admin_connection;

@@ -16,14 +16,14 @@ struct admin_snapshot {
         ADMIN_SNAPSHOT_FREE = 0,
         ADMIN_SNAPSHOT_LOCATING, /* The read is in flight. */
         ADMIN_SNAPSHOT_SAVING,
-        ADMIN_SNAPSHOT_FAILED, /* The next turn reports `why`. */
+        ADMIN_SNAPSHOT_FAILED, /* The next admin_snapshots_turn reports `why`. */
     } stage;
     octo_caller caller;
     void *asker;
     octo_index index;      /* The snapshot must contain this entry. */
-    octo_time_ns retry_at; /* This is 0 until the kernel has been asked. */
-    uint32_t failures;     /* This counts the snapshots that failed meanwhile. */
-    octo_index applied; /* While the node catches up, it had applied this much at `progressed`. */
+    octo_time_ns retry_at; /* 0 until the kernel has been asked */
+    uint32_t failures;     /* number of snapshots that have failed meanwhile */
+    octo_index applied;    /* while catching up: the applied index at the time `progressed` */
     octo_time_ns progressed;
     const char *why;
 };
@@ -38,14 +38,15 @@ struct admin_snapshots {
     /* The snapshot of `index` is durable. If `index` is 0, `why` says why there is none. */
     void (*done)(void *context, void *asker, octo_index index, const char *why);
 
-    /* The kernel was asked when it had applied this much. Asking again would cost a second
+    /* The applied index at which the kernel was last asked. Asking again would cost a second
      * snapshot, so that happens only after the owner has reset this to 0 for a new kernel. */
     octo_index asked;
     uint32_t count;
     struct admin_snapshot requests[ADMIN_SNAPSHOTS_MAX];
 };
 
-/* admin_snapshots_begin returns false if there are too many. `done` returns `asker`. */
+/* admin_snapshots_begin returns false if there are too many requests. `asker` is passed to
+ * `done`. */
 bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now,
                            void *asker) OCTO_MUST_USE;
 void admin_snapshots_cancel(struct admin_snapshots *all, octo_time_ns now, const void *asker);

@@ -234,7 +234,7 @@ enum octo_err octo_backup_before_crash(const struct octo_storage *storage, const
 
 /* ---- The scratch directory ------------------------------------------------------------------- */
 
-/* A directory without the mark belongs to somebody else, and stays. */
+/* A directory without the marker file was not created here, and is not removed. */
 static void copy_remove(const struct octo_storage *storage, const char *copy)
 {
     struct octo_path mark;

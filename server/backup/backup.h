@@ -73,7 +73,7 @@ struct octo_storage_calls {
     void (*inspect)(void *context, const char *directory, struct octo_unknown_format *unknown);
 };
 
-/* This is what one command works with. */
+/* The context of one command. */
 struct octo_storage {
     const struct octo_storage_calls *calls;
     void *context;

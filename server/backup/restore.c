@@ -1,15 +1,15 @@
 /* A restore turns a backup into the directory of a new node, in four steps that are each durable
  * before the next begins:
  *
- * 1. A mark is created, which keeps nodes from starting and lets the next restore start over.
+ * 1. A marker file is created, which keeps nodes from starting and lets the next restore start
+ *    over.
  * 2. The snapshot is rewritten for the new cluster.
  * 3. The directory is formatted like any other. The kernel finds a snapshot that its log does not
  *    reach, and continues the log from there.
- * 4. The mark is removed.
+ * 4. The marker file is removed.
  *
  * So only the state is restored, without votes, sessions or entries. All of it happens within the
- * directory, which may be a mount point.
- */
+ * directory, which may be a mount point. */
 #include "server/backup/founders.h"
 #include "server/backup/runner.h"
 
@@ -108,7 +108,7 @@ static enum octo_err mark_remove(const struct restoring *restoring)
     return octo_storage_check(storage, restoring->directory, err);
 }
 
-/* The mark stays unless the removal of the files is durable. */
+/* The marker file stays unless the removal of the files is durable. */
 static void undo(const struct restoring *restoring)
 {
     const struct octo_storage *storage = restoring->storage;

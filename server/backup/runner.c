@@ -2,9 +2,7 @@
 #include "server/process/halt.h"
 #include "server/process/options.h"
 
-#define FORMAT_TIMEOUT_NS                                                  \
-    (30 * OCTO_SECOND) /* This is for each GiB: a restore loads the state. \
-                        */
+#define FORMAT_TIMEOUT_NS (30 * OCTO_SECOND) /* per GiB: a restore loads the state */
 
 /* ---- Memory and directory -------------------------------------------------------------------- */
 

@@ -11,8 +11,8 @@ struct octo_runner {
     struct octo_config config; /* The owner may change the identity before octo_runner_open. */
 
     struct octo_node *node;
-    struct octo_node_view view; /* This is as of the last step. */
-    enum octo_err halted;       /* This is the reason, or OK if the kernel runs. */
+    struct octo_node_view view; /* as of the last step */
+    enum octo_err halted;       /* the reason, or OK if the kernel runs */
     uint32_t disk_busy;         /* This many operations are in flight. */
 
     void *block;

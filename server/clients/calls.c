@@ -5,7 +5,7 @@
 
 struct server_call {
     struct server_call *next_free;
-    octo_caller caller; /* This is 0 until the slot is first used. */
+    octo_caller caller; /* 0 until the slot is first used */
     bool pending, reads;
     void *token;
 };

@@ -8,7 +8,7 @@
 struct server_call;
 
 struct server_calls {
-    struct server_call *slots; /* There are setup.calls_max. */
+    struct server_call *slots; /* setup.calls_max slots */
     struct server_call *free;
     uint32_t pending;
     octo_node_id leader; /* The program was last told of this leader and term. */

@@ -1,4 +1,4 @@
-/* What the host of a server's client port needs beside server/server.h. */
+/* The functions that the host of a server's client port needs in addition to server/server.h. */
 #ifndef OCTO_SERVER_CLIENTS_CLIENTS_H
 #define OCTO_SERVER_CLIENTS_CLIENTS_H
 

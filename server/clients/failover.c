@@ -3,7 +3,8 @@
 /* A node that is cut off notices that within this many election timeouts. It waits as long before
  * it announces itself, because it has lost its peers too. */
 #define NOTICE_TIMEOUTS 2u
-/* The second one follows when a node that is cut off has stopped naming itself as the master. */
+/* The second announcement follows when a node that is cut off has stopped naming itself as the
+ * master. */
 #define ANNOUNCEMENTS   2u
 
 static bool has_leader(const struct octo_server *server)
@@ -47,7 +48,8 @@ void failover_observe(struct octo_server *server)
     else if (failover->stranded_at == OCTO_NEVER)
         failover->stranded_at = failover->dismiss_at =
             server->now + server->options.request_timeout_ms * OCTO_MS;
-    if (failover_stranded(server)) { /* Whoever is missing when it is back will be news. */
+    /* Any peer that is missing when this node has a leader again will be announced. */
+    if (failover_stranded(server)) {
         failover->expected |= peers;
         failover->announce_at = OCTO_NEVER;
         return;

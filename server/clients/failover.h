@@ -1,5 +1,5 @@
-/* Decides when a node sends its clients away, and when it calls those of a lost peer to itself.
- * Private to server/. */
+/* Decides when a node disconnects its clients, and when it tells the clients of a lost peer to
+ * switch to it. Private to server/. */
 #ifndef OCTO_SERVER_CLIENTS_FAILOVER_H
 #define OCTO_SERVER_CLIENTS_FAILOVER_H
 
@@ -9,13 +9,13 @@ struct octo_server;
 
 /* Sets of peers have bit n for slot n. A time is OCTO_NEVER if nothing is due. */
 struct server_failover {
-    /* This is OCTO_NEVER while the node has a leader, and 0 if it never had one. */
+    /* OCTO_NEVER while the node has a leader, and 0 if it never had one. */
     octo_time_ns stranded_at;
     octo_time_ns dismiss_at;
     octo_time_ns announce_at;
-    uint32_t announcements; /* This many are left. */
-    uint32_t expected;      /* The loss of these peers is news. */
-    uint32_t lost;          /* These are to be announced. */
+    uint32_t announcements; /* number of announcements left */
+    uint32_t expected;      /* peers whose loss would be announced */
+    uint32_t lost;          /* lost peers that are to be announced */
 };
 
 struct failover_actions {
@@ -25,16 +25,17 @@ struct failover_actions {
 
 void failover_init(struct server_failover *failover);
 
-/* failover_observe follows the leader and the peers, once in each turn. */
+/* failover_observe tracks the leader and the peers, once in each event-loop iteration. */
 void failover_observe(struct octo_server *server);
 
-/* failover_stranded returns true if the node has had no leader for a request timeout, or never.
- * failover_ready returns true if it is neither stranded nor stopping. A node that lags or has a
- * full disk is ready in this sense, because it forwards commands. */
+/* failover_stranded returns true if the node has had no leader for a request timeout, or never had
+ * one. failover_ready returns true if it is neither stranded nor stopping. A node that lags or has
+ * a full disk is ready in this sense, because it forwards commands. */
 bool failover_stranded(const struct octo_server *server);
 bool failover_ready(const struct octo_server *server);
 
-/* failover_actions returns what is due, once. Nothing is before failover_deadline. */
+/* failover_actions returns each action once, when it is due. None is due before
+ * failover_deadline. */
 struct failover_actions failover_actions(struct octo_server *server);
 octo_time_ns failover_deadline(const struct octo_server *server);
 

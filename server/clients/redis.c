@@ -4,16 +4,16 @@
 #define SWEEP_NS        OCTO_SECOND
 #define LINGER_NS       (5 * OCTO_SECOND) /* A closing client has this long to read its replies. */
 #define WRITE_BYTES_MAX (1u << 30)
-#define TURN_WORK       (1u << 20) /* Commands that need no cluster take about 10 ms for this. */
+#define TURN_WORK       (1u << 20) /* about 10 ms of commands that need no cluster */
 
 struct redis_client {
-    struct octo_resp *resp; /* This is NULL if the slot is free. */
+    struct octo_resp *resp; /* NULL if the slot is free */
     struct redis_client *next_free, *next_dirty;
     octo_caller caller;
     struct server_wait wait;
-    uint32_t position; /* This is that of the request in flight. */
+    uint32_t position; /* of the request in flight */
     octo_time_ns heard;
-    octo_time_ns linger_until; /* This is OCTO_NEVER unless the connection is closing. */
+    octo_time_ns linger_until; /* OCTO_NEVER unless the connection is closing */
     bool waiting;              /* A request is in flight. */
     bool writing, paused;
     bool established; /* It has delivered a byte, so its TLS handshake is over. */
@@ -217,7 +217,8 @@ static void client_sweep(struct octo_server *server, struct redis_client *client
 {
     struct server_redis *redis = &server->redis;
     const octo_time_ns idle = server->options.idle_timeout_ms * OCTO_MS;
-    /* If the process has been paused, a reply from before that may still wait for this turn. */
+    /* If the process has been paused, a reply from before that may still wait for this
+     * iteration. */
     const bool silent = idle != 0 && !is_served(client) && !client->dirty &&
                         !octo_resp_subscribed(client->resp) && server->now - client->heard > idle;
 
@@ -371,7 +372,8 @@ void server_redis_event(struct octo_server *server, const struct octo_server_eve
     server->redis.protocol.facts.now = server->now;
     if (event->kind == OCTO_SERVER_ACCEPTED) {
         server->redis.protocol.facts.connections_total++;
-        /* A Sentinel that knows no master closes, so that any library asks the next one. */
+        /* A Sentinel that knows no master closes the connection, so that any library asks the next
+         * one. */
         if (octo_resp_is_sentinel(&server->redis.protocol, event->accepted.local) &&
             !failover_ready(server))
             return;

@@ -13,9 +13,9 @@ struct redis_client;
 
 struct server_redis {
     struct octo_resp_server protocol;
-    struct redis_client *slots; /* There are setup.callers_max, of which `used` are initialized. */
+    struct redis_client *slots; /* setup.callers_max slots, of which `used` are initialized */
     uint32_t used;
-    uint32_t count; /* This counts the open connections. */
+    uint32_t count; /* number of open connections */
     struct redis_client *free;
     struct redis_client *dirty; /* These may have something to write, or may have to close. */
     uint64_t buffer_bytes;
@@ -46,7 +46,7 @@ bool server_redis_idle(const struct octo_server *server);
 
 /* info.c keeps what INFO reports up to date. server_info_peers follows the peer table, and
  * server_info_refresh follows the kernel. server_info_complete adds the facts that are too costly
- * for every turn. Its context is the server. */
+ * for every event-loop iteration. Its context is the server. */
 void server_info_peers(struct octo_server *server);
 void server_info_refresh(struct octo_server *server);
 void server_info_complete(void *context);

@@ -32,7 +32,7 @@ bool client_share_admits(struct client_share *share, uint64_t *round, octo_time_
 
 void client_share_turn(struct client_share *share)
 {
-    if (!share->asked) /* A host may make several turns between two looks at its sockets. */
+    if (!share->asked) /* A host may run several iterations between two polls of its sockets. */
         return;
     share->continued = share->unfinished;
     share->round += !share->unfinished;

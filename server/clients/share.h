@@ -11,11 +11,11 @@
 struct client_share {
     octo_time_ns limit_ns;
     octo_time_ns spent_ns;
-    octo_time_ns since; /* Work has been in progress since then. It is OCTO_NEVER if none is. */
+    octo_time_ns since; /* when the work in progress began; OCTO_NEVER if there is none */
     uint64_t round;
     bool continued;  /* The round began in an earlier iteration. */
-    bool asked;      /* A connection has asked in this iteration, */
-    bool unfinished; /* and one that has not had its turn in this round was refused. */
+    bool asked;      /* A connection has asked to read in this iteration. */
+    bool unfinished; /* A connection that has not been read in this round was refused. */
 };
 
 void client_share_init(struct client_share *share, octo_time_ns limit_ns);

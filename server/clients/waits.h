@@ -31,7 +31,7 @@ struct server_wait {
 struct server_waits {
     struct server_wait *first, *last; /* These are parked. The first one is checked next. */
     uint32_t count;
-    octo_index applied;    /* The node had applied this much at the last turn. */
+    octo_index applied;    /* the applied index at the last event-loop iteration */
     uint32_t unchecked;    /* This many waits, from the first on, may not have seen that. */
     octo_time_ns check_at; /* No queries run before this time. */
     octo_time_ns sweep_at; /* No wait ends before this time. */

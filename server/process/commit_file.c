@@ -32,7 +32,7 @@ static void encode(const struct octo_config *config, const struct octo_commit_re
     octo_put_u64(bytes + 8, checksum(config, bytes));
 }
 
-/* Another version of the code may be the remedy, and is compared in its turn. */
+/* Another version of the code may be the remedy, and its digests will be compared too. */
 static void divergence_review(struct octo_server *server)
 {
     struct server_commit_file *file = &server->commit_file;

@@ -5,12 +5,11 @@
 #define MIB (1024u * 1024u)
 #define GIB (1024u * MIB)
 
-#define LOG_BYTES                                                                   \
-    (256u * MIB) /* The log grows in such steps until it is as large as the memory. \
-                  */
+#define LOG_BYTES (256u * MIB) /* The log grows in these steps, up to the size of the memory. */
 
-#define MESSAGE_EXTRA 512u /* A message needs this beside a command (kernel/config.h). */
-#define HEARTBEATS    5u   /* With this many in an election timeout, two may be lost. */
+/* A message needs this many bytes in addition to a command (kernel/config.h). */
+#define MESSAGE_EXTRA 512u
+#define HEARTBEATS    5u /* With this many heartbeats per election timeout, two may be lost. */
 
 #define DIGEST_TIMEOUTS 10u /* Digests are compared once in this many election timeouts. */
 

@@ -17,14 +17,14 @@ struct server_step_down {
 extern const struct server_step_down server_step_downs[SERVER_STEP_DOWN_CAUSES];
 
 struct server_diagnostics {
-    /* These are the counts of the coverage probes, as far as they have been logged. */
+    /* The counts of the coverage probes, as far as they have been logged. */
     uint64_t step_downs[SERVER_STEP_DOWN_CAUSES], repairs[SERVER_REPAIR_KINDS];
-    octo_time_ns due;          /* The next check is due then, if the server is awake. */
-    octo_time_ns disk_active;  /* The disk last completed something, or was idle, at this time. */
-    octo_time_ns hung_since;   /* This is 0 unless the disk has been reported as hung. */
-    octo_time_ns log_time;     /* This is the log time at the last turn. */
-    octo_time_ns ahead_ns;     /* It was this far ahead of the wall clock when it last changed. */
-    octo_time_ns ahead_log_at; /* That is logged again no earlier than this. */
+    octo_time_ns due;         /* time of the next check, if the server is awake */
+    octo_time_ns disk_active; /* The disk last completed something, or was idle, at this time. */
+    octo_time_ns hung_since;  /* 0 unless the disk has been reported as hung */
+    octo_time_ns log_time;    /* log time at the last event-loop iteration */
+    octo_time_ns ahead_ns; /* how far log time was ahead of the wall clock when it last changed */
+    octo_time_ns ahead_log_at; /* the earliest time at which that is logged again */
 };
 
 void server_diagnostics_turn(struct octo_server *server);

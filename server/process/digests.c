@@ -11,7 +11,7 @@
 #include <inttypes.h>
 
 #define FRAME_BYTES   40u
-#define METRIC_DIGITS ((1ull << 48) - 1) /* A sample of Prometheus is a double. */
+#define METRIC_DIGITS ((1ull << 48) - 1) /* A Prometheus sample is a double. */
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
 
@@ -43,7 +43,7 @@ enum digest_verdict digest_judge(const struct digest_round *round, uint32_t own,
             continue;
         const bool newer = other->code < mine->code &&
                            reporters(round, members, mine->digest, mine->code - 1) == 0;
-        /* Newer code alone outvotes nobody: older code defines what is right. */
+        /* Newer code alone cannot outvote a node, because older code defines the correct state. */
         if (other->code <= mine->code &&
             octo_members_majority(members, reporters(round, members, other->digest, UINT32_MAX)))
             return newer ? DIGEST_NEWER : DIGEST_OUTVOTED;

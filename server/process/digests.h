@@ -11,17 +11,17 @@
 #include "server/server.h"
 
 struct digest_report {
-    octo_node_id node; /* This is 0 if the node has not reported. */
-    uint32_t code;     /* This is `version` of the node's struct octo_machine. */
+    octo_node_id node; /* 0 if the node has not reported */
+    uint32_t code;     /* `version` of the node's struct octo_machine */
     uint64_t digest;
 };
 
 struct digest_round {
-    octo_term term; /* The leader of this term opened the round. It is 0 before the first. */
+    octo_term term; /* term of the leader that opened the round; 0 before the first */
     uint64_t number;
     octo_index index;
     uint32_t slots; /* The leader knows that these nodes understand the frame. */
-    struct digest_report reports[OCTO_NODES_MAX]; /* The index is slot - 1. */
+    struct digest_report reports[OCTO_NODES_MAX]; /* by slot - 1 */
 };
 
 enum digest_verdict {
@@ -52,8 +52,8 @@ struct server_digests {
     /* The rest is for operators. The latest digest of this node was that of `index`. */
     octo_index index;
     uint64_t digest;
-    uint64_t comparisons; /* This counts the reports of peers that were compared. */
-    uint64_t mismatches;  /* This counts the rounds in which one differed. */
+    uint64_t comparisons; /* number of peers' reports that were compared */
+    uint64_t mismatches;  /* number of rounds in which a report differed */
     uint32_t compared;    /* The reports of these slots were compared in this round. */
     /* The latest digests of these peers differed from this node's. The index is slot - 1. */
     octo_node_id differing[OCTO_NODES_MAX];

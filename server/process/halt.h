@@ -1,16 +1,16 @@
-/* Why a node stopped itself, for the person who has to act on it. Private to server/. */
+/* Explains to the operator why a node has halted. Private to server/. */
 #ifndef OCTO_SERVER_PROCESS_HALT_H
 #define OCTO_SERVER_PROCESS_HALT_H
 
 #include "kernel/inspect/inspect.h"
 
 struct octo_halt {
-    const char *happened; /* in words that need no knowledge of Octo's inside */
+    const char *happened; /* in words that need no knowledge of Octo's internals */
     const char *todo;
     bool again; /* a restart can help */
 };
 
-/* octo_halt_explain says what a HALT effect with this reason means; static. */
+/* octo_halt_explain returns the static explanation of a HALT effect with this reason. */
 struct octo_halt octo_halt_explain(enum octo_err reason);
 
 #define OCTO_HALT_TEXT_BYTES 160u

@@ -11,7 +11,7 @@ void server_exit(struct octo_server *server, enum octo_exit status, enum octo_er
     octo_assert(!server->lifecycle.exited);
     octo_assert((status == OCTO_EXIT_STOPPED) == (reason == OCTO_ERR_OK));
     server_calls_abort(server);
-    server_quic_close(server); /* The system closes only the connections of TCP. */
+    server_quic_close(server); /* The operating system closes only TCP connections. */
     server->lifecycle.exited = true;
     server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_EXIT,
                                                      .exit = {status, reason, why}});
@@ -46,8 +46,8 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "%s", event->opened.why);
         return event->opened.status;
     }
-    /* The list of nodes in the settings may have changed since the cluster began. If the identity
-     * makes no sense, the kernel finds that out. */
+    /* The list of nodes in the settings may have changed since the cluster began. The kernel
+     * detects an invalid identity. */
     if (event->opened.identified && founders <= OCTO_NODES_MAX &&
         (founders == 0 || config->node_id <= founders))
         config->node_count = founders;
@@ -235,8 +235,8 @@ static bool hands_over(const struct octo_server *server)
     return hand_over_due(server);
 }
 
-/* A shutdown waits for the requests and the hand-over, then closes the connections to peers, and
- * then waits for the disk, because each of these brings work to the next. */
+/* A shutdown waits for the requests and the leadership transfer, then closes the connections to
+ * peers, and then waits for the disk, because each of these creates work for the next. */
 static void stop_continue(struct octo_server *server, bool host_busy)
 {
     if (server->now >= server->lifecycle.stop_by) {

@@ -113,7 +113,8 @@ void server_log_trace(const struct octo_server *server, const struct octo_trace 
             note = notable[i].note;
         }
     }
-    if (kind == OCTO_TRACE_APPLY_CRASHED && trace->words[3] > 1) /* A kill explains only one. */
+    /* A kill explains only one crash. */
+    if (kind == OCTO_TRACE_APPLY_CRASHED && trace->words[3] > 1)
         level = OCTO_SHIM_ERROR;
     if (kind == OCTO_TRACE_DISK_ERROR && trace->words[0] == (uint64_t)-OCTO_ERR_NO_SPACE)
         note = FREE_SPACE;

@@ -56,8 +56,8 @@ const char *octo_fate_word(enum octo_fate fate)
 
 /* ---- The disk -------------------------------------------------------------------------------- */
 
-/* Writes to the log and the vote return when they are durable (log_synced, vfs/vfs.h); a snapshot
- * is synced by itself. */
+/* Writes to the log and the vote complete when they are durable (log_synced, vfs/vfs.h). A snapshot
+ * has a separate sync. */
 static bool makes_durable(const struct octo_disk_op *op)
 {
     const bool synced = op->file.kind == OCTO_FILE_MAIN || op->file.kind == OCTO_FILE_RECOVERY ||
@@ -109,7 +109,7 @@ static void appended(struct octo_meter *meter, octo_time_ns now, octo_index firs
     }
 }
 
-/* Entries of earlier terms, and those that have lost their place, are not counted. */
+/* Entries of earlier terms, and those whose timing slot has been reused, are not counted. */
 static void committed(struct octo_meter *meter, octo_time_ns now, octo_index from, octo_index to)
 {
     if (to - from > OCTO_METER_ENTRIES)

@@ -12,7 +12,7 @@
 
 #define SESSION_TIMEOUT_MOST (24u * 3600u * 1000u)
 
-/* The least that a node is told to have room for. */
+/* The smallest capacities that a node can be given. */
 #define MEMORY_LEAST   MIB
 #define SESSIONS_LEAST 16u
 #define REQUEST_LEAST  4096u
@@ -131,7 +131,8 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
                         "and at most half of output-bytes-max",
                         options->reply_bytes_max, options->request_bytes_max,
                         (unsigned long long)reply_most);
-    /* Or the answer to one GET closed the connection of who had not read the last one yet. */
+    /* Otherwise the reply to one GET would disconnect a client that has not yet read the previous
+     * reply. */
     if (options->output_bytes_max < 2ull * options->request_bytes_max)
         return complain(
             complaint,
@@ -244,7 +245,8 @@ static enum octo_err listening_check(const struct octo_shim_options *options,
     return OCTO_ERR_OK;
 }
 
-/* Its name is kept in a file, and told apart there from that of octod's data. */
+/* The state machine's name is stored in a file, where it must be distinguishable from that of
+ * octod's data. */
 static enum octo_err machine_check(const struct octo_shim_options *options,
                                    const struct complaint *complaint)
 {

@@ -9,14 +9,14 @@
 /* A user's state machine is initialized in this much memory, on all nodes alike. */
 #define OCTO_MACHINE_MEMORY_FIRST (16u << 20)
 
-/* octo_shim_filled gives options with a value in place of every 0 or NULL that means a default; but
+/* octo_shim_filled returns the options with defaults in place of every 0 or NULL that selects one.
  * key_file and password stay as they are. */
 struct octo_shim_options octo_shim_filled(const struct octo_shim_options *options);
 
-/* octo_shim_room gives options for a node that has just room for limits; nothing else is set. */
+/* octo_shim_room returns options with exactly the capacity for `limits`. Nothing else is set. */
 struct octo_shim_options octo_shim_room(const struct octo_limits *limits);
 
-/* octo_shim_machine: what the node replicates. */
+/* octo_shim_machine returns the state machine that the node replicates. */
 const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options);
 
 #endif

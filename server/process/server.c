@@ -11,8 +11,8 @@
 /* Linearizable reads get this part of a heartbeat interval in each iteration of the event loop. */
 #define QUERY_PARTS 4u
 
-/* These limit the gathering of commands (octo_gateway_backlog). Gathering behind every batch would
- * slow a few clients down. With a longer time, a slow disk would be idle. */
+/* These limit the batching delay of commands (octo_gateway_backlog). A delay after every batch
+ * would slow down a small number of clients. With a longer delay, a slow disk would be idle. */
 #define GATHER_ENTRIES 8u
 #define GATHER_NS      OCTO_MS
 

@@ -15,12 +15,12 @@
 #include "server/process/commit_file.h"
 #include "server/server.h"
 
-/* This is the kernel's present incarnation. */
+/* The kernel's current incarnation. */
 struct server_kernel {
     struct octo_config config;
-    struct octo_node *node;     /* This is NULL while the directory is closed. */
-    struct octo_node_view view; /* This is the view after the last step. */
-    enum octo_err halted;       /* This is OK while the kernel runs. */
+    struct octo_node *node;     /* NULL while the directory is closed */
+    struct octo_node_view view; /* as of the last step */
+    enum octo_err halted;       /* OK while the kernel runs */
     octo_time_ns deadline;
     octo_time_ns booted;
     uint32_t disk_pending;
@@ -33,15 +33,15 @@ struct server_lifecycle {
     bool started; /* A kernel has booted. */
     bool opening; /* An OPEN is in flight. */
     bool stopping, exited;
-    bool removed; /* The server stops because it is no member any more. */
+    bool removed; /* The server stops because it is no longer a member. */
     enum { HAND_OVER_DUE = 0, HAND_OVER_ASKED, HAND_OVER_ENDED } hand_over;
-    octo_time_ns hand_over_at; /* It is not asked for again before this time. */
+    octo_time_ns hand_over_at; /* The transfer is not requested again before this time. */
     octo_time_ns began;
     octo_time_ns stop_by;
-    enum octo_err halt_reason; /* This describes the last halt. It is OK if there was none. */
+    enum octo_err halt_reason; /* reason of the last halt; OK if there was none */
     octo_time_ns halt_wall;
     struct octo_unknown_format unknown; /* The last OPEN has found this. */
-    octo_time_ns restart_at;            /* This is OCTO_NEVER unless a restart is due. */
+    octo_time_ns restart_at;            /* OCTO_NEVER unless a restart is due */
     octo_time_ns restart_pause;
     uint32_t restarts;
 };
@@ -53,7 +53,7 @@ struct octo_server {
     const struct octo_machine *machine;
     uint64_t random_draws;
 
-    /* These belong to the present step. */
+    /* These belong to the current step. */
     octo_time_ns now, wall;
     struct octo_server_effects *effects;
 
@@ -63,7 +63,7 @@ struct octo_server {
     struct octo_gateway *gateway;
     octo_time_ns gateway_due;
     uint32_t leader_guess; /* This slot is asked for the leader while the kernel cannot know it. */
-    uint8_t *stale_result; /* This has kernel.config.result_bytes_max bytes. */
+    uint8_t *stale_result; /* a buffer of kernel.config.result_bytes_max bytes */
     struct server_redis redis;
     struct server_waits waits;
     struct server_calls calls;

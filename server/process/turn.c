@@ -74,7 +74,7 @@ static bool timer_step(struct octo_server *server)
 }
 
 /* Requests reach the kernel before its TIMER, so that they share one batch. The sockets of peers
- * are written last, so that the messages of the whole turn share one system call. */
+ * are written last, so that the messages of the whole iteration share one system call. */
 bool server_turn(struct octo_server *server, bool host_busy)
 {
     octo_gateway_leader(server->gateway, server->now, leader(server));

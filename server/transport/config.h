@@ -4,7 +4,7 @@
 
 #include "kernel/kernel.h"
 
-#define TRANSPORT_REDIAL_NS  OCTO_SECOND       /* This is the default of redial_ns. */
+#define TRANSPORT_REDIAL_NS  OCTO_SECOND       /* The default of redial_ns. */
 #define TRANSPORT_SILENCE_NS (4 * OCTO_SECOND) /* This is the default of silence_ns. */
 
 /* transport_config_filled fills in the defaults, and adds the lanes that all nodes have. */

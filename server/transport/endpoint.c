@@ -3,8 +3,8 @@
 
 #include <sodium.h>
 
-/* A gap lies behind every buffer, and AddressSanitizer reports any access to it. All builds have
- * the gaps, because the size of an allocation selects its faults in a simulation. */
+/* A gap follows every buffer, and AddressSanitizer reports any access to it. All builds have the
+ * gaps, because the size of an allocation selects its faults in a simulation. */
 #define GAP_BYTES 64u
 
 #if defined(__has_feature)
@@ -27,7 +27,7 @@
 #define MESSAGE_BYTES_MIN 64u
 #define MESSAGE_BYTES_MAX (1u << 30)
 #define UNPROVEN_MAX      1024u
-#define SPARE_LINKS       4u /* accepted before CLOSE was told of others */
+#define SPARE_LINKS       4u /* for links accepted before the CLOSE of others was reported */
 
 /* ---- Limits and memory
  * ----------------------------------------------------------------------- */
@@ -58,7 +58,7 @@ bool transport_peers_ok(const struct octo_transport_config *config)
             return false;
         for (uint32_t j = 0; j < i; j++) {
             if (memcmp(config->peers[j].key, peer->key, sizeof peer->key) == 0)
-                return false; /* a key stands for one node */
+                return false; /* a key identifies only one node */
         }
     }
     return true;
@@ -92,9 +92,9 @@ static uint32_t record_bytes(const struct octo_transport_config *config)
     return RECORD_EXTRA + (uint32_t)octo_min_u64(config->message_bytes_max, RECORD_TEXT_MAX);
 }
 
-/* Where everything lies, in the order in which `place` hands it out. */
+/* The memory layout, in the order in which `place` allocates it. */
 struct places {
-    uint8_t *base; /* NULL: only to measure */
+    uint8_t *base; /* NULL: only measure the size */
     size_t used;
 };
 
@@ -110,11 +110,11 @@ static void *place(struct places *places, size_t size)
 
 static uint32_t outgoing_bytes(const struct octo_transport_config *config)
 {
-    const uint32_t two = 2 * record_bytes(config); /* one is written while the next comes */
+    const uint32_t two = 2 * record_bytes(config); /* one is sent while the next is prepared */
     return two > HAND_BYTES + RECORD_EXTRA ? two : HAND_BYTES + RECORD_EXTRA;
 }
 
-/* The memory of a peer, and of the links that are dialed to it. */
+/* Allocates the memory of a peer, and of the links that are dialed to it. */
 static void peer_place(struct octo_endpoint *endpoint, struct places *places,
                        const struct octo_transport_config *full, octo_node_id id)
 {
@@ -143,13 +143,14 @@ static void peer_place(struct octo_endpoint *endpoint, struct places *places,
     }
 }
 
-/* Measures (base NULL), or makes the endpoint at base. */
+/* Builds the endpoint at `base`, or only measures its size if `base` is NULL. */
 static size_t layout(uint8_t *base, const struct octo_transport_config *full)
 {
     struct places places = {.base = base};
     const uint16_t nodes = (uint16_t)(others(full) | (full->later & ~(1u << full->node_id)));
     const uint32_t count = (uint32_t)__builtin_popcount(nodes);
-    const uint32_t kinds = (uint32_t)__builtin_popcount(full->lanes) - 1; /* two share one */
+    /* two lanes share one link */
+    const uint32_t kinds = (uint32_t)__builtin_popcount(full->lanes) - 1;
     const uint32_t links = 2 * kinds * count + full->unproven_max + SPARE_LINKS;
     struct octo_endpoint *const endpoint = place(&places, sizeof *endpoint);
     struct link *const table = place(&places, links * sizeof *table);
@@ -195,7 +196,7 @@ static enum octo_err own_key_ok(const struct octo_transport_config *config,
     return listed && !ours ? OCTO_ERR_IDENTITY : OCTO_ERR_OK;
 }
 
-/* The nodes that have a key in the endpoint's list which they have not in this one. */
+/* Returns the nodes that have a key in the endpoint's list which the new list lacks. */
 static uint32_t revoked(const struct octo_endpoint *endpoint,
                         const struct octo_transport_config *config)
 {
@@ -461,7 +462,7 @@ static bool next_change_of(uint16_t changed[LINK_KINDS], enum octo_transport_eve
     return true;
 }
 
-/* DOWN before UP: a node that is connected anew was lost in between. */
+/* DOWN comes before UP, because a node that has reconnected was lost in between. */
 static bool next_change(struct octo_endpoint *endpoint, struct octo_transport_event *event)
 {
     return next_change_of(endpoint->lost, OCTO_TRANSPORT_DOWN, event) ||
@@ -473,7 +474,7 @@ static bool shows_key(enum octo_refusal refusal)
     return refusal == OCTO_REFUSAL_STRANGER || refusal == OCTO_REFUSAL_WRONG_KEY;
 }
 
-/* What the link has to tell; false: nothing any more. */
+/* Returns the link's next event, or false if it has no more. */
 static bool link_next(struct octo_endpoint *endpoint, struct link *link,
                       struct octo_transport_event *event)
 {
@@ -535,7 +536,7 @@ static bool noise_next(struct octo_endpoint *endpoint, octo_time_ns now,
     }
     if (next_change(endpoint, event) || next_link(endpoint, event))
         return true;
-    pool_tick(endpoint, now); /* last: a link that begins anew has told how it ended */
+    pool_tick(endpoint, now); /* last, so that a link reports its end before it restarts */
     return next_change(endpoint, event) || next_link(endpoint, event);
 }
 

@@ -27,13 +27,13 @@
 enum link_kind {
     LINK_MESSAGES = 0, /* lanes KERNEL and REQUEST */
     LINK_BULK = 1,
-    LINK_RPC = 2, /* this one and the next: only to a node that has said that it takes the lane */
+    LINK_RPC = 2, /* RPC and SHIP: only to a node that has announced the lane */
     LINK_SHIP = 3,
     LINK_KINDS = 4,
 };
 
-/* What a record of the transport phase begins with: a lane, and whether its
- * message goes on in the next record of the lane; or one of the others. */
+/* The first byte of a record in the transport phase is either an enum record_kind or a lane.
+ * RECORD_MORE is added if the message continues in the lane's next record. */
 #define RECORD_MORE 0x80u
 enum record_kind {
     RECORD_WELCOME = 0x10,
@@ -45,31 +45,29 @@ enum record_kind {
 #define RECORD_EXTRA      (RECORD_HEADER_BYTES + RECORD_KIND_BYTES + NOISE_TAG_BYTES)
 #define RECORD_TEXT_MAX   (NOISE_MESSAGE_BYTES - NOISE_TAG_BYTES - RECORD_KIND_BYTES)
 
-#define HAND_BYTES                                                               \
-    128u /* the longest record of a handshake, and whatever comes back on a link \
-          */
+#define HAND_BYTES 128u /* the longest handshake record, or reply on a link */
 
 #define HAND_OUT_BYTES                                                         \
     232u /* The host may still be writing one such record when the next comes. \
           */
 
 #define SILENCE_MIN_NS OCTO_MS
-#define SILENCE_SHARE  4u /* a PING every so many parts of the silence that breaks a link */
-#define BULK_PATIENCE  4u /* so many times longer on a bulk link: a PING waits behind more */
+#define SILENCE_SHARE  4u /* this many PINGs per silence timeout */
+#define BULK_PATIENCE  4u /* timeout factor for bulk links, where a PING waits longer */
 
 enum link_state {
     LINK_FREE = 0,
-    LINK_CONNECTING, /* dialed: the host connects */
-    LINK_FIRST,      /* accepted: message 1 has to come */
-    LINK_SECOND,     /* dialed: message 2 */
-    LINK_THIRD,      /* accepted: message 3 */
-    LINK_WELCOME,    /* dialed: whether this node is welcome */
+    LINK_CONNECTING, /* dialed: the host is connecting */
+    LINK_FIRST,      /* accepted: awaits message 1 */
+    LINK_SECOND,     /* dialed: awaits message 2 */
+    LINK_THIRD,      /* accepted: awaits message 3 */
+    LINK_WELCOME,    /* dialed: awaits WELCOME */
     LINK_UP,
-    LINK_PARTING, /* refused by name: closes when its output is written */
-    LINK_OVER,    /* CLOSE has to be told */
+    LINK_PARTING, /* refused with a reason: closes when its output is written */
+    LINK_OVER,    /* CLOSE has yet to be reported */
 };
 
-/* What `next` has to tell of a link. */
+/* The events that `next` has yet to report for a link. */
 #define TELL_REFUSED   (1u << 0)
 #define TELL_CONNECT   (1u << 1)
 #define TELL_WRITE     (1u << 2)
@@ -86,22 +84,21 @@ struct link {
     enum link_state state;
     enum link_kind kind;
     bool dialed;
-    bool writing;      /* the host was told to take output, and was not told yet that
-                          there is none */
-    bool ping, pong;   /* have to be sent */
-    bool listed;       /* in the list of links that have something to tell */
+    bool writing;      /* WRITE was reported, and the host has not drained the output yet */
+    bool ping, pong;   /* waiting to be sent */
+    bool listed;       /* in the list of links with pending events */
     uint8_t tell;      /* TELL_... */
-    octo_node_id node; /* whom it was dialed to; who proved to be there; else 0 */
-    octo_stream next;  /* in that list */
+    octo_node_id node; /* the node that was dialed or has authenticated; else 0 */
+    octo_stream next;  /* the next link in that list */
 
-    octo_time_ns since; /* it was begun, then: it has been up */
-    octo_time_ns heard; /* up: when the last bytes came */
+    octo_time_ns since; /* when it was opened, and later when it came up */
+    octo_time_ns heard; /* while up: when the last bytes arrived */
     octo_time_ns ping_at;
-    octo_time_ns receiving_at; /* It reports progress then; 0 if no message is incomplete. */
+    octo_time_ns receiving_at; /* time of the next progress report; 0 if no message is incomplete */
     uint64_t source;
     struct process_name process; /* This is at the other end. WELCOME has only the incarnation. */
     struct transport_contest contest;
-    uint8_t tag; /* On an accepted link, this is what HELLO said. */
+    uint8_t tag; /* on an accepted link, the tag from HELLO */
 
     enum octo_refusal refusal;
     uint64_t detail;
@@ -115,31 +112,31 @@ struct link {
     uint8_t hand_out[HAND_OUT_BYTES];
 };
 
-/* A message that comes in several records. */
+/* A message that arrives in several records. */
 struct assembly {
     uint8_t *bytes;
     uint32_t used;
 };
 
 struct peer {
-    bool known; /* in the list, and not this node */
+    bool known; /* in the allow-list, and not this node */
     struct queue queues[LANES];
     struct assembly assemblies[LANES];
-    uint8_t *records[LINK_KINDS];     /* buffers of its accepted links' readers */
-    octo_stream accepted[LINK_KINDS]; /* who has them; or none */
+    uint8_t *records[LINK_KINDS];     /* read buffers of its accepted links */
+    octo_stream accepted[LINK_KINDS]; /* the link that uses each buffer, or none */
     octo_stream dialed[LINK_KINDS];
     octo_time_ns redial_at[LINK_KINDS];
-    octo_time_ns pause[LINK_KINDS];         /* until the next attempt after one that fails */
-    uint32_t message_bytes_max[LINK_KINDS]; /* what it takes */
+    octo_time_ns pause[LINK_KINDS];         /* backoff after a failed attempt */
+    uint32_t message_bytes_max[LINK_KINDS]; /* the longest message that it accepts */
     uint8_t turn;  /* the lane that sent the last record: KERNEL, REQUEST */
-    uint8_t takes; /* of the lanes that not all nodes have, as bits; 0 while it is not connected */
+    uint8_t takes; /* bit mask of the optional lanes that it accepts; 0 while it is not connected */
     bool takes_newest;  /* Its release lets any new connection replace a node's present one. */
     uint32_t displaced; /* This incarnation had to give way to the one at the node's address. */
 };
 
 struct octo_endpoint {
     const struct noise_suite *suite;
-    uint8_t key[NOISE_KEY_BYTES]; /* This is the public key of `secret`. */
+    uint8_t key[NOISE_KEY_BYTES]; /* the public key of `secret` */
     uint64_t cluster_id;
     octo_node_id node_id;
     uint8_t tag;
@@ -153,19 +150,19 @@ struct octo_endpoint {
     uint32_t record_bytes_max; /* header included */
     uint32_t unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns, receiving_ns;
-    uint32_t lanes;   /* those that this node has, as bits */
+    uint32_t lanes;   /* bit mask of this node's lanes */
     uint16_t standby; /* These nodes are not dialled. */
-    uint16_t placed;  /* nodes that have memory and links, in the list or not */
+    uint16_t placed;  /* nodes that have memory and links, whether or not they are listed */
 
-    octo_time_ns due; /* no link has anything to do before */
+    octo_time_ns due; /* no link has work before this time */
     struct peer peers[OCTO_NODES_MAX + 1];
     struct link *links;
-    uint32_t link_count, dialed_count; /* the dialed ones come first */
-    octo_stream first, last;           /* the list of links that have something to tell */
-    uint16_t gained[LINK_KINDS], lost[LINK_KINDS]; /* bit id: UP or DOWN has to be told */
+    uint32_t link_count, dialed_count;             /* the dialed ones come first */
+    octo_stream first, last;                       /* the list of links with pending events */
+    uint16_t gained[LINK_KINDS], lost[LINK_KINDS]; /* bit id: UP or DOWN has yet to be reported */
 
-    uint8_t *plain;                      /* the last record's text */
-    struct octo_transport_event message; /* kind 0: none waits */
+    uint8_t *plain;                      /* plaintext of the last record */
+    struct octo_transport_event message; /* kind 0: no message is pending */
     struct octo_transport_counts counts;
 };
 
@@ -203,11 +200,13 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
                             const struct octo_transport_config *config, octo_time_ns now,
                             struct octo_endpoint **endpoint) OCTO_MUST_USE;
 
-/* pool.c. pool_know: these are the nodes of the list from now on, and links to `revoked` end.
- * pool_tick does what is due. link_tell puts a link on the list of
- * those that `next` tells of; link_write does if it has output that the host
- * does not know of. link_refuse closes a link and counts why (NONE: it is
- * merely not needed any more); link_end is for one that the host closed. */
+/* pool.c:
+ * - pool_know replaces the nodes of the allow-list, and closes the links to `revoked`.
+ * - pool_tick does the work that is due.
+ * - link_tell queues events of a link for `next`.
+ * - link_write does so for output that the host does not know of yet.
+ * - link_refuse closes a link and counts the reason (NONE: it is merely no longer needed).
+ * - link_end handles a link that the host has closed. */
 void pool_begin(struct octo_endpoint *endpoint, octo_time_ns now);
 void pool_know(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes, uint32_t revoked);
 void pool_standby(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes);
@@ -224,8 +223,8 @@ void link_refuse(struct octo_endpoint *endpoint, struct link *link, octo_time_ns
 void link_end(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now);
 void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now);
 
-/* handshake.c. handshake_begin: the stream is connected (dialed) or was
- * accepted. handshake_record: the next record of a link that is not up. */
+/* handshake.c. handshake_begin is called when the stream is connected (dialed) or accepted.
+ * handshake_record takes the next record of a link that is not up. */
 void handshake_begin(struct octo_endpoint *endpoint, struct link *link);
 void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                       const struct record *record);
@@ -239,10 +238,10 @@ enum transport_claim duplicates_claim(struct octo_endpoint *endpoint, const stru
 bool duplicates_foreign(const struct octo_endpoint *endpoint, const struct link *link);
 void duplicates_yield(struct octo_endpoint *endpoint, octo_time_ns now);
 
-/* lanes.c. lanes_record: a record of a link that is up; it may complete
- * endpoint->message. lanes_fill makes records of what waits, as many as there
- * is room for. lanes_seal appends one to a link's output: kind, then size bytes
- * that already stand at lanes_text; false if the nonces are used up. */
+/* lanes.c. lanes_record takes a record of a link that is up, and may complete endpoint->message.
+ * lanes_fill turns queued messages into as many records as fit. lanes_seal appends one record to a
+ * link's output: `kind`, then the `size` bytes that are already at lanes_text. It returns false if
+ * the nonces are used up. */
 void lanes_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                   const struct record *record);
 /* lanes_progress is called when a link has consumed all bytes that have arrived. */
@@ -250,8 +249,8 @@ void lanes_progress(struct octo_endpoint *endpoint, struct link *link, octo_time
 void lanes_fill(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now);
 uint8_t *lanes_text(const struct link *link);
 bool lanes_seal(struct link *link, uint8_t kind, uint32_t size) OCTO_MUST_USE;
-/* The text of a record, kind included, at endpoint->plain. Not OK: not
- * authentic. */
+/* lanes_open decrypts a record, kind included, into endpoint->plain. An error means that the record
+ * is not authentic. */
 enum octo_err lanes_open(struct octo_endpoint *endpoint, struct link *link,
                          const struct record *record, uint32_t *size) OCTO_MUST_USE;
 

@@ -1,9 +1,9 @@
-/* Who is there: greeting and message 1, message 2, message 3 with HELLO, and
- * the answer WELCOME. docs/transport.md has the tables.
+/* The handshake: the greeting with message 1, message 2, message 3 with HELLO, and the reply
+ * WELCOME. docs/transport.md has the tables.
  *
- * Whoever dials knows whom it called, and says nothing about itself before that
- * node has shown the right key. Whoever accepted answers by name only to a key
- * of the list; others learn nothing. */
+ * The dialer knows which node it called, and reveals nothing about itself until that node has
+ * proved the right key. The acceptor identifies itself by name only to a key in its allow-list.
+ * Others learn nothing. */
 #include "server/transport/endpoint.h"
 
 #include <sodium.h>
@@ -15,8 +15,8 @@
 #define VERSION        1u
 #define VERSION_AT     7u
 
-/* The prologue, too: both sides know the same greeting, or the handshake fails.
- */
+/* The greeting is also the Noise prologue, so the handshake fails unless both sides have the
+ * same. */
 static const uint8_t greeting[GREETING_BYTES] = {'o', 'c', 't', 'o', 'n', 'e', 't', VERSION};
 
 _Static_assert(RECORD_HEADER_BYTES + FIRST_BYTES <= HAND_BYTES, "message 1 fits");
@@ -40,8 +40,8 @@ enum {
     RIVAL_AT_ADDRESS = 3, /* It is alive, and the dialler is not what answers at the address. */
 };
 
-/* An ephemeral key. What it was made from is gone at once, so that who reads
- * this memory later cannot find it. */
+/* Generates an ephemeral key. The random state that it came from is overwritten at once, so the key
+ * cannot be recovered from this memory later. */
 static void draw(struct octo_endpoint *endpoint, uint8_t out[NOISE_KEY_BYTES])
 {
     static const uint8_t nonce[crypto_stream_chacha20_NONCEBYTES];
@@ -52,8 +52,8 @@ static void draw(struct octo_endpoint *endpoint, uint8_t out[NOISE_KEY_BYTES])
     sodium_memzero(fresh, sizeof fresh);
 }
 
-/* Appends a record of the handshake to the output. False: the other side's key
- * gives no secret. */
+/* Appends a handshake record to the output. Returns false if the other side's key yields no shared
+ * secret. */
 static bool put(struct octo_endpoint *endpoint, struct link *link, const uint8_t *before,
                 uint32_t before_size, const uint8_t *payload, uint32_t payload_size)
 {
@@ -121,7 +121,7 @@ static octo_node_id key_node(const struct octo_endpoint *endpoint, const uint8_t
     return 0;
 }
 
-/* Tells the other side what this one thinks of it. */
+/* Sends this side's verdict to the other side. */
 static bool welcome(struct octo_endpoint *endpoint, struct link *link, uint32_t verdict,
                     uint32_t more)
 {
@@ -136,7 +136,7 @@ static bool welcome(struct octo_endpoint *endpoint, struct link *link, uint32_t 
     return sealed;
 }
 
-/* Refused by name: closes once the other side was told. */
+/* Refuses an authenticated node. The link closes once the reason has been sent. */
 static void part(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                  uint32_t verdict, uint32_t rival, enum octo_refusal refusal, uint64_t detail)
 {
@@ -293,7 +293,8 @@ void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_ti
                       const struct record *record)
 {
     octo_assert(link->dialed == (link->state == LINK_SECOND || link->state == LINK_WELCOME));
-    octo_assert(record->size <= HAND_BYTES); /* The reader takes no more before the link is up. */
+    /* The reader accepts no longer record before the link is up. */
+    octo_assert(record->size <= HAND_BYTES);
     switch (link->state) {
     case LINK_FIRST:
         first(endpoint, link, now, record);

@@ -17,7 +17,7 @@ static const char *prefix(enum octo_key_kind kind)
     octo_assert(false);
 }
 
-/* Finds typing errors; the kind is part of it. */
+/* A checksum that detects typing errors. It also covers the kind of key. */
 static void check(enum octo_key_kind kind, const uint8_t key[OCTO_KEY_BYTES],
                   uint8_t out[CHECK_BYTES])
 {

@@ -1,5 +1,5 @@
-/* Records of links that are up: messages of the lanes, split and put together,
- * and PING and PONG. */
+/* The records of links that are up: splitting and reassembling the lanes' messages, and PING and
+ * PONG. */
 #include "server/transport/endpoint.h"
 
 uint8_t *lanes_text(const struct link *link)
@@ -7,7 +7,7 @@ uint8_t *lanes_text(const struct link *link)
     return link->out + link->out_used + RECORD_HEADER_BYTES + RECORD_KIND_BYTES;
 }
 
-/* Both sides count alike, so nobody has to say that the key changes. */
+/* Both sides count records in the same way, so a key change needs no announcement. */
 static void rekey(struct noise_cipher *cipher)
 {
     if ((cipher->nonce & (cipher->suite->rekey_messages - 1)) == 0)
@@ -48,9 +48,8 @@ enum octo_err lanes_open(struct octo_endpoint *endpoint, struct link *link,
  * ------------------------------------------------------------------------------
  */
 
-/* Messages of the kernel say whom they are from and to: what a node's key does
- * not vouch for is dropped. Requests name nobody; whom they are from is said
- * beside them. */
+/* Kernel messages name their sender and receiver, and are dropped if those do not match the
+ * authenticated nodes. Requests name no nodes, so the event reports their sender. */
 static bool vouched(octo_node_id self, const struct octo_transport_event *event)
 {
     struct octo_message_name name;
@@ -92,7 +91,7 @@ static void deliver(struct octo_endpoint *endpoint, const struct link *link, enu
     transport_message_admit(endpoint->node_id, &endpoint->message, &endpoint->counts);
 }
 
-/* The next piece of a message. */
+/* Takes the next piece of a message. */
 static void piece(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                   enum octo_lane lane, bool more, const uint8_t *bytes, uint32_t size)
 {
@@ -104,7 +103,7 @@ static void piece(struct octo_endpoint *endpoint, struct link *link, octo_time_n
     } else if (size > endpoint->message_bytes_max - assembly->used) {
         link_refuse(endpoint, link, now, OCTO_REFUSAL_OVERSIZED, 0);
     } else if (assembly->used == 0 && !more) {
-        deliver(endpoint, link, lane, bytes, size); /* usual, and not copied */
+        deliver(endpoint, link, lane, bytes, size); /* the usual case, without a copy */
     } else {
         memcpy(assembly->bytes + assembly->used, bytes, size);
         assembly->used += size;
@@ -173,8 +172,8 @@ void lanes_progress(struct octo_endpoint *endpoint, struct link *link, octo_time
  * -------------------------------------------------------------------------------
  */
 
-/* The lane whose turn it is: two lanes of one link take turns record by record,
- * so that neither waits for a long message of the other. 0: nothing waits. */
+/* Returns the next lane to send from, or 0 if nothing is queued. Two lanes of one link alternate
+ * record by record, so that neither waits for a long message of the other. */
 static enum octo_lane lane_next(struct peer *peer, enum link_kind kind)
 {
     if (kind != LINK_MESSAGES)
@@ -217,6 +216,6 @@ void lanes_fill(struct octo_endpoint *endpoint, struct link *link, octo_time_ns 
         peer->turn = (uint8_t)lane;
         endpoint->counts.messages_sent += last ? 1 : 0;
     }
-    if (!good) /* all nonces of the key are used: a new connection has new ones */
+    if (!good) /* the key's nonces are used up; a new connection has new ones */
         link_refuse(endpoint, link, now, OCTO_REFUSAL_NONE, 0);
 }

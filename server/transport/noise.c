@@ -85,7 +85,7 @@ static size_t encrypt_and_hash(struct noise_handshake *handshake, const uint8_t 
 {
     const enum octo_err err =
         noise_encrypt(&handshake->cipher, handshake->h, NOISE_HASH_BYTES, text, size, out);
-    octo_assert(err == OCTO_ERR_OK); /* a handshake encrypts four times */
+    octo_assert(err == OCTO_ERR_OK); /* a handshake encrypts only four times */
     const size_t out_size = size + (handshake->cipher.has_key ? NOISE_TAG_BYTES : 0);
     mix_hash(handshake, out, out_size);
     return out_size;
@@ -96,7 +96,7 @@ static enum octo_err decrypt_and_hash(struct noise_handshake *handshake, const u
 {
     uint8_t h[NOISE_HASH_BYTES];
     handshake->cipher.suite->hash(handshake->h, NOISE_HASH_BYTES, bytes, size,
-                                  h); /* before out overwrites them */
+                                  h); /* before `out` overwrites the bytes */
     const enum octo_err err =
         noise_decrypt(&handshake->cipher, handshake->h, NOISE_HASH_BYTES, bytes, size, out);
     memcpy(handshake->h, h, NOISE_HASH_BYTES);

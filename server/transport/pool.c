@@ -1,10 +1,9 @@
-/* Links as a pool: who is called when, who is let in, who is closed, and who
- * hears of it. */
+/* The pool of links: when they are dialed, accepted and closed, and the events that report this. */
 #include "server/transport/endpoint.h"
 
 #include <sodium.h>
 
-#define PAUSE_SHARE 16u /* the first pause after a failed attempt: this part of the longest */
+#define PAUSE_SHARE 16u /* the first backoff is this fraction of the longest */
 
 /* ---- What `next` tells
  * ----------------------------------------------------------------------- */
@@ -62,7 +61,7 @@ static octo_time_ns redial_at(const struct octo_endpoint *endpoint, const struct
                         peer->takes_newest ? endpoint->yields_until : 0);
 }
 
-/* When something has to be done about the link at the latest. */
+/* Returns the link's next deadline. */
 static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct link *link)
 {
     switch (link->state) {
@@ -105,7 +104,7 @@ static void link_begin(struct octo_endpoint *endpoint, struct link *link, octo_t
     pool_due(endpoint, now + endpoint->handshake_ns);
 }
 
-/* Something is due. */
+/* Acts on a link whose deadline has come. */
 static void link_act(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
 {
     if (link->state == LINK_FREE) {
@@ -127,8 +126,8 @@ static void link_act(struct octo_endpoint *endpoint, struct link *link, octo_tim
     }
 }
 
-/* A process that was stopped for a while finds what came meanwhile only after
- * its timers: its own sleep is nobody's silence. */
+/* A process that was paused runs its timers before it reads the bytes that arrived meanwhile. Its
+ * own pause must not count as a peer's silence. */
 static void forgive(struct octo_endpoint *endpoint, octo_time_ns now)
 {
     if (now - endpoint->due <= endpoint->silence_ns / SILENCE_SHARE)
@@ -159,8 +158,7 @@ void pool_tick(struct octo_endpoint *endpoint, octo_time_ns now)
  * ------------------------------------------------------------------------------------
  */
 
-/* What the other node sent so far of messages that did not come to their end.
- */
+/* Discards the incomplete messages that the other node has sent on this link. */
 static void forget_accepted(struct octo_endpoint *endpoint, const struct link *link)
 {
     struct peer *const peer = &endpoint->peers[link->node];
@@ -175,8 +173,8 @@ static void forget_accepted(struct octo_endpoint *endpoint, const struct link *l
     }
 }
 
-/* Links for lanes that not every node has follow the first one, which brings word whether the node
- * takes them: a node that does not would refuse them again and again. */
+/* Links for optional lanes are dialed after the first link, whose handshake says whether the node
+ * accepts them. A node that does not would refuse them again and again. */
 void pool_takes(struct octo_endpoint *endpoint, octo_node_id node, octo_time_ns now, uint32_t lanes)
 {
     struct peer *const peer = &endpoint->peers[node];
@@ -189,8 +187,7 @@ void pool_takes(struct octo_endpoint *endpoint, octo_node_id node, octo_time_ns 
     }
 }
 
-/* The link does no more: messages to the node have to wait for another one, or
- * are lost. */
+/* The link has ended. Messages to the node have to wait for another link, or are lost. */
 static void forget_dialed(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
 {
     struct peer *const peer = &endpoint->peers[link->node];
@@ -205,7 +202,7 @@ static void forget_dialed(struct octo_endpoint *endpoint, struct link *link, oct
     }
     if (was_up && link->kind != LINK_BULK) {
         if ((endpoint->gained[link->kind] & bit) != 0)
-            endpoint->gained[link->kind] &= (uint16_t)~bit; /* nobody heard of it yet */
+            endpoint->gained[link->kind] &= (uint16_t)~bit; /* UP was never reported */
         else
             endpoint->lost[link->kind] |= bit;
     }
@@ -226,7 +223,7 @@ static void link_forget(struct octo_endpoint *endpoint, struct link *link, octo_
         forget_dialed(endpoint, link, now);
     else if (link->node != 0)
         forget_accepted(endpoint, link);
-    uint8_t shown[NOISE_KEY_BYTES]; /* `next` still tells it */
+    uint8_t shown[NOISE_KEY_BYTES]; /* `next` still reports this key */
     memcpy(shown, link->handshake.rs, sizeof shown);
     sodium_memzero(&link->handshake, sizeof link->handshake);
     memcpy(link->handshake.rs, shown, sizeof shown);
@@ -273,17 +270,16 @@ void link_end(struct octo_endpoint *endpoint, struct link *link, octo_time_ns no
  * ------------------------------------------------------------------------------
  */
 
-/* Who was refused by name and still has to hear it counts, too: so there is always a free link, if
- * CLOSE was told of every one that is over. */
+/* A refused link whose reason has not been sent yet also counts. So there is always a free link,
+ * provided that CLOSE was reported for every link that is over. */
 static bool unproven(const struct link *link)
 {
     return !link->dialed &&
            (link->state == LINK_FIRST || link->state == LINK_THIRD || link->state == LINK_PARTING);
 }
 
-/* Too many have not shown who they are: of the address that has most of them
- * the oldest goes. Who floods thus pushes out itself, as long as it does not
- * come from everywhere. */
+/* There are too many unauthenticated links, so this closes the oldest one of the address that has
+ * the most. A flood thus evicts its own connections, unless it comes from many addresses. */
 static void evict(struct octo_endpoint *endpoint, octo_time_ns now)
 {
     struct link *victim = NULL;
@@ -300,7 +296,7 @@ static void evict(struct octo_endpoint *endpoint, octo_time_ns now)
             most = same;
         }
     }
-    octo_assert(victim != NULL); /* there are too many */
+    octo_assert(victim != NULL); /* called only when there are too many */
     const bool named = victim->state == LINK_PARTING;
     link_refuse(endpoint, victim, now, named ? victim->refusal : OCTO_REFUSAL_FLOOD,
                 named ? victim->detail : 0);

@@ -12,8 +12,7 @@ void record_header(uint8_t *out, uint32_t size)
     out[1] = (uint8_t)size;
 }
 
-/* Moves bytes to the reader until it holds `wanted`; returns whether it does.
- */
+/* Moves bytes to the reader until it holds `wanted`. Returns true if it does. */
 static bool collect(struct record_reader *reader, uint32_t wanted, const uint8_t *bytes,
                     uint32_t size, uint32_t *taken)
 {
@@ -31,7 +30,7 @@ enum record_found record_read(struct record_reader *reader, const uint8_t *bytes
                               uint32_t *taken, struct record *record)
 {
     *taken = 0;
-    /* Usually it lies whole in what came: then it is not copied. */
+    /* Usually the input contains the whole record, which is then not copied. */
     if (reader->used == 0 && size >= RECORD_HEADER_BYTES) {
         const uint32_t body = length(bytes);
         if (body + RECORD_HEADER_BYTES > reader->capacity)

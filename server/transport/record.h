@@ -1,7 +1,5 @@
-/* Records on a byte stream: a length of 16 bits, big-endian as the
- * specification of Noise recommends, and so many bytes. Private to
- * shim/transport/.
- */
+/* Records on a byte stream: a 16-bit length, big-endian as the Noise specification recommends,
+ * followed by that many bytes. Private to server/transport/. */
 #ifndef OCTO_SERVER_TRANSPORT_RECORD_H
 #define OCTO_SERVER_TRANSPORT_RECORD_H
 
@@ -9,17 +7,16 @@
 
 #define RECORD_HEADER_BYTES 2u
 
-/* Collects a record that comes in pieces. */
+/* Collects a record that arrives in pieces. */
 struct record_reader {
-    uint8_t *bytes;    /* the caller's */
-    uint32_t capacity; /* of the longest record that is taken, header included */
+    uint8_t *bytes;    /* owned by the caller */
+    uint32_t capacity; /* size of the longest accepted record, header included */
     uint32_t used;     /* header included */
 };
 
 enum record_found {
-    RECORD_NONE,      /* all bytes were taken, and it is not whole yet */
-    RECORD_WHOLE,     /* *body is its content, in `bytes` or the reader's buffer until
-                         the next call */
+    RECORD_NONE,      /* all bytes were consumed, and the record is incomplete */
+    RECORD_WHOLE,     /* `body` points into `bytes` or the reader's buffer, until the next call */
     RECORD_OVERSIZED, /* longer than the capacity */
 };
 
@@ -28,8 +25,8 @@ struct record {
     uint32_t size;
 };
 
-/* record_read takes bytes up to the end of one record at most; *taken says how
- * many. */
+/* record_read consumes bytes, at most up to the end of one record, and stores their number in
+ * *taken. */
 enum record_found record_read(struct record_reader *reader, const uint8_t *bytes, uint32_t size,
                               uint32_t *taken, struct record *record);
 

@@ -24,7 +24,7 @@ static void hash(const uint8_t *a, size_t a_size, const uint8_t *b, size_t b_siz
     crypto_generichash_blake2b_final(&state, out, NOISE_HASH_BYTES);
 }
 
-/* HMAC-HASH (RFC 2104), not BLAKE2's own keyed mode: the specification wants it so. */
+/* HMAC-HASH (RFC 2104). The specification requires it in place of BLAKE2's own keyed mode. */
 static void hmac(const uint8_t key[NOISE_HASH_BYTES], const uint8_t *data, size_t size,
                  uint8_t out[NOISE_HASH_BYTES])
 {

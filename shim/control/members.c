@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#define CHANGE_MS 60000u /* until it is committed: a majority has to be there */
+#define CHANGE_MS 60000u /* the wait for the commit, which needs a majority */
 #define NO_MEMBER "that node is no such member"
 
 static enum octo_err ask(const struct octo_complaint *complaint, const char *request,

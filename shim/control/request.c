@@ -1,4 +1,4 @@
-/* The other end of the control socket: for octoctl. */
+/* The client side of the control socket, for octoctl. */
 #include "shim/control/socket.h"
 
 #include <errno.h>

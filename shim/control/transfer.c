@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#define TRANSFER_MS 150000u /* twice the longest election time-out, and some more */
+#define TRANSFER_MS 150000u /* twice the longest election timeout, plus a margin */
 
 static enum octo_err ask(const char *directory, const char *request, octo_node_id to,
                          uint32_t flags, octo_node_id *leader, char *why, size_t why_bytes)

@@ -1,4 +1,5 @@
-/* The journal's calls, and the log's host: its disk operations are done on a real directory. */
+/* The journal's functions, and the host of its log, which executes disk operations on a real
+ * directory. */
 #include "shim/backup/storage.h"
 #include "shim/system/clock.h"
 #include "shim/journal/state.h"
@@ -11,18 +12,18 @@
 #define MIB (1024u * KIB)
 #define GIB (1024u * MIB)
 
-#define CLUSTER        0x6a6f75726e616cu /* a journal's directory is no node's */
+#define CLUSTER        0x6a6f75726e616cu /* distinguishes a journal's directory from a node's */
 #define SECTOR_BYTES   4096u
 #define SEGMENT_BYTES  (4 * MIB)
 #define SEGMENTS_SPARE 8u
 #define READ_BYTES     (4 * MIB)
 #define RECORD_MAX     (64 * MIB)
 #define RECORDS_MAX    (1u << 24)
-#define PATIENCE       (5 * OCTO_SECOND) /* with a disk that makes no progress */
+#define PATIENCE       (5 * OCTO_SECOND) /* timeout for a disk that makes no progress */
 #define MESSAGE_EXTRA  512u              /* kernel/config.h */
 #define OPERATIONS_MAX 1024u
 
-/* The directory holds data of this machine, which is nobody's. */
+/* The directory is claimed for this state machine, which no node runs. */
 static const struct octo_machine journal_machine = {.name = "journal"};
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
@@ -49,12 +50,12 @@ static void step_end(struct octo_journal *journal, struct octo_step *step)
         if (effect->kind != OCTO_EFFECT_DISK)
             continue;
         const enum octo_err err = octo_posixdisk_submit(journal->disk, &effect->disk);
-        octo_assert(err == OCTO_ERR_OK); /* more in flight than a log can have */
+        octo_assert(err == OCTO_ERR_OK); /* the queue holds more than a log can have in flight */
     }
 }
 
-/* Waits for the disk, or for the time at which the log wants to try something again; it also wants
- * to see now and then how the disk is. True: *event has come back. */
+/* Waits for a disk completion, for the log's next retry, or for its periodic check of the disk.
+ * Returns true if a completion has arrived in *event. */
 static bool turn(struct octo_journal *journal, struct octo_event *event)
 {
     const octo_time_ns now = octo_clock();
@@ -65,7 +66,8 @@ static bool turn(struct octo_journal *journal, struct octo_event *event)
     struct octo_step step = step_begin(journal);
     event->now = step.now;
     if (came)
-        (void)octo_wal_completion(journal->wal, &step, event); /* false: it is not the log's */
+        /* false: the operation is not the log's */
+        (void)octo_wal_completion(journal->wal, &step, event);
     step_end(journal, &step);
     return came;
 }
@@ -108,7 +110,7 @@ static enum octo_err configure(const struct octo_journal_options *options,
     config->flush_bytes_max = (uint32_t)octo_align_up(record, SECTOR_BYTES) + MIB;
     config->read_bytes = (uint32_t)octo_max_u64(config->flush_bytes_max, READ_BYTES);
     config->segment_bytes = SEGMENT_BYTES;
-    /* Records that are synced one by one take two sectors beside their own bytes. */
+    /* Records that are synced one by one take two sectors in addition to their own bytes. */
     const uint64_t most = memory + 2ull * SECTOR_BYTES * records;
     config->segments_max = (uint32_t)(most / SEGMENT_BYTES) + SEGMENTS_SPARE;
     return octo_config_check(config);
@@ -130,9 +132,9 @@ static enum octo_err memory_take(struct octo_journal *journal)
     return OCTO_ERR_OK;
 }
 
-/* Records are of a term, as a node's are, and the vote says so before any is written: where no
- * marker can be read, it alone tells that there were some. After a loss the next term stands above
- * what was promised. */
+/* Records have a term, as a node's entries do. The vote file records that term before any record is
+ * written. If no commit marker can be read, it is the only evidence that there were records. After
+ * a loss, the next term is above that of the acknowledged records. */
 static enum octo_err term_begin(struct octo_journal *journal, bool after_loss)
 {
     const struct octo_log *log = octo_wal_log(journal->wal);

@@ -1,16 +1,16 @@
-/* Where the log begins, after records were dropped. It is a snapshot of nothing, in the format that
- * nodes have, so that octo-wal understands the directory. Two files say it: nobody else could tell.
+/* Stores where the log begins after records were dropped. The position is saved as an empty
+ * snapshot in the format of nodes, so that octo-wal understands the directory. There are two
+ * copies, because no other node could supply it.
  *
- *     WRITE 0, SYNC, RENAME to the next number ── twice ──> DIR_SYNC ──> the ones before go
- */
+ *     WRITE 0, SYNC, RENAME to the next number ── twice ──> DIR_SYNC ──> remove the older files */
 #include "kernel/snapshot/snapshot.h"
 #include "shim/journal/state.h"
 
 #include <stdlib.h>
 
 #define COPIES     2u
-#define FILES_MAX  64u  /* failures leave some behind, until one succeeds */
-#define FILE_BYTES 512u /* one sector; a snapshot of nothing takes half of it */
+#define FILES_MAX  64u  /* failed saves leave files behind, until one succeeds */
+#define FILE_BYTES 512u /* one sector; an empty snapshot takes half of it */
 
 #define SIZE_BYTES     8u /* kernel/snapshot/adopt.c has the same content */
 #define SESSIONS_BYTES 32u
@@ -31,7 +31,7 @@ static enum octo_err operation(struct octo_journal *journal, enum octo_disk_kind
         &event);
 }
 
-/* A name that a process which was killed left behind may be in the page cache only. The next one is
+/* A name that a killed process left behind may exist only in the page cache. The next name is
  * durable. */
 static enum octo_err publish(struct octo_journal *journal, uint32_t number)
 {
@@ -64,13 +64,13 @@ static enum octo_err read_one(struct octo_journal *journal, uint32_t number,
     return OCTO_ERR_OK;
 }
 
-/* What a file says, by its number. */
+/* A file's number, and the index that it holds. */
 struct start_file {
     uint32_t number;
-    octo_index index; /* 0: nothing */
+    octo_index index; /* 0: none */
 };
 
-/* The files, in the order of their numbers, and what the newest says. */
+/* Lists the files in the order of their numbers, and finds the latest start that they hold. */
 static enum octo_err look(struct octo_journal *journal, struct start_file files[FILES_MAX],
                           uint32_t *count, struct octo_position *start)
 {
@@ -90,7 +90,7 @@ static enum octo_err look(struct octo_journal *journal, struct start_file files[
         if (position.index > start->index)
             *start = position;
     }
-    return start->index != 0 ? OCTO_ERR_OK : err; /* the other copy says it */
+    return start->index != 0 ? OCTO_ERR_OK : err; /* one readable copy is enough */
 }
 
 enum octo_err octo_journal_start_load(struct octo_journal *journal, struct octo_position *start)
@@ -118,7 +118,7 @@ enum octo_err octo_journal_start_load(struct octo_journal *journal, struct octo_
             err = operation(journal, OCTO_DISK_UNLINK, file_of(files[i].number), file_of(0));
     if (err == OCTO_ERR_OK && copies < COPIES) {
         const enum octo_err second = octo_journal_start_save(journal, start);
-        (void)second; /* the disk may be full: one will do */
+        (void)second; /* the disk may be full, and one copy will do */
     }
     return err;
 }
@@ -172,7 +172,7 @@ enum octo_err octo_journal_start_save(struct octo_journal *journal,
     uint8_t bytes[FILE_BYTES];
 
     if (before + 2 * COPIES > journal->start_kept + FILES_MAX)
-        return OCTO_ERR_IO; /* it has failed so often that an open would not see all */
+        return OCTO_ERR_IO; /* after so many failures, an open would not list all files */
     if (!encode(journal, start, bytes))
         return OCTO_ERR_FULL;
     for (uint32_t copy = 0; copy < COPIES && err == OCTO_ERR_OK; copy++)

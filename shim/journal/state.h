@@ -1,8 +1,7 @@
 /* A journal's state. Private to shim/journal/.
  *
- *     journal.c  the calls of journal.h, and the log's host
- *     start.c    where the log begins: a file for it
- */
+ *     journal.c  the functions of journal.h, and the log's host
+ *     start.c    the files that store where the log begins */
 #ifndef OCTO_SHIM_JOURNAL_STATE_H
 #define OCTO_SHIM_JOURNAL_STATE_H
 
@@ -19,23 +18,24 @@ struct octo_journal {
     uint32_t probes[OCTO_MARK_COUNT];
     uint64_t next_op;
     octo_time_ns deadline;
-    octo_term term; /* of records to come */
+    octo_term term; /* the term of new records */
 
-    /* Files that say where the log begins: numbers start_kept .. start. */
+    /* The files that store where the log begins have the numbers start_kept .. start. */
     uint32_t start_kept, start;
 };
 
-/* octo_journal_operation has the disk do op, and returns when it is done, with what became of it in
- * *event. Bytes that were read are valid until the next call of anything. */
+/* octo_journal_operation executes a disk operation, waits for it, and stores its completion in
+ * *event. Bytes that were read are valid until the next call of any journal function. */
 enum octo_err octo_journal_operation(struct octo_journal *journal, struct octo_disk_op op,
                                      struct octo_event *event) OCTO_MUST_USE;
 
-/* octo_journal_start_load finds out where the log begins; all 0: at its first record. */
+/* octo_journal_start_load reads where the log begins. All zeros mean that it begins at its first
+ * record. */
 enum octo_err octo_journal_start_load(struct octo_journal *journal,
                                       struct octo_position *start) OCTO_MUST_USE;
 
-/* octo_journal_start_save has it begin after `start`, and returns when that is durable. On an error
- * it begins where it did, or there. */
+/* octo_journal_start_save makes the log begin after `start`, and returns when that is durable.
+ * After an error, the log begins at either the old or the new position. */
 enum octo_err octo_journal_start_save(struct octo_journal *journal,
                                       const struct octo_position *start) OCTO_MUST_USE;
 

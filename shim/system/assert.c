@@ -1,5 +1,5 @@
-/* A broken invariant stops the node at once: its disk is as after a power loss, which it survives.
- */
+/* A broken invariant stops the node at once. That is no worse for its disk than a power loss, which
+ * the node survives. */
 #include "shim/system/log.h"
 
 #include <stdlib.h>

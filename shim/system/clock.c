@@ -12,8 +12,7 @@ static octo_time_ns clock_read(clockid_t clock)
 
 octo_time_ns octo_clock(void)
 {
-    return clock_read(
-        CLOCK_BOOTTIME); /* as CLOCK_MONOTONIC, which stops while the machine sleeps */
+    return clock_read(CLOCK_BOOTTIME); /* not CLOCK_MONOTONIC, which stops during suspend */
 }
 
 octo_time_ns octo_clock_wall(void)

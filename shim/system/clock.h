@@ -4,8 +4,8 @@
 
 #include "kernel/kernel.h"
 
-/* octo_clock never goes back: it is the node's, and that of all deadlines here. octo_clock_wall: ns
- * since 1970. */
+/* octo_clock is monotonic. It is the node's clock, and that of all deadlines here. octo_clock_wall
+ * returns ns since 1970. */
 octo_time_ns octo_clock(void);
 octo_time_ns octo_clock_wall(void);
 

@@ -1,4 +1,4 @@
-/* What went wrong, for the caller of shim.h's functions: "FILE: what". Private to shim/. */
+/* Error texts for the callers of shim.h's functions, in the form "FILE: what". Private to shim/. */
 #ifndef OCTO_SHIM_SYSTEM_ERROR_TEXT_H
 #define OCTO_SHIM_SYSTEM_ERROR_TEXT_H
 
@@ -10,8 +10,8 @@ struct octo_complaint {
     size_t why_bytes;
 };
 
-/* octo_complain writes the text and returns err. octo_complain_system: what errno says; NOT_FOUND,
- * NO_SPACE or IO. */
+/* octo_complain writes the text and returns `err`. octo_complain_system describes errno, and
+ * returns NOT_FOUND, NO_SPACE or IO. */
 enum octo_err octo_complain(const struct octo_complaint *complaint, enum octo_err err,
                             const char *text);
 enum octo_err octo_complain_system(const struct octo_complaint *complaint);

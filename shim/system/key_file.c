@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILE_BYTES_MAX 4096u /* a key with any space around it; nothing else is read */
+#define FILE_BYTES_MAX 4096u /* enough for a key with white space around it; no more is read */
 
 void octo_key_random(void *bytes, size_t size)
 {
@@ -67,7 +67,7 @@ bool octo_key_write(enum octo_key_kind kind, const char *path, const uint8_t key
     octo_key_text(kind, key, text);
     const size_t size = strlen(text);
     text[size] = '\n';
-    /* fchmod: whatever the umask is */
+    /* fchmod makes the mode independent of the umask */
     const bool good = fchmod(file, mode) == 0 && write_all(file, text, size + 1);
     const int reason = errno;
     sodium_memzero(text, sizeof text);
@@ -79,8 +79,8 @@ bool octo_key_write(enum octo_key_kind kind, const char *path, const uint8_t key
     return sync_directory(path) || fail(error, path, strerror(errno));
 }
 
-/* All of the file, at most size bytes; -1: errno says why, or 0: it is longer.
- */
+/* Reads the whole file, of at most `size` bytes. On failure it returns -1, with errno 0 if the file
+ * is longer. */
 static ssize_t read_all(int file, char *bytes, size_t size)
 {
     size_t used = 0;

@@ -1,4 +1,4 @@
-/* The keys of nodes, as programs of one's own want them. */
+/* The functions for node keys that users' own programs call. */
 #include "shim/node.h"
 #include "shim/transport/transport.h"
 

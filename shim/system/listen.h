@@ -1,4 +1,4 @@
-/* Listening sockets, and who connects to them. Private to shim/. */
+/* Listening sockets, and the addresses of their connections. Private to shim/. */
 #ifndef OCTO_SHIM_SYSTEM_LISTEN_H
 #define OCTO_SHIM_SYSTEM_LISTEN_H
 
@@ -6,7 +6,7 @@
 
 #include <uv.h>
 
-/* octo_numeric fills socket from an address whose host is a number; false: it is a name. */
+/* octo_numeric fills `socket` from an address with a numeric host. It returns false for a name. */
 bool octo_numeric(const struct octo_address *address, struct sockaddr_storage *socket);
 
 /* A port, with a socket for each of its addresses. Zero it, and set the first two members. */
@@ -29,7 +29,7 @@ void octo_unlisten(struct octo_listener *listener);
  * resolve. It waits for the look-up. */
 int octo_listen_resolves(uv_loop_t *loop, const char *text);
 
-/* octo_end_text writes one end of a connection: HOST:PORT in numbers; "?" if it has none. */
+/* octo_end_text writes one end of a connection as a numeric HOST:PORT, or "?" if it has none. */
 void octo_end_text(const uv_tcp_t *tcp, bool peer, char text[OCTO_END_BYTES]);
 
 #endif

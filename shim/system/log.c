@@ -10,18 +10,18 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_BYTES     2048u /* below PIPE_BUF: a line is written whole */
-#define WORDS_BYTES    1920u /* of a line: the rest is time, level and what */
+#define LINE_BYTES     2048u /* below PIPE_BUF, so a line is written atomically */
+#define WORDS_BYTES    1920u /* the rest of a line is for time, level and event */
 #define LEFT_OUT_BYTES 32u
 #define KINDS          64u
 #define BURST          10u
 #define WINDOW_S       10
 
-/* One for all nodes of the process. */
+/* All nodes of the process share these settings. */
 static _Atomic enum octo_shim_level level_now = OCTO_SHIM_INFO;
 static atomic_bool json_now;
 
-/* How often each `what` was logged lately. Two that share a place share its count. */
+/* How often each `what` was logged recently. Two that hash to the same slot share its count. */
 static struct {
     const char *what;
     time_t since;
@@ -59,7 +59,7 @@ static const char *level_text(enum octo_shim_level level)
     return "?";
 }
 
-/* Whether a line may go out; *left_out: how many could not before it. */
+/* Returns true if a line may be written. *left_out is the number that were suppressed before it. */
 static bool may_locked(const char *what, time_t now, uint32_t *left_out)
 {
     const uint64_t hash = octo_hash(what, strlen(what), 0);
@@ -91,7 +91,7 @@ static void put(const char *line, size_t size)
 {
     struct pollfd error = {.fd = STDERR_FILENO, .events = POLLOUT};
 
-    /* A pipe that nobody reads must not stop the node. */
+    /* A pipe without a reader must not stop the node. */
     if (poll(&error, 1, 0) == 1 && (error.revents & POLLOUT) != 0) {
         const ssize_t written = write(STDERR_FILENO, line, size);
         (void)written;

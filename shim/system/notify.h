@@ -1,5 +1,5 @@
-/* Tells a service manager how the process is, with the protocol of sd_notify(3). Private to shim/.
- */
+/* Reports the process's state to a service manager, with the protocol of sd_notify(3). Private to
+ * shim/. */
 #ifndef OCTO_SHIM_SYSTEM_NOTIFY_H
 #define OCTO_SHIM_SYSTEM_NOTIFY_H
 

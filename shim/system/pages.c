@@ -22,7 +22,8 @@ void *octo_pages_take(size_t size, bool dense)
     if (block == MAP_FAILED)
         return NULL;
     if (dense)
-        (void)madvise(block, size, MADV_HUGEPAGE); /* fewer misses where the system has them */
+        /* fewer TLB misses if the system has huge pages */
+        (void)madvise(block, size, MADV_HUGEPAGE);
     return block;
 }
 

@@ -7,11 +7,11 @@
 /* This heap allocates with malloc, and reserves large blocks with octo_pages_take. */
 extern const struct octo_heap octo_system_heap;
 
-/* octo_pages_take: `size` bytes of zeros; NULL: the system has none. `dense`: much of it will be
- * used, so that huge pages pay. */
+/* octo_pages_take returns `size` bytes of zeros, or NULL if the system has no memory. `dense` means
+ * that much of the block will be used, so huge pages pay off. */
 void *octo_pages_take(size_t size, bool dense);
 
-/* octo_pages_free gives them back; NULL: nothing happens. */
+/* octo_pages_free releases such a block. NULL is ignored. */
 void octo_pages_free(void *block, size_t size);
 
 #endif

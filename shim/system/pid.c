@@ -52,7 +52,8 @@ void octo_pid_remove(const char *path)
     const int file = openat(directory, OCTO_SHIM_PID_FILE, O_RDONLY | O_CLOEXEC);
     char text[24] = "";
     if (file >= 0 && read(file, text, sizeof text - 1) > 0 && atol(text) == (long)getpid())
-        (void)unlinkat(directory, OCTO_SHIM_PID_FILE, 0); /* else the next process has it already */
+        /* unless the next process already owns the file */
+        (void)unlinkat(directory, OCTO_SHIM_PID_FILE, 0);
     if (file >= 0)
         close(file);
     close(directory);

@@ -105,7 +105,7 @@ bool octo_worker_stop(struct octo_worker *worker, octo_time_ns patience_ns)
     worker->to_end = true;
     pthread_cond_signal(&worker->given);
     pthread_mutex_unlock(&worker->lock);
-    (void)clock_gettime(CLOCK_REALTIME, &until); /* pthread_timedjoin_np goes by it */
+    (void)clock_gettime(CLOCK_REALTIME, &until); /* the clock of pthread_timedjoin_np */
     until.tv_sec += (time_t)(patience_ns / OCTO_SECOND);
     if (pthread_timedjoin_np(worker->thread, NULL, &until) == 0)
         return true;

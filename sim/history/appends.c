@@ -1,8 +1,7 @@
-/* Values that were read, taken apart into what was written and appended.
+/* Splits the values that were read into the tokens that were written and appended.
  *
- * No value that was written to the key may be the beginning of a longer one: then there is one way
- * only to take a value apart.
- */
+ * No value written to the key may be a prefix of a longer one, so that a value can be split in only
+ * one way. */
 #include "sim/history/appends.h"
 #include "sim/history/edn_value.h"
 #include "sim/history/reader.h"
@@ -10,24 +9,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One operation, and what it writes. */
+/* The bytes that one operation writes. */
 struct token {
     const char *at;
     uint32_t size;
     uint32_t operation;
 };
 
-/* A token stands behind `before` in a value that was found, or else only expected. */
+/* A token follows `before` in a value that was observed (`found`), or only expected by a CAS. */
 struct sighting {
     struct octo_history_value before;
-    uint32_t token; /* the last of those with its text */
+    uint32_t token; /* the last of the tokens with that text */
     bool found;
 };
 
 /* The operations of one key. */
 struct placing {
     struct history *history;
-    char *unescaped; /* as long as the text: a word with escapes has its bytes at its offset */
+    char *unescaped; /* as long as the text; holds each unescaped word at the word's offset */
     const uint32_t *operations;
     uint32_t count;
     struct token *tokens; /* sorted */
@@ -37,7 +36,7 @@ struct placing {
     struct sighting *sightings;
     size_t sighting_count, sighting_capacity;
 
-    /* The value that was taken apart last, and what it stands for. */
+    /* The value that was split last, and its hash. */
     const char *at;
     uint32_t size;
     struct octo_history_value value;
@@ -70,7 +69,7 @@ static bool has_bytes(struct octo_history_value value)
     return value.size != 0 && value.size != OCTO_HISTORY_ABSENT;
 }
 
-/* The bytes of a word that has some. */
+/* Returns the bytes of a word, which must not be empty. */
 static struct token token_make(const struct placing *placing, struct history_slice word,
                                uint32_t operation)
 {
@@ -91,7 +90,7 @@ static struct token token_make(const struct placing *placing, struct history_sli
     return token;
 }
 
-/* False: values cannot be taken apart in one way only. */
+/* Returns false if values cannot be split unambiguously. */
 static bool tokens_make(struct placing *placing)
 {
     const struct history *history = placing->history;
@@ -125,8 +124,8 @@ static bool tokens_make(struct placing *placing)
     return true;
 }
 
-/* The token that the text begins with, NULL if there is none: the last one that is not behind it.
- */
+/* Returns the token that the text begins with, or NULL. The only candidate is the last token that
+ * does not sort after the text. */
 static const struct token *token_find(const struct placing *placing, const char *at, uint32_t size)
 {
     uint32_t low = 0;
@@ -160,7 +159,7 @@ static int by_place(const void *a, const void *b)
     return (one->before.hash > other->before.hash) - (one->before.hash < other->before.hash);
 }
 
-/* Sorts them, and keeps each once. */
+/* Sorts the sightings and removes duplicates. */
 static void sightings_sort(struct placing *placing)
 {
     struct sighting *all = placing->sightings;
@@ -178,7 +177,7 @@ static void sightings_sort(struct placing *placing)
     placing->sighting_count = kept + 1;
 }
 
-/* From here on, false means that there is no memory. */
+/* The functions from here on return false if memory runs out. */
 static bool sighting_add(struct placing *placing, uint32_t token, struct octo_history_value before,
                          bool found)
 {
@@ -195,7 +194,7 @@ static bool sighting_add(struct placing *placing, uint32_t token, struct octo_hi
     return true;
 }
 
-/* The next token of the value that is being taken apart. */
+/* Consumes the next token of the value that is being split. */
 static bool token_take(struct placing *placing, const struct token *token, bool found)
 {
     const uint32_t number = (uint32_t)(token - placing->tokens);
@@ -212,11 +211,11 @@ static bool token_take(struct placing *placing, const struct token *token, bool 
            (!placing->may_be_absent || sighting_add(placing, number, octo_history_absent(), found));
 }
 
-/* Takes a value apart, as far as anybody can have made it. */
+/* Splits a value, as far as it consists of tokens that were written. */
 static bool value_take(struct placing *placing, struct token text, bool found)
 {
     if (begins_with(placing->at, placing->size, text.at, text.size))
-        return true; /* that much is known */
+        return true; /* this prefix has been split already */
     if (!begins_with(text.at, text.size, placing->at, placing->size))
         placing->size = 0;
     placing->at = text.at;
@@ -231,7 +230,8 @@ static bool value_take(struct placing *placing, struct token text, bool found)
     return true;
 }
 
-/* All that was found, or else all that a CAS expected and may not have found. */
+/* Splits all observed values if `found`. Otherwise it splits those that a CAS expected but may not
+ * have observed. */
 static bool values_take(struct placing *placing, bool found)
 {
     const struct history *history = placing->history;
@@ -270,7 +270,8 @@ static bool among_make(struct history *history, struct octo_history_operation *o
     return true;
 }
 
-/* Tokens `first` to `last` have the same text, and sightings `begin` to before `end` are its. */
+/* Records the positions of the tokens `first` to `last`, which have the same text. Their sightings
+ * are [begin, end). */
 static bool text_place(struct placing *placing, uint32_t first, uint32_t last, size_t begin,
                        size_t end)
 {

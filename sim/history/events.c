@@ -1,4 +1,4 @@
-/* Calls and answers become operations. */
+/* Pairs invocations and completions into operations. */
 #include "sim/history/events.h"
 #include "sim/history/finding.h"
 #include "sim/history/ops.h"
@@ -21,7 +21,7 @@ struct pairing {
     const struct events *events;
     bool independent; /* values are [KEY VALUE] */
     bool versioned;   /* or [KEY [VERSION VALUE]] */
-    bool refuses;     /* a CAS that failed saw something else */
+    bool refuses;     /* a failed CAS has observed another value */
     enum history_nil_read nil_read;
     struct edn_values values;
     bool all_textual;     /* every key is treated as one with appends */
@@ -35,8 +35,9 @@ static bool is_nil(const struct history *history, struct history_slice form)
     return form.size == 0 || history_is(history, form, "nil");
 }
 
-/* The value of a form. A string is its bytes, so that appends can be computed. If `textual`, any
- * other form is its text, so 12 equals "12". Otherwise it gets a hash that no string has. */
+/* Returns the value of a form. A string is hashed by its bytes, so that appends can be computed. If
+ * `textual`, any other form is hashed by its text, so 12 equals "12". Otherwise it gets a hash that
+ * no string has. */
 static struct octo_history_value value_of(struct pairing *pairing, const char *at, uint32_t size,
                                           bool textual)
 {
@@ -80,7 +81,7 @@ static bool values_check(const struct pairing *pairing, uint32_t at)
            history_refuse(pairing->history, at, "invalid EDN: %s", pairing->values.error);
 }
 
-/* Takes an event's value apart into key and value, where it is [KEY VALUE]. */
+/* Splits an event's value into key and value, if it is [KEY VALUE]. */
 static struct history_slice value_split(const struct pairing *pairing, const struct event *event,
                                         struct history_slice *key)
 {
@@ -94,8 +95,8 @@ static struct history_slice value_split(const struct pairing *pairing, const str
     return pairing->versioned && edn_pair(pairing->history->text, value, pair) ? pair[1] : value;
 }
 
-/* What is in a call's value behind its key: nil or [EXPECTED NEW], or, of registers with versions,
- * [nil nil] or [nil [EXPECTED NEW]]. False: something else. */
+/* Returns true if the part of a call's value after its key is nil or [EXPECTED NEW], or, for
+ * registers with versions, [nil nil] or [nil [EXPECTED NEW]]. */
 static bool rest_fits(const struct history *history, uint8_t kind, struct history_slice rest,
                       bool *versioned)
 {
@@ -110,8 +111,8 @@ static bool rest_fits(const struct history *history, uint8_t kind, struct histor
     return is_pair;
 }
 
-/* Sees whether all calls have [KEY VALUE], as jepsen.independent makes them, and not just values
- * that happen to be pairs: reads and compare-and-sets tell. */
+/* Detects whether all calls have the form [KEY VALUE], as jepsen.independent writes them. Reads and
+ * compare-and-sets distinguish that from values that merely happen to be pairs. */
 static void shape_see(struct pairing *pairing)
 {
     const struct history *history = pairing->history;
@@ -182,7 +183,7 @@ static bool cas_split(struct pairing *pairing, const struct event *event,
     return true;
 }
 
-/* What a write, an append or a cas wants. */
+/* Sets the arguments of a write, an append or a CAS. */
 static bool wanted_set(struct pairing *pairing, const struct event *event,
                        struct history_slice value, struct octo_history_operation *operation,
                        struct history_source *source)
@@ -290,7 +291,8 @@ static bool succeed(struct pairing *pairing, const struct event *event,
     }
     if (operation->kind != OCTO_HISTORY_CAS && is_nil(pairing->history, source->value) &&
         !is_nil(pairing->history, value))
-        return wanted_set(pairing, event, value, operation, source); /* the client chose it */
+        /* the client chose the value */
+        return wanted_set(pairing, event, value, operation, source);
     return true;
 }
 
@@ -319,8 +321,8 @@ static bool answer(struct pairing *pairing, const struct event *event, uint64_t 
 
 /* ---- All of them ----------------------------------------------------------------------------- */
 
-/* A key-value store has no difference between an empty key and none: deletes write "". What was
- * called and never answered is unknown. */
+/* A key-value store does not distinguish an empty key from a missing one, so deletes write "". An
+ * operation that was never answered has an unknown outcome. */
 static void finish(struct pairing *pairing)
 {
     struct history *history = pairing->history;
@@ -352,7 +354,7 @@ static bool initial_set(struct pairing *pairing, const char *given)
         value_of(pairing, text + form.at, form.size, pairing->textual.count > 0);
     history->initial = (struct history_initial){
         .value = value, .text = value.size == OCTO_HISTORY_ABSENT ? NULL : text};
-    /* All keys share this value, so they must agree on whether it is its text. */
+    /* All keys share this value, so they must agree on whether it is hashed by its text. */
     pairing->all_textual = pairing->textual.count > 0 && value.size > 0 && text[form.at] != '"';
     return values_check(pairing, 0);
 }

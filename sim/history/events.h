@@ -1,4 +1,4 @@
-/* Histories that have one event for a call and one for its answer, as Jepsen's do. Private to
+/* Histories with one event for an invocation and one for its completion, like Jepsen's. Private to
  * sim/history/. */
 #ifndef OCTO_SIM_HISTORY_EVENTS_H
 #define OCTO_SIM_HISTORY_EVENTS_H
@@ -10,7 +10,7 @@ enum event_type {
     EVENT_INVOKE = 1,
     EVENT_OK = 2,
     EVENT_FAIL = 3, /* it did not happen */
-    EVENT_INFO = 4, /* unknown for ever */
+    EVENT_INFO = 4, /* the outcome is never known */
 };
 
 /* The kind of an event is an enum octo_history_kind, EVENT_OPS plus an enum octo_op_function, or
@@ -28,7 +28,7 @@ struct event {
     uint32_t at;  /* offset in the text */
     uint8_t type; /* enum event_type */
     uint8_t kind;
-    bool has_reason : 1; /* FAIL: something beside the value says why */
+    bool has_reason : 1; /* FAIL: the event gives a reason in addition to the value */
     bool is_first : 1;   /* FAIL: `value` is the first offset that a log has retained */
     bool is_final : 1;
 };
@@ -37,7 +37,7 @@ struct events {
     struct event *items;
     uint32_t count;
     uint32_t capacity;
-    bool has_kv;         /* a word of key-value stores was used: get, put, append, delete */
+    bool has_kv;         /* a key-value function was used: get, put, append, delete */
     struct table others; /* by process: 1 + the offset of an event with an unknown function */
 };
 
@@ -68,18 +68,20 @@ uint8_t events_kind(const struct history *history, struct history_slice word);
 
 /* events_add takes the next event of the text, and the word for its function. An event of kind 0 is
  * skipped, provided that its process turns out not to be a client. events_settle pairs the events
- * into operations. Both it and events_drop free them. False: the history's error says why. */
+ * into operations. Both it and events_drop free the events. After a result of false, the history's
+ * error says why. */
 bool events_add(struct history *history, struct events *events, const struct event *event,
                 struct history_slice function);
 bool events_settle(struct history *history, struct events *events,
                    const struct history_options *options);
 void events_drop(struct events *events);
 
-/* events_refuse_kind says that a word names no operation that can be judged; returns false. */
+/* events_refuse_kind reports that a word names no operation that can be checked. It returns
+ * false. */
 bool events_refuse_kind(struct history *history, uint32_t at, struct history_slice word);
 
-/* events_refuse_pairing says that an event does not fit the operation that its process has in
- * flight, which is NULL if there is none; returns false. */
+/* events_refuse_pairing reports that an event does not match the operation that its process has in
+ * flight, which is NULL if there is none. It returns false. */
 bool events_refuse_pairing(struct history *history, const struct event *event,
                            const struct history_source *pending);
 

@@ -1,4 +1,5 @@
-/* Why a history is not linearizable: an order that goes as far as any, and what stops it. */
+/* Explains why a history is not linearizable: the longest valid order, and the operation that
+ * cannot follow it. */
 #include "sim/history/explain.h"
 #include "sim/history/lines.h"
 #include "sim/history/lost_append.h"
@@ -8,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SHOWN_LAST    10u /* operations of the order that people see */
+#define SHOWN_LAST    10u /* the text shows this many operations of the order */
 #define TEXT_BYTES    256u
 #define WRITERS_MAX   4u
-#define CONTEXT_BYTES 16u /* of two long values, bytes before their first difference */
+#define CONTEXT_BYTES 16u /* bytes shown before the first difference of two long values */
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
@@ -36,7 +37,7 @@ static struct word word_of(const struct history *history, struct history_slice s
     return word_make(history, history->text + slice.at, slice.size);
 }
 
-/* What the key holds. */
+/* The value that the key holds. */
 struct held {
     char *bytes;
     size_t size;
@@ -49,7 +50,7 @@ static void held_join(struct held *held, struct word word)
     char *longer = realloc(held->bytes, held->size + word.size + 1);
 
     if (longer == NULL)
-        return; /* the explanation is poorer */
+        return; /* the explanation is then less precise */
     held->bytes = longer;
     memcpy(longer + held->size, word.at, word.size);
     held->size += word.size;
@@ -72,7 +73,7 @@ static void held_take(struct held *held, const struct history *history, uint32_t
         operation->kind == OCTO_HISTORY_DELETE || operation->value.size == OCTO_HISTORY_ABSENT;
 }
 
-/* What it holds after the order. */
+/* Returns the key's value after the order. */
 static struct held held_make(const struct history *history,
                              const struct history_judgement *judgement)
 {
@@ -87,7 +88,7 @@ static struct held held_make(const struct history *history,
     return held;
 }
 
-/* A value for people: of a long one, what stands around `from`. */
+/* Formats a value for display. Of a long value, it shows the part around `from`. */
 static const char *shown(struct word word, size_t from, char out[TEXT_BYTES])
 {
     const size_t begin = from > 2 * CONTEXT_BYTES ? from - CONTEXT_BYTES : 0;
@@ -162,7 +163,7 @@ static size_t common_prefix(struct word a, struct word b)
     return same;
 }
 
-/* What the key would have to hold for the operation that cannot be placed, and what it holds. */
+/* The value that the blocked operation needs, and the value that the key holds. */
 struct need {
     char needs[TEXT_BYTES];
     char holds[TEXT_BYTES];
@@ -220,7 +221,7 @@ static bool writes(const struct octo_history_operation *operation, struct octo_h
            operation->value.hash == value.hash && operation->value.size == value.size;
 }
 
-/* Prints who writes what the operation needs: a hint at where it came from. */
+/* Prints the lines that write the value which the operation needs, as a hint at its origin. */
 static void print_writers(FILE *out, const struct history *history,
                           const struct history_judgement *judgement, const struct lines *lines)
 {
@@ -228,7 +229,7 @@ static void print_writers(FILE *out, const struct history *history,
     const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
     const struct octo_history_value value = is_cas ? operation->expected : operation->value;
     uint32_t found = 0;
-    bool appended = false; /* the value may be a sum */
+    bool appended = false; /* the value may be a concatenation */
 
     if ((operation->kind != OCTO_HISTORY_READ && !is_cas) ||
         (operation->outcomes & OCTO_OUTCOME_OK) == 0)
@@ -357,7 +358,7 @@ void explain_json(struct octo_json *object, const struct history *history,
 
 /* ---- For pictures ---------------------------------------------------------------------------- */
 
-/* One operation as a bar, and its words: "client 0  get x -> 1". */
+/* Adds one operation as a bar with a label: "client 0  get x -> 1". */
 static bool picture_add(struct view *view, const struct history *history, uint32_t number,
                         uint32_t line, uint32_t place)
 {

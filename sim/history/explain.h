@@ -1,4 +1,4 @@
-/* Why a history is not valid, for people and for programs. */
+/* Explains why a history is not valid, as text, JSON or a diagram. */
 #ifndef OCTO_SIM_HISTORY_EXPLAIN_H
 #define OCTO_SIM_HISTORY_EXPLAIN_H
 
@@ -6,16 +6,16 @@
 #include "sim/history/judge.h"
 #include "sim/view/view.h"
 
-/* explain_text writes a few lines; explain_json adds members: key, key_operations, order (lines of
- * the file), holds, operation, client, called_line, answered_line, needs. The history is not
- * linearizable, or undecided. */
+/* explain_text writes a few lines. explain_json adds the members key, key_operations, order (lines
+ * of the file), holds, operation, client, called_line, answered_line and needs. The verdict must be
+ * not linearizable or undecided. */
 void explain_text(FILE *out, const struct history *history,
                   const struct history_judgement *judgement);
 void explain_json(struct octo_json *object, const struct history *history,
                   const struct history_judgement *judgement);
 
-/* explain_picture gives a view the operations: those of the key that the judgement is about, or all
- * of them. False: no memory. */
+/* explain_picture adds operations to a view: those of the key that the judgement is about, or else
+ * all of them. It returns false if memory runs out. */
 bool explain_picture(struct view *view, const struct history *history,
                      const struct history_judgement *judgement) OCTO_MUST_USE;
 

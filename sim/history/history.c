@@ -1,5 +1,4 @@
-/* A history from its text: which format it is in, and its operations in the order of their calls.
- */
+/* Parses a history: detects its format, and sorts its operations by invocation. */
 #include "sim/history/appends.h"
 #include "sim/history/finding.h"
 #include "sim/history/ops.h"
@@ -66,7 +65,7 @@ static struct history_slice first_line(const struct history *history)
     return (struct history_slice){history->size, 0};
 }
 
-/* What follows, blanks aside, at offset. */
+/* Returns the first byte from `at` on that is not white space or a comma. */
 static char byte_behind(const struct history *history, uint32_t at)
 {
     while (at < history->size && strchr(" \t\r\n,", history->text[at]) != NULL)
@@ -107,7 +106,7 @@ static bool is_left_out(const struct octo_history_operation *operation)
     return operation->outcomes == 0;
 }
 
-/* Keeps the writes that failed elsewhere. */
+/* Moves the failed writes to a separate array. */
 static bool failures_keep(struct history *history)
 {
     uint32_t count = 0;
@@ -131,7 +130,7 @@ static bool failures_keep(struct history *history)
     return true;
 }
 
-/* True if what is left is in the order of its calls. */
+/* Removes the operations that are left out. Returns true if the rest is sorted by invocation. */
 static bool compact(struct history *history)
 {
     uint32_t kept = 0;
@@ -165,7 +164,7 @@ static int by_call(const void *a, const void *b)
     return one->from < other->from ? -1 : 1;
 }
 
-/* Puts item `from` of every place where the place is, cycle by cycle. */
+/* Moves item places[i].from to position i, one cycle of the permutation at a time. */
 static void permute(struct history *history, struct place *places)
 {
     for (uint32_t begin = 0; begin < history->count; begin++) {

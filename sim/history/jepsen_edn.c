@@ -1,6 +1,6 @@
-/* Jepsen's EDN: a map an event, in one vector (history.edn of Knossos) or one after the other (of
- * Jepsen, and Porcupine's key-value histories). Jepsen's JSON is read as EDN with strings in place
- * of keywords. */
+/* Jepsen's EDN has one map per event. The maps are in one vector (Knossos's history.edn) or follow
+ * each other (Jepsen's, and Porcupine's key-value histories). Jepsen's JSON is read as EDN with
+ * strings in place of keywords. */
 #include "sim/history/edn.h"
 #include "sim/history/events.h"
 
@@ -36,7 +36,7 @@ static uint64_t number_of(const struct history *history, struct history_slice fo
     return number;
 }
 
-/* The members of a map that say something here. */
+/* The members of a map that this reader uses. */
 struct members {
     struct history_slice type, function, process, client, client_id, key, value, index, time, error,
         final, first;

@@ -22,7 +22,7 @@ struct reading {
     uint32_t restarted; /* 0, or the offset of a line that starts a second test run */
 };
 
-/* Where in a line a word stands. */
+/* The position of a word in a line. */
 enum place {
     PLACE_INSIDE = 1, /* inside a message */
     PLACE_START = 2,  /* at the start of a line or a message */

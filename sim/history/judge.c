@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-/* Collects the operations of the key that broke. NULL: no memory. */
+/* Collects the operations of the failing key. Returns NULL if memory runs out. */
 static struct octo_history_operation *key_collect(const struct history *history, uint64_t key,
                                                   struct history_judgement *judgement)
 {
@@ -11,7 +11,7 @@ static struct octo_history_operation *key_collect(const struct history *history,
     for (uint32_t i = 0; i < history->count; i++)
         count += history->operations[i].key == key;
     if (count == 0)
-        return NULL; /* the search ran out of memory before it came to any key */
+        return NULL; /* the search ran out of memory before it reached any key */
     struct octo_history_operation *operations = malloc(count * sizeof *operations);
     judgement->operations = malloc(count * sizeof *judgement->operations);
     judgement->order = malloc(count * sizeof *judgement->order);
@@ -29,7 +29,7 @@ static struct octo_history_operation *key_collect(const struct history *history,
     return operations;
 }
 
-/* Searches that key once more, and keeps how far it comes. */
+/* Searches that key again, and records how far the search gets. */
 static void explain(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
                     uint64_t key, struct history_judgement *judgement)
 {

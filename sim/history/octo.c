@@ -1,4 +1,4 @@
-/* Octo's own format, read. write.h describes it. */
+/* The reader of Octo's own format, which write.h describes. */
 #include "sim/history/reader.h"
 
 #include <stdlib.h>
@@ -13,7 +13,7 @@ struct line {
     uint32_t at;
 };
 
-/* What stands for itself, without its %XX. */
+/* A buffer for words with their %XX escapes decoded. */
 struct reading {
     struct history *history;
     char *bytes;
@@ -27,7 +27,7 @@ static bool is_blank(char byte)
     return byte == ' ' || byte == '\t' || byte == '\r';
 }
 
-/* False: more words than any line has. */
+/* Splits a line into words. Returns false if there are more than any valid line has. */
 static bool words_cut(struct line *line, uint32_t end)
 {
     const char *text = line->history->text;
@@ -89,7 +89,7 @@ bool history_unescape(const char *word, uint32_t size, char *bytes, uint32_t *co
     return true;
 }
 
-/* The bytes that a word stands for. False: a % that no two digits follow. */
+/* Decodes a word. Returns false if a % is not followed by two hexadecimal digits. */
 static bool bytes_read(struct reading *reading, const char *word, uint32_t size, const char **bytes,
                        uint32_t *count)
 {
@@ -136,7 +136,7 @@ static bool word_value(struct reading *reading, struct history_slice word,
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-/* The kinds of operations, with the words that each has between its verb and the `=`. */
+/* The kinds of operations, with the number of words between the verb and the `=`. */
 static const struct verb {
     const char *name;
     uint8_t kind;
@@ -170,7 +170,7 @@ static bool refuse_line(const struct line *line)
                           "= ANSWER");
 }
 
-/* Sets what the answer says. False: it is none that this kind of operation has. */
+/* Sets the outcome from the answer. Returns false if this kind of operation has no such answer. */
 static bool answer_read(struct reading *reading, struct history_slice word,
                         struct octo_history_operation *operation, struct history_source *source)
 {
@@ -204,7 +204,7 @@ static bool answer_read(struct reading *reading, struct history_slice word,
     return false;
 }
 
-/* When it was called and answered. A call comes before an answer of the same nanosecond. */
+/* Reads the times of the call and the answer. A call precedes an answer in the same nanosecond. */
 static bool times_read(const struct line *line, bool unknown,
                        struct octo_history_operation *operation)
 {
@@ -217,7 +217,7 @@ static bool times_read(const struct line *line, bool unknown,
     operation->invoked = 2 * invoked;
     operation->returned = OCTO_NEVER;
     if (unknown)
-        return true; /* whatever stands there */
+        return true; /* RETURNED is ignored */
     if (!number_read(history, line->words[2], &returned))
         return history_refuse(history, line->at, "an operation with an answer has no time for it");
     operation->returned = 2 * returned + 1;

@@ -1,4 +1,4 @@
-/* Events in the order in which they happened. */
+/* Sorts events into the order in which they happened. */
 #include "sim/history/order.h"
 
 #include <inttypes.h>
@@ -17,7 +17,7 @@ static int by_index(const void *a, const void *b)
     return compare(one->index, other->index);
 }
 
-/* At the same time, as in the text. */
+/* Events with the same time keep their order in the text. */
 static int by_time(const void *a, const void *b)
 {
     const struct event *one = a;
@@ -40,13 +40,14 @@ static bool by_index_checked(struct history *history, struct events *events)
     return true;
 }
 
-/* Whether calls go back in time by more than races between threads that note them could. */
+/* Returns true if calls go back in time by more than races between the recording threads
+ * explain. */
 static bool is_shuffled(const struct events *events)
 {
     uint64_t first = UINT64_MAX;
     uint64_t last = 0;
     uint64_t back = 0;
-    uint64_t latest = 0; /* call so far */
+    uint64_t latest = 0; /* the latest call so far */
 
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];

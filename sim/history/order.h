@@ -4,9 +4,10 @@
 
 #include "sim/history/events.h"
 
-/* events_order sorts the events: by :index if all have one; else they stay as they stand in the
- * text, unless its calls go back in :time by more than a hundredth of the whole, as in files that
- * were put together client by client: then by :time. False: an index is given twice. */
+/* events_order sorts the events by :index if all have one. Otherwise they keep their order in the
+ * text, unless the calls go back in :time by more than 1% of the whole duration, as in files that
+ * were concatenated client by client. They are then sorted by :time. It returns false if an index
+ * occurs twice. */
 bool events_order(struct history *history, struct events *events);
 
 #endif

@@ -1,18 +1,17 @@
-/* Recorded histories of clients, read for the checkers in oracle/history/.
+/* Reads recorded client histories for the checkers in oracle/history/.
  *
- * Octo's own format (write.h), and Jepsen's EDN, JSON and log; docs/histories.md says what each may
- * contain and how it is understood.
- */
+ * The formats are Octo's own (write.h), and Jepsen's EDN, JSON and log. docs/histories.md says what
+ * each may contain and how it is interpreted. */
 #ifndef OCTO_SIM_HISTORY_READ_H
 #define OCTO_SIM_HISTORY_READ_H
 
 #include "oracle/history/history.h"
 
 enum history_format {
-    HISTORY_FORMAT_SEEN = 0, /* from the content */
+    HISTORY_FORMAT_SEEN = 0, /* detected from the content */
     HISTORY_FORMAT_OCTO = 1,
     HISTORY_FORMAT_EDN = 2,  /* maps, in one vector or one after the other */
-    HISTORY_FORMAT_LOG = 3,  /* process, type, function, value: one event a line */
+    HISTORY_FORMAT_LOG = 3,  /* process, type, function, value: one event per line */
     HISTORY_FORMAT_JSON = 4, /* objects, in one array or one after the other */
 };
 
@@ -28,14 +27,14 @@ enum history_model {
     HISTORY_MODEL_LOCK = 8,
 };
 
-/* What a CAS that failed says. */
+/* The meaning of a failed CAS. */
 enum history_refusal {
-    HISTORY_REFUSAL_SEEN = 0,      /* as the format has it */
+    HISTORY_REFUSAL_SEEN = 0,      /* the format's default */
     HISTORY_REFUSAL_NOTHING = 1,   /* it had no effect, for whatever reason */
-    HISTORY_REFUSAL_DIFFERENT = 2, /* the register held something else */
+    HISTORY_REFUSAL_DIFFERENT = 2, /* the register held another value */
 };
 
-/* What a successful read of nil says, in EDN and in a log. */
+/* The meaning of a successful read of nil, in EDN and in a log. */
 enum history_nil_read {
     HISTORY_NIL_READ_SEEN = 0,      /* UNWRITTEN in EDN, ABSENT in a log */
     HISTORY_NIL_READ_ABSENT = 1,    /* the key held nil */
@@ -48,7 +47,7 @@ struct history_options {
     enum history_model model;
     enum history_refusal refusal;
     enum history_nil_read nil_read;
-    const char *initial; /* what keys hold at the beginning, as the format writes it; NULL: usual */
+    const char *initial; /* the keys' initial value, in the format's syntax; NULL: the default */
 };
 
 /* A part of the text. size 0: there is none. */
@@ -57,17 +56,17 @@ struct history_slice {
     uint32_t size;
 };
 
-/* Where an operation stands in the text. */
+/* The location of an operation in the text. */
 struct history_source {
     struct history_slice client;
     struct history_slice key;
-    struct history_slice value;    /* a READ's: what was seen */
+    struct history_slice value;    /* for a READ, the value that it returned */
     struct history_slice expected; /* CAS */
     uint32_t called;               /* offset of its call */
-    uint32_t answered;             /* of its answer; the same where one line has both */
+    uint32_t answered;             /* offset of its answer; the same if one line has both */
 };
 
-/* A write, or the like, that certainly had no effect. */
+/* A write or other update that certainly had no effect. */
 struct history_failure {
     struct octo_history_operation operation;
     uint32_t called;
@@ -75,10 +74,11 @@ struct history_failure {
 
 struct history_initial {
     struct octo_history_value value;
-    const char *text; /* as the format writes it; NULL: nothing. The options', or a constant */
+    /* in the format's syntax; NULL: absent. It points into the options, or to a constant. */
+    const char *text;
 };
 
-/* What `among` of an operation points to. */
+/* The storage for the `among` list of an operation. */
 struct history_places {
     struct history_places *next;
     struct octo_history_value values[];
@@ -88,22 +88,23 @@ struct history_places {
 
 struct history {
     char *text;    /* UTF-8, without byte-order mark, lines end in \n */
-    uint32_t size; /* of it */
+    uint32_t size; /* size of the text */
     enum history_format format;
     enum history_model model;
-    struct octo_history_operation *operations; /* sorted by call; what tells nothing is left out */
-    struct history_source *sources;            /* of each */
+    /* sorted by call, without those that give no information */
+    struct octo_history_operation *operations;
+    struct history_source *sources; /* one for each operation */
     uint32_t count;
-    struct history_failure *failures; /* nothing depends on them; they may explain a violation */
+    struct history_failure *failures; /* not checked, but they may explain a violation */
     uint32_t failure_count;
-    struct history_initial initial; /* what every key holds at the beginning */
+    struct history_initial initial; /* the initial value of every key */
 
     /* The models from HISTORY_MODEL_SET on have these instead of `operations` and `failures`, and
      * `sources` and `count` describe them. They are sorted by key, and then by invocation. */
     struct octo_op *ops;
-    struct history_store *store; /* what they point to */
+    struct history_store *store; /* the storage that `ops` point to */
 
-    uint32_t error_line; /* from 1; 0: of the whole file */
+    uint32_t error_line; /* counted from 1; 0: the error concerns the whole file */
     char error[HISTORY_ERROR_BYTES];
     bool out_of_memory; /* the error is not the file's fault */
 
@@ -113,16 +114,17 @@ struct history {
 
 #define HISTORY_BYTES_MAX (UINT32_MAX - 1)
 
-/* history_load reads the file at path ("-": standard input) into history->text; history_take takes
- * over size bytes that malloc gave, with room for one more. history_parse makes operations of the
- * text. False: error says what is wrong and how to fix it. history_free frees what there is, after
- * an error too; a zeroed history is an empty one. */
+/* history_load reads the file at `path` ("-": standard input) into history->text. history_take
+ * takes ownership of `size` bytes from malloc, with space for one more. history_parse parses the
+ * text into operations. If one of them returns false, `error` says what is wrong and how to fix it.
+ * history_free frees everything, also after an error. A zeroed history is empty. */
 bool history_load(struct history *history, const char *path) OCTO_MUST_USE;
 bool history_take(struct history *history, char *bytes, size_t size) OCTO_MUST_USE;
 bool history_parse(struct history *history, const struct history_options *options) OCTO_MUST_USE;
 void history_free(struct history *history);
 
-/* history_line is the line, from 1, in which the byte at offset stands. */
+/* history_line returns the number of the line, counted from 1, that contains the byte at
+ * `offset`. */
 uint32_t history_line(const struct history *history, uint32_t offset);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* history_refuse says what is wrong with the text at offset, and returns false. printf-like. */
+/* history_refuse reports an error in the text at `offset`, like printf, and returns false. */
 bool history_refuse(struct history *history, uint32_t offset, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -28,7 +28,7 @@ static inline bool history_has_maps(const struct history *history)
     return history->format == HISTORY_FORMAT_EDN || history->format == HISTORY_FORMAT_JSON;
 }
 
-/* history_is: whether a part of the text is this word. */
+/* history_is returns true if a part of the text equals this word. */
 static inline bool history_is(const struct history *history, struct history_slice slice,
                               const char *word)
 {
@@ -38,20 +38,20 @@ static inline bool history_is(const struct history *history, struct history_slic
            memcmp(text, word, slice.size) == 0;
 }
 
-/* history_add makes room for one more operation, and returns it, zeroed, with its source; NULL: no
- * memory. */
+/* history_add appends a zeroed operation, and returns it with its source. It returns NULL if memory
+ * runs out. */
 struct octo_history_operation *history_add(struct history *history, struct history_source **source);
 
 /* The length of an append that was answered with 0, although it appends something. The search takes
  * 0 as unknown, and no value can grow to this length. */
 #define HISTORY_LENGTH_IMPOSSIBLE UINT32_MAX
 
-/* history_unescape writes the bytes that a word of Octo's own format stands for, *count of them and
- * no more than size. False: a % without two hexadecimal digits. */
+/* history_unescape decodes a word of Octo's own format into *count bytes, at most `size`. It
+ * returns false if a % is not followed by two hexadecimal digits. */
 bool history_unescape(const char *word, uint32_t size, char *bytes, uint32_t *count);
 
-/* One reader a format. They add operations in any order. One without any outcome is left out: it
- * failed, or tells nothing. */
+/* There is one reader per format. They add operations in any order. An operation without any
+ * outcome is left out, because it failed or gives no information. */
 bool history_parse_octo(struct history *history, const struct history_options *options);
 bool history_parse_edn(struct history *history, const struct history_options *options);
 bool history_parse_log(struct history *history, const struct history_options *options);

@@ -1,4 +1,4 @@
-/* Files as people save them: what they are encoded in, and how their lines end. */
+/* Loads a file, and normalizes its encoding and its line endings. */
 #include "sim/history/reader.h"
 
 #include "common/text/text.h"
@@ -35,7 +35,7 @@ bool history_refuse(struct history *history, uint32_t offset, const char *format
     va_list list;
 
     if (history->out_of_memory)
-        return false; /* that is the cause of whatever the caller found */
+        return false; /* that is the real cause of the caller's error */
     history->error_line = history_line(history, offset);
     va_start(list, format);
     (void)vsnprintf(history->error, sizeof history->error, format, list);
@@ -43,7 +43,7 @@ bool history_refuse(struct history *history, uint32_t offset, const char *format
     return false;
 }
 
-/* Of the whole file. */
+/* Reports an error that concerns the whole file. */
 static bool refuse_file(struct history *history, const char *why)
 {
     history->error_line = 0;

@@ -1,11 +1,11 @@
-/* Octo's own history format, written. */
+/* The writer of Octo's own history format. */
 #include "sim/history/write.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
-/* The file is locked by whoever calls these. */
+/* The callers of these functions hold the file's lock. */
 static void put_byte(FILE *file, unsigned char byte, bool escaped)
 {
     static const char digits[] = "0123456789ABCDEF";
@@ -19,7 +19,7 @@ static void put_byte(FILE *file, unsigned char byte, bool escaped)
     (void)putc_unlocked(digits[byte & 15], file);
 }
 
-/* Whether a word that stands for itself would be taken for something else. */
+/* Returns true if the word, without escapes, would be mistaken for something else. */
 static bool has_meaning(struct octo_history_bytes word)
 {
     static const char *const words[] = {"-", "?", "failed"};
@@ -31,7 +31,7 @@ static bool has_meaning(struct octo_history_bytes word)
     return false;
 }
 
-/* A space and the word. */
+/* Writes a space and the word. */
 static void put_word(FILE *file, struct octo_history_bytes word)
 {
     const unsigned char *bytes = word.at;

@@ -1,4 +1,4 @@
-/* Writes what clients asked and were answered, in Octo's own format (docs/histories.md):
+/* Writes clients' requests and replies in Octo's own format (docs/histories.md):
  *
  *     octo-history 1
  *     CLIENT INVOKED RETURNED get KEY = VALUE
@@ -7,12 +7,11 @@
  *     CLIENT INVOKED RETURNED append KEY VALUE = LENGTH
  *     CLIENT INVOKED RETURNED cas KEY EXPECTED VALUE = ok|no
  *
- * Instead of an answer, `?` says that the outcome is unknown for ever (RETURNED is `-` then), and
- * `failed` that the operation certainly had no effect. One space between words, one line an
- * operation, in any order. In KEY and VALUE a byte outside `!`..`~`, and `%`, is `%XX`. `-` alone
- * is "no such key", `%` alone the empty string; a value that would read as `-`, `?` or `failed`
- * has its first byte as `%XX`. Lines that begin with `#` are comments.
- */
+ * In place of an answer, `?` means that the outcome is unknown (RETURNED is then `-`), and `failed`
+ * that the operation certainly had no effect. Words are separated by one space. Each line has one
+ * operation, in any order. In KEY and VALUE, `%` and bytes outside `!`..`~` are written as `%XX`.
+ * `-` alone means "no such key", and `%` alone the empty string. A value that would read as `-`,
+ * `?` or `failed` has its first byte written as `%XX`. Lines that begin with `#` are comments. */
 #ifndef OCTO_SIM_HISTORY_WRITE_H
 #define OCTO_SIM_HISTORY_WRITE_H
 
@@ -20,7 +19,7 @@
 
 #include <stdio.h>
 
-/* at NULL: absent. */
+/* The value is absent if `at` is NULL. */
 struct octo_history_bytes {
     const void *at;
     size_t size;
@@ -28,31 +27,31 @@ struct octo_history_bytes {
 
 enum octo_history_answer {
     OCTO_HISTORY_DONE = 1,
-    OCTO_HISTORY_REFUSED = 2, /* CAS: the key held something else, or nothing */
+    OCTO_HISTORY_REFUSED = 2, /* CAS: the key held another value, or none */
     OCTO_HISTORY_UNKNOWN = 3, /* may take effect at any time after its call, or never */
-    OCTO_HISTORY_FAILED = 4,  /* certainly had no effect, and tells nothing */
+    OCTO_HISTORY_FAILED = 4,  /* certainly had no effect, and gives no information */
 };
 
-/* One operation. What its kind does not need is ignored. */
+/* One operation. Members that its kind does not need are ignored. */
 struct octo_history_call {
-    uint64_t client;      /* has one operation at a time; after an UNKNOWN one it may go on */
-    uint64_t invoked_ns;  /* of one monotonic clock for the whole history, */
+    uint64_t client;      /* has one operation at a time, and may continue after an UNKNOWN one */
+    uint64_t invoked_ns;  /* on one monotonic clock for the whole history */
     uint64_t returned_ns; /* not before invoked_ns; ignored if UNKNOWN */
     enum octo_history_kind kind;
     enum octo_history_answer answer;
     struct octo_history_bytes key;
-    struct octo_history_bytes value;    /* READ: what was seen, if DONE */
-    struct octo_history_bytes expected; /* CAS; absent: only if there is no such key */
-    uint64_t number; /* if DONE, DELETE: 1, or 0 if there was no such key; APPEND: bytes after it */
+    struct octo_history_bytes value;    /* READ: the value returned, if DONE */
+    struct octo_history_bytes expected; /* CAS; absent: it succeeds only if there is no such key */
+    uint64_t number; /* if DONE. DELETE: 1, or 0 if there was no such key. APPEND: the new size. */
 };
 
-/* An error sticks: later calls write nothing. */
+/* Errors are sticky: later calls write nothing. */
 struct octo_history_writer {
-    FILE *file; /* the caller's, who closes it */
+    FILE *file; /* the caller owns and closes it */
     int error;  /* errno of the first write that failed; 0: none */
 };
 
-/* octo_history_writer_begin writes the first line. The buffer is the file's (setvbuf). */
+/* octo_history_writer_begin writes the first line. The writer uses the file's buffer (setvbuf). */
 void octo_history_writer_begin(struct octo_history_writer *writer, FILE *file);
 
 /* octo_history_write writes one operation. Threads may share a writer. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* What no single line shows. */
+/* Checks the rules that involve several entries. */
 static bool whole_ok(const struct entries *entries, const struct octo_scenario *scenario)
 {
     const struct octo_sim_tuning *tuning = &scenario->options.tuning;

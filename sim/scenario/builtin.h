@@ -13,7 +13,7 @@ struct scenario_builtin {
     size_t size;
 };
 
-extern const struct scenario_builtin scenario_builtins[]; /* by name */
+extern const struct scenario_builtin scenario_builtins[]; /* sorted by name */
 extern const uint32_t scenario_builtin_count;
 
 #endif

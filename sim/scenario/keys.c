@@ -1,4 +1,5 @@
-/* The keys of a scenario: which there are, what each wants, and what it sets. */
+/* The keys of a scenario: their names, the values that they accept, and the settings that they
+ * change. */
 #include "sim/scenario/apply.h"
 #include "sim/engine/registry.h"
 #include "sim/faults/claim.h"
@@ -41,7 +42,8 @@ static bool set_summary(const struct apply *apply)
     return true;
 }
 
-/* Reads one of several numbers, of which every seed draws one. The options get the highest. */
+/* Reads one item of a list of numbers, from which each seed draws one. The options get the
+ * highest. */
 static bool item_number(const struct apply *apply, uint32_t most, uint32_t *number)
 {
     struct entry named = *apply->entry;
@@ -275,7 +277,7 @@ static bool set_fault(const struct apply *apply, enum octo_fault fault)
     return true;
 }
 
-/* `n2` is all links of that node, to clients too; `n1-n3` is one. */
+/* `n2` names all links of that node, including those to clients. `n1-n3` names one link. */
 static bool links_named(const struct apply *apply, octo_node_id *a, octo_node_id *b)
 {
     const char *key = apply->entry->key;
@@ -315,7 +317,7 @@ static bool set_link(const struct apply *apply, bool lossy)
     return true;
 }
 
-/* `property: on`, and `off` where nothing else rests on it. */
+/* `property: on`, or `off` if no other check depends on it. */
 static bool set_judged(const struct apply *apply, enum octo_property property)
 {
     uint32_t *unjudged = &apply->scenario->options.tuning.unjudged;
@@ -419,7 +421,7 @@ static const char *const sections[] = {
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
-/* Every name that may stand in the section, one after the other; NULL after the last. */
+/* Returns the valid names of the section by number, or NULL after the last. */
 static const char *candidate(const char *section, size_t number)
 {
     size_t left = number;
@@ -440,7 +442,7 @@ static const char *candidate(const char *section, size_t number)
         return programs_key(left);
     if (section[0] == '\0')
         return left < COUNT_OF(sections) ? sections[left] : NULL;
-    if (strcmp(section, "oracles") == 0) /* the first property is none */
+    if (strcmp(section, "oracles") == 0) /* skips OCTO_PROPERTY_NONE */
         return left + 1 < OCTO_PROPERTY_COUNT ? octo_property_text((enum octo_property)(left + 1))
                                               : NULL;
     const bool require = strcmp(section, "require") == 0;
@@ -449,7 +451,7 @@ static const char *candidate(const char *section, size_t number)
     return require || left < OCTO_FAULT_COUNT ? require_name((uint32_t)left) : NULL;
 }
 
-/* Where it can be read: installed, or in the checkout. */
+/* Returns the path of the manual page: the installed one, or else that in the checkout. */
 static const char *manual_page(void)
 {
     static const char installed[] = OCTO_MANUAL "/docs/scenarios.md";
@@ -539,7 +541,7 @@ bool scenario_key_apply(const struct apply *apply)
 {
     const struct entry *entry = apply->entry;
 
-    if (strcmp(entry->section, "steps") == 0) /* apply_steps: when the nodes are known */
+    if (strcmp(entry->section, "steps") == 0) /* apply_steps reads them once the nodes are known */
         return true;
     if (entry->is_item && strcmp(entry->section, "nodes") == 0)
         return add_nodes(apply);

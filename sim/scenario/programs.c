@@ -132,7 +132,7 @@ static bool is_error(enum octo_fault fault)
            fault == OCTO_FAULT_DISK_DEAD || fault == OCTO_FAULT_DISK_STAYS_FULL;
 }
 
-/* Reads names of kinds, which commas or spaces separate. */
+/* Reads a list of fault kinds, separated by commas or spaces. */
 static bool survives_read(const struct apply *apply, const char *text, struct programs *programs)
 {
     for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {

@@ -35,7 +35,7 @@ enum programs_value {
     PROGRAMS_CLIENTS,
     PROGRAMS_TIME,
     PROGRAMS_RECOVERY,
-    PROGRAMS_AVAILABILITY, /* This is 0 if the scenario claims none. */
+    PROGRAMS_AVAILABILITY, /* 0 if the scenario makes no such claim */
     PROGRAMS_TIMEOUT,
 };
 
@@ -43,12 +43,11 @@ enum programs_value {
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
     char *folder;                     /* of the scenario, absolute; NULL: it was not found */
-    char *inputs;  /* the paths that runs in this process have depended on, a line each, or NULL */
-    char *changes; /* how the host differs from that of the plan, a line each, or NULL */
-    bool
-        survives[OCTO_FAULT_COUNT]; /* Seeds may draw these errors of disks and permanent faults. */
-    int images;                     /* a file in memory for what `setup-once` leaves */
-    bool makes_images;              /* This process runs that command, as `setup`. */
+    char *inputs;  /* the paths that runs in this process have depended on, one per line, or NULL */
+    char *changes; /* how the host differs from the plan's, one difference per line, or NULL */
+    bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these disk errors and permanent faults. */
+    int images;                      /* an in-memory file for the output of `setup-once` */
+    bool makes_images;               /* This process runs that command, as `setup`. */
     enum generated_kind workload;
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
@@ -67,7 +66,7 @@ enum generated_kind programs_workload(const struct octo_sim_options *options);
 
 /* programs_locate takes the folder from a scenario file, if that exists and there is none yet. */
 void programs_locate(struct programs *programs, const char *path);
-/* programs_add_line adds a line to `inputs` or `changes`, unless that has it. */
+/* programs_add_line adds a line to `inputs` or `changes`, unless it is there already. */
 void programs_add_line(char **lines, const char *line);
 
 /* programs_have_disks says whether a scenario asks for anything that needs the simulated file
@@ -121,8 +120,8 @@ struct programs_support {
 void programs_support_use(const struct programs_support *support);
 const struct programs_support *programs_support(void); /* NULL: none is registered */
 
-/* What the user wants to see of the next runs. Like a watcher, it is outside the world and does not
- * affect a run. */
+/* Selects the diagnostics that the next runs produce. Like a watcher, it is outside the world and
+ * does not affect a run. */
 struct programs_inspection {
     bool calls, memory;  /* The trace has system calls; memory_hash is computed. */
     const char *history; /* a file, or NULL */

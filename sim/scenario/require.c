@@ -1,4 +1,5 @@
-/* How often something has to come about: `3`, `3..10`, `..10`; `5 in 20 seeds`: in all of them. */
+/* Parses how often something must occur: `3`, `3..10` or `..10` in each run, or `5 in 20 seeds` in
+ * total. */
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -7,7 +8,8 @@
 
 #define COUNT_MAX 1000000u
 
-/* The range at the beginning of text; what follows it, or NULL: there is none. */
+/* Reads the range at the start of `text`. Returns the rest of the text, or NULL if there is no
+ * range. */
 static const char *range_read(const char *text, uint64_t *least, uint64_t *most)
 {
     const char *at = command_digits(text, least);
@@ -45,7 +47,7 @@ const char *require_name(uint32_t what)
                             : octo_own_mark_text(what - OWN_FIRST);
 }
 
-/* Where a run's least count of it is kept, and its greatest. */
+/* These return where the minimum and the maximum count per run are stored. */
 static uint32_t *least_of(struct octo_sim_tuning *tuning, uint32_t what)
 {
     if (what < OCTO_FAULT_COUNT)

@@ -1,4 +1,4 @@
-/* The door: built-in scenarios and files. */
+/* The public functions, which load built-in scenarios and files. */
 #include "sim/scenario.h"
 
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include "sim/scenario/source.h"
 
 #define FILE_BYTES_MAX 65536u
-#define WORD_BYTES     64u /* of a word that is compared for likeness */
+#define WORD_BYTES     64u /* the edit distance uses this many bytes of a word */
 
 uint32_t octo_scenario_distance(const char *a, const char *b)
 {
@@ -94,8 +94,8 @@ static bool builtin_has(const struct scenario_builtin *builtin, const char *text
     return memmem(builtin->text, builtin->size, text, strlen(text)) != NULL;
 }
 
-/* Whether this program can run it: it wants no transport, or there is one. An engine has only the
- * swarm, because the others are timed for Octo and require its coverage probes. */
+/* Returns true if this program has the transport that the scenario needs, if any. A user's engine
+ * gets only the swarm, because the others are timed for Octo and require its coverage probes. */
 static bool builtin_usable(const struct scenario_builtin *builtin)
 {
     if (user_engine() != NULL)
@@ -156,7 +156,7 @@ static bool named_load(const char *name, struct octo_scenario *scenario, char *e
     return false;
 }
 
-/* What people wrote may be in the message: it stays one line. */
+/* The message may quote the user's input, but must stay on one line. */
 static bool one_line(char *error)
 {
     for (char *at = error; *at != '\0'; at++) {

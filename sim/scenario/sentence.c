@@ -1,4 +1,4 @@
-/* Steps as people write them: "at 3s stop n2, cut the leader from n3 until 9s". */
+/* Parses steps written as sentences: "at 3s stop n2, cut the leader from n3 until 9s". */
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -10,18 +10,18 @@
 #define WORDS_MAX  64u
 #define CLOCK_MOST (24 * 3600 * OCTO_SECOND)
 
-/* A sentence as its words; those that say nothing are left out. */
+/* The words of a sentence, without filler words. */
 struct sentence {
     const struct entries *entries;
     uint32_t line;
     char text[ENTRY_KEY_BYTES + ENTRY_VALUE_BYTES];
     const char *words[WORDS_MAX + 2]; /* NULL after the last */
-    uint32_t at;                      /* the next one */
-    uint32_t nodes;                   /* of the scenario */
+    uint32_t at;                      /* index of the next word */
+    uint32_t nodes;                   /* number of nodes in the scenario */
 };
 
 static const struct {
-    const char *first, *second; /* its words; second NULL: it has one */
+    const char *first, *second; /* the verb's words; `second` is NULL if it has only one */
     uint8_t action;             /* enum octo_sim_action */
 } verbs[] = {
     {"stop", NULL, OCTO_SIM_STOP},         {"kill", NULL, OCTO_SIM_STOP},
@@ -118,7 +118,7 @@ static uint32_t who(const char *word)
     return rest != NULL && *rest == '\0' ? OCTO_SIM_NODE(id) : 0;
 }
 
-/* Those who are named, one after the other; false: nobody, or one that is not there. */
+/* Reads a list of targets. Returns false if it is empty, or names one that is not allowed. */
 static bool take_whom(struct sentence *sentence, uint32_t allowed, const char *wants,
                       uint32_t *whom)
 {

@@ -1,4 +1,5 @@
-/* The entries as text again: without comments, UTF-8, two blanks before what is in a section. */
+/* Writes the entries back as UTF-8 text, without comments, and with sections indented by two
+ * spaces. */
 #include "sim/scenario/source.h"
 
 #include <stdio.h>
@@ -15,7 +16,7 @@ struct source {
     char name[];
 };
 
-static struct source *sources; /* of this program: few */
+static struct source *sources; /* all that this process has loaded, which are few */
 
 static void value_write(const char *value, FILE *file)
 {

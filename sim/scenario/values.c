@@ -1,4 +1,4 @@
-/* Values of a scenario's entries: how they are written, and what is said of a wrong one. */
+/* Parses the values of a scenario's entries, and reports invalid ones. */
 #include "sim/scenario/values.h"
 
 #include <stdio.h>

@@ -1,7 +1,6 @@
-/* The value of the entry that is being applied. Private to sim/scenario/.
+/* Parsers for the value of the entry that is being applied. Private to sim/scenario/.
  *
- * They return false when the value is not what is wanted, and have said so with the entry's line.
- */
+ * If the value is invalid, they report an error with the entry's line and return false. */
 #ifndef OCTO_SIM_SCENARIO_VALUES_H
 #define OCTO_SIM_SCENARIO_VALUES_H
 
@@ -10,7 +9,7 @@
 
 #define PPM_OF_A_PERCENT 10000u
 
-/* What is being applied; one entry at a time. */
+/* The entry that is being applied, and its context. */
 struct apply {
     const struct entries *entries;
     const struct entry *entry;
@@ -24,23 +23,23 @@ enum value_unit {
     UNIT_BYTES = COMMAND_BYTES,
 };
 
-/* value_refuse says what the entry wants, and returns false. */
+/* value_refuse reports which values the entry accepts, and returns false. */
 bool value_refuse(const struct apply *apply, const char *wants);
 
-/* value_number is the value in the unit, least .. most. */
+/* value_number reads a number in the given unit, in the range least .. most. */
 bool value_number(const struct apply *apply, enum value_unit unit, uint64_t least, uint64_t most,
                   uint64_t *value);
 bool value_small_number(const struct apply *apply, enum value_unit unit, uint32_t least,
                         uint32_t most, uint32_t *value);
 
-/* value_percent reads a percentage with at most four decimals, as parts per million. It says
- * nothing of a wrong one. */
+/* value_percent reads a percentage with at most four decimals, as parts per million. It does not
+ * report errors. */
 bool value_percent(const char *text, uint64_t *ppm);
 
 /* value_switch reads on or off, in any spelling that command_switch accepts. */
 bool value_switch(const struct apply *apply, bool *on);
 
-/* value_word: which of the words it is, up to NULL. */
+/* value_word finds the value in `words`, which ends with NULL, and stores its index. */
 bool value_word(const struct apply *apply, const char *const *words, const char *wants,
                 uint32_t *number);
 

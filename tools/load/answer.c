@@ -20,7 +20,7 @@ static bool number_read(const uint8_t *bytes, size_t size, int64_t *number)
     return true;
 }
 
-/* The value behind its line, which took `used` bytes. */
+/* Reads a value that follows its header line of `used` bytes. */
 static size_t value_read(const uint8_t *bytes, size_t size, size_t used, struct answer *answer)
 {
     if (answer->number == -1) {

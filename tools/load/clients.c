@@ -8,13 +8,13 @@
 #define MS_NS        UINT64_C(1000000)
 #define PAUSE_MIN_NS (10 * MS_NS) /* after a connection or an operation failed */
 #define PAUSE_MAX_NS (500 * MS_NS)
-#define JOINING_MAX  256u /* connections that begin at a time: a server's queue of them is short */
+#define JOINING_MAX  256u /* concurrent connects; a server's accept queue is short */
 #define SCAN_NS      (50 * MS_NS)
 #define SECOND_NS    UINT64_C(1000000000)
 
-/* An operation that is on its way, or its empty place. */
+/* The slot of an operation in flight. */
 struct flight {
-    struct load_name name; /* of the client that does it; its operations so far */
+    struct load_name name; /* its client in the history, and that client's operation count */
     struct load_operation operation;
     uint64_t due, sent;
 };
@@ -22,17 +22,17 @@ struct flight {
 struct client {
     struct clients *clients;
     uint32_t number; /* from 0 */
-    uint32_t epoch;  /* of the nodes, when it last chose one */
+    uint32_t epoch;  /* the nodes' epoch when it last chose one */
     struct node *node;
     struct link *link;
     uint32_t greetings; /* answers to the login that are still to come */
-    bool moving;        /* it goes to another node when it has no operation on its way */
+    bool moving;        /* it moves to another node once no operation is in flight */
     uint64_t joined;    /* when it began to connect */
-    uint64_t resume;    /* it does nothing before */
-    uint64_t pause;     /* the next one */
+    uint64_t resume;    /* it is paused until this time */
+    uint64_t pause;     /* length of the next pause */
     uint32_t head;      /* the oldest operation: answers come in the order of commands */
     uint32_t flying;
-    struct flight *flights; /* a ring */
+    struct flight *flights; /* a ring buffer */
     struct client *next_later, *next_idle;
     bool is_later, is_idle;
 };
@@ -91,7 +91,7 @@ static void pause_for(struct client *client, uint64_t now)
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-/* The oldest operation has come to its end. answer is NULL if there was none. */
+/* Completes the oldest operation. `answer` is NULL if there was none. */
 static void land(struct client *client, const struct answer *answer, enum load_fate fate,
                  uint64_t now)
 {
@@ -133,7 +133,7 @@ static void leave(struct client *client)
         clients->ready--;
 }
 
-/* The connection is gone, and with it all answers that were to come. */
+/* The connection is lost, and with it all outstanding answers. */
 static void fail(struct client *client, const char *why, uint64_t now)
 {
     struct clients *clients = client->clients;
@@ -148,7 +148,7 @@ static void fail(struct client *client, const char *why, uint64_t now)
     pause_for(client, now);
 }
 
-/* Wakes up when the next operation is due. */
+/* Sets the timer for when the next operation is due. */
 static void alarm_set(struct clients *clients, uint64_t due)
 {
     const struct itimerspec when = {
@@ -160,7 +160,7 @@ static void alarm_set(struct clients *clients, uint64_t due)
     (void)timerfd_settime(clients->alarm_file, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-/* Begins what may begin, in one write. */
+/* Starts all operations that are due and fit into the pipeline, in one write. */
 static void start(struct client *client, uint64_t now)
 {
     struct clients *clients = client->clients;
@@ -188,7 +188,7 @@ static void start(struct client *client, uint64_t now)
     }
 }
 
-/* Goes on, as far as it can. */
+/* Advances the client: it moves to another node, pauses, or starts operations. */
 static void go(struct client *client, uint64_t now)
 {
     struct clients *clients = client->clients;
@@ -225,7 +225,7 @@ static void on_opened(void *owner)
     }
 }
 
-/* An answer to an operation, the oldest one. */
+/* Takes the answer to the oldest operation. */
 static void take(struct client *client, const struct answer *answer, uint64_t now)
 {
     struct clients *clients = client->clients;
@@ -373,7 +373,7 @@ void clients_begin(struct clients *clients, uint64_t now)
         go(&clients->items[i], uv_hrtime());
 }
 
-/* Whether it connects to a node that is not there, while another one is. */
+/* Returns true if the client is connecting to a node that is down, while another one is up. */
 static bool is_astray(const struct client *client)
 {
     const struct node *node = client->node;
@@ -382,7 +382,7 @@ static bool is_astray(const struct client *client)
            nodes_pick(client->clients->nodes, client->number, NULL) != NULL;
 }
 
-/* Gives up connections, and operations on them, that have waited for too long. */
+/* Closes connections that have timed out, and gives up their operations. */
 static void scan(struct clients *clients, uint64_t now)
 {
     const uint64_t timeout = clients->options->timeout_ns;

@@ -1,9 +1,8 @@
-/* The clients: each has a connection to a node, and up to --pipeline operations on their way.
+/* The clients. Each has a connection to a node, and up to --pipeline operations in flight.
  *
- * For the history every operation that is on its way at a time has a client of its own. One whose
- * outcome is unknown may take effect at any time: its client does nothing more, and another goes on
- * under a new number.
- */
+ * In the history, each of the concurrent operations has its own client. An operation with an
+ * unknown outcome may take effect at any time, so its client does nothing more, and another
+ * continues under a new number. */
 #ifndef OCTO_TOOLS_LOAD_CLIENTS_H
 #define OCTO_TOOLS_LOAD_CLIENTS_H
 
@@ -20,37 +19,38 @@ struct clients {
     struct tally *tally;
     struct record *record; /* NULL: no history */
     struct pace pace;
-    uv_poll_t alarm; /* wakes those who wait for what is due */
+    uv_poll_t alarm; /* wakes idle clients when an operation is due */
     int alarm_file;
     uint64_t alarm_at; /* 0: it is not set */
-    uint64_t scanned;  /* when it was looked for what takes too long */
+    uint64_t scanned;  /* time of the last scan for timeouts */
 
     struct client *items;
-    struct flight *flights; /* of all */
+    struct flight *flights; /* the slots of all clients */
     uint32_t count;
-    uint32_t ready;                        /* connected, and greeted */
-    uint32_t joining;                      /* on the way there */
-    uint32_t flying;                       /* operations */
-    uint32_t names;                        /* numbers that were given to clients of the history */
-    bool running;                          /* they begin operations, until tally->end */
-    struct client *later;                  /* those to be looked at again by clients_tick */
-    struct client *idle_first, *idle_last; /* that wait for what is due */
+    uint32_t ready;                        /* connected and logged in */
+    uint32_t joining;                      /* connecting or logging in */
+    uint32_t flying;                       /* operations in flight */
+    uint32_t names;                        /* client numbers assigned in the history so far */
+    bool running;                          /* clients start operations until tally->end */
+    struct client *later;                  /* clients for clients_tick to look at again */
+    struct client *idle_first, *idle_last; /* clients that wait until an operation is due */
     struct load_bytes out;
-    char why[NODE_WHY_BYTES]; /* the last connection failed */
+    char why[NODE_WHY_BYTES]; /* why the last connection failed */
 };
 
-/* clients_init: tally, nodes and workload must live as long. False: no memory, or no timer. */
+/* clients_init returns false if it gets no memory or no timer. The tally, the nodes and the
+ * workload must outlive the clients. */
 bool clients_init(struct clients *clients) __attribute__((warn_unused_result));
 void clients_close(struct clients *clients);
 
-/* clients_begin lets them work from now to tally->end. */
+/* clients_begin runs the clients from `now` until tally->end. */
 void clients_begin(struct clients *clients, uint64_t now);
 
-/* clients_tick connects those who have no connection, and gives up what takes too long; to be
- * called a few dozen times a second. */
+/* clients_tick connects the clients that have no connection, and handles timeouts. Call it a few
+ * dozen times a second. */
 void clients_tick(struct clients *clients, uint64_t now);
 
-/* clients_give_up ends what is still on its way. */
+/* clients_give_up ends all operations in flight, with an unknown outcome. */
 void clients_give_up(struct clients *clients, uint64_t now);
 
 #endif

@@ -1,6 +1,6 @@
 #include "tools/load/histogram.h"
 
-/* How many low bits of a value are not looked at. */
+/* Returns how many low bits of a value are ignored. */
 static uint32_t shift_of(uint64_t value)
 {
     const uint32_t bits = value == 0 ? 0 : 64u - (uint32_t)__builtin_clzll(value);
@@ -29,7 +29,7 @@ void histogram_merge(struct histogram *histogram, const struct histogram *from)
         histogram->largest = from->largest;
 }
 
-/* The largest value that is counted there. */
+/* Returns the largest value that is counted in this bucket. */
 static uint64_t value_of(uint32_t position)
 {
     const uint32_t parts = 1u << HISTOGRAM_PART_BITS;

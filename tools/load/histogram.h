@@ -1,14 +1,15 @@
-/* Counts of values by size: a percentile is right to within 1/128 of itself, whatever the range.
+/* A histogram whose percentiles have a relative error of at most 1/128, over any range.
  *
- * Values below 256 have a count each; above, every power of two is cut into 128 equal parts.
- */
+ * Each value below 256 has its own bucket. Above that, every power of two is split into 128 equal
+ * buckets. */
 #ifndef OCTO_TOOLS_LOAD_HISTOGRAM_H
 #define OCTO_TOOLS_LOAD_HISTOGRAM_H
 
 #include <stdint.h>
 
 #define HISTOGRAM_PART_BITS 7u
-#define HISTOGRAM_BITS      44u /* larger values count as 2^44 - 1: in ns nearly five hours */
+/* larger values count as 2^44 - 1, which in ns is nearly five hours */
+#define HISTOGRAM_BITS      44u
 #define HISTOGRAM_COUNTS    ((HISTOGRAM_BITS - HISTOGRAM_PART_BITS + 1) << HISTOGRAM_PART_BITS)
 
 /* A zeroed one is empty. */
@@ -20,11 +21,11 @@ struct histogram {
 
 void histogram_add(struct histogram *histogram, uint64_t value);
 
-/* histogram_merge adds what `from` has. */
+/* histogram_merge adds the counts of `from`. */
 void histogram_merge(struct histogram *histogram, const struct histogram *from);
 
-/* histogram_at returns the value that `ppm` of a million values do not pass, never too small; 0 if
- * there are none. */
+/* histogram_at returns the value that `ppm` parts per million of the values do not exceed, rounded
+ * up. It returns 0 if the histogram is empty. */
 uint64_t histogram_at(const struct histogram *histogram, uint32_t ppm);
 
 #endif

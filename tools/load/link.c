@@ -13,7 +13,7 @@ struct link {
     const struct link_events *events;
     void *owner;
     bool closed;
-    /* What came of an answer that is not whole. */
+    /* The received part of an incomplete answer. */
     uint8_t *rest;
     size_t rest_size, rest_capacity;
 };
@@ -24,7 +24,7 @@ struct unsent {
     uint8_t bytes[];
 };
 
-/* There is one thread, and what was read is dealt with at once: one buffer is enough. */
+/* One buffer is enough, because there is one thread, and it handles input at once. */
 static uint8_t input[65536];
 
 static void on_closed(uv_handle_t *handle)
@@ -68,8 +68,8 @@ static void refuse(struct link *link, const uint8_t *bytes, size_t size)
     lose(link, why);
 }
 
-/* Tells the answers that are whole; returns how many bytes they took. The link may be closed then.
- */
+/* Delivers the complete answers, and returns the number of bytes consumed. The link may be closed
+ * afterwards. */
 static size_t answers_tell(struct link *link, const uint8_t *bytes, size_t size, uint64_t now)
 {
     struct answer answer;
@@ -146,7 +146,7 @@ static void on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buffer)
 
 /* ---- Out ------------------------------------------------------------------------------------- */
 
-/* What could not be written shows when the next read fails. */
+/* A failed write is detected when the next read fails. */
 static void on_written(uv_write_t *request, int status)
 {
     (void)status;

@@ -10,23 +10,23 @@
 
 struct link;
 
-/* What happens to it. `answered` may close it; after `lost` it is closed already. */
+/* The link's callbacks. `answered` may close the link. After `lost`, it is closed already. */
 struct link_events {
     void (*opened)(void *owner);
     void (*answered)(void *owner, const struct answer *answer, uint64_t now); /* uv_hrtime */
-    void (*settled)(void *owner, uint64_t now); /* all that came has been told */
+    void (*settled)(void *owner, uint64_t now); /* all received answers have been delivered */
     void (*lost)(void *owner, const char *why);
 };
 
-/* link_open begins to connect. NULL: *why says why not. */
+/* link_open begins to connect. On failure it returns NULL and sets *why. */
 struct link *link_open(uv_loop_t *loop, const struct sockaddr_storage *address,
                        const struct link_events *events, void *owner, const char **why);
 
-/* link_write sends what it can at once, and keeps a copy of the rest. False: the connection broke;
- * `lost` is not called, link_close is the caller's to call. */
+/* link_write sends as much as it can at once, and keeps a copy of the rest. It returns false if the
+ * connection broke. `lost` is then not called, and the caller must call link_close. */
 bool link_write(struct link *link, const uint8_t *bytes, size_t size);
 
-/* link_close ends it; nothing is told any more. The link is not to be used after it. */
+/* link_close closes the link. No callback follows, and the link must not be used again. */
 void link_close(struct link *link);
 
 #endif

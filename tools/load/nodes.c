@@ -4,8 +4,8 @@
 #include <string.h>
 
 #define MS_NS      UINT64_C(1000000)
-#define ASK_NS     (200 * MS_NS)  /* between two questions, or attempts to connect */
-#define SILENCE_NS (1000 * MS_NS) /* a node that does not answer for so long is down */
+#define ASK_NS     (200 * MS_NS)  /* between two polls, or attempts to connect */
+#define SILENCE_NS (1000 * MS_NS) /* a node that is silent for this long is down */
 
 static const char question[] = "*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n"
                                "*2\r\n$4\r\nINFO\r\n$4\r\nocto\r\n";
@@ -13,8 +13,8 @@ static const char question[] = "*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n"
 
 /* ---- What is found --------------------------------------------------------------------------- */
 
-/* The leader is who says so; of two, an old one that was cut off may not know yet, the one of the
- * higher term. */
+/* The leader is the node that claims to be. Of two, the one with the higher term counts, because an
+ * old leader that was cut off may not know yet. */
 static void settle(struct nodes *nodes)
 {
     struct node *leader = NULL;
@@ -45,7 +45,8 @@ static void node_down(struct node *node, const char *why)
     node_set(node, NODE_DOWN);
 }
 
-/* The number behind `name`, which begins a line and ends in a colon; 0 if there is none. */
+/* Returns the number after `name`, which begins a line and ends in a colon, or 0 if there is
+ * none. */
 static uint64_t field(const char *text, const char *name)
 {
     const char *at = strstr(text, name);
@@ -144,7 +145,7 @@ static void node_tick(struct node *node, uint64_t now)
 {
     const uint64_t passed = now - node->asked;
     const bool waits = node->greetings > 0 || node->replies > 0;
-    /* One that answers clients is only busy. */
+    /* A node that answers clients is only busy. */
     const bool silent = passed >= SILENCE_NS && now - node->gap.last >= SILENCE_NS;
 
     if (node->link == NULL) {

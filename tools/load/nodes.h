@@ -1,5 +1,5 @@
-/* The nodes: which are there, and which one leads. Each is asked a few times a second, on a
- * connection that carries nothing else. */
+/* Tracks which nodes are up, and which one is the leader. Each node is polled a few times a second,
+ * on a dedicated connection. */
 #ifndef OCTO_TOOLS_LOAD_NODES_H
 #define OCTO_TOOLS_LOAD_NODES_H
 
@@ -8,22 +8,22 @@
 
 #define NODE_WHY_BYTES 200u
 
-/* What every connection tells first: password, kind of reads, PING. */
+/* The commands that every connection sends first: the password, the read mode and PING. */
 struct login {
     struct load_bytes bytes;
     const char *commands[3];
     uint32_t count;
 };
 
-/* login_take takes an answer to it; *left is how many are still to come. False: why says what is
- * wrong with it. */
+/* login_take takes one answer to those commands. *left counts the answers that are still to come.
+ * On an error, it fills `why` and returns false. */
 bool login_take(const struct login *login, const struct answer *answer, uint32_t *left,
                 char why[NODE_WHY_BYTES]);
 
 enum node_state {
     NODE_UNTRIED = 0,
     NODE_UP = 1,
-    NODE_DOWN = 2, /* not reached, or silent */
+    NODE_DOWN = 2, /* unreachable or silent */
 };
 
 struct node {
@@ -32,16 +32,16 @@ struct node {
     struct link *link;
     uint32_t greetings; /* answers to the login that are still to come */
     uint32_t replies;   /* answers to INFO, likewise */
-    uint64_t asked;     /* when: INFO, or the connection began */
+    uint64_t asked;     /* when INFO was last sent, or the connection began */
     enum node_state state;
     bool leads;
-    uint64_t term;            /* of octod */
-    char why[NODE_WHY_BYTES]; /* it is down */
+    uint64_t term;            /* reported by octod */
+    char why[NODE_WHY_BYTES]; /* why it is down */
 
     /* For the report. */
-    uint64_t ok;     /* operations */
-    uint64_t broken; /* clients' connections */
-    struct gap gap;  /* between any answers */
+    uint64_t ok;     /* successful operations */
+    uint64_t broken; /* broken client connections */
+    struct gap gap;  /* the longest gap between answers of any kind */
 };
 
 struct nodes {
@@ -51,20 +51,20 @@ struct nodes {
     struct node items[LOAD_NODES_MAX];
     uint32_t count;
     struct node *leader; /* NULL: none is known */
-    uint32_t epoch;      /* grows when a client might choose another node than before */
+    uint32_t epoch;      /* increases when a client might choose a different node than before */
 };
 
 void nodes_init(struct nodes *nodes, uv_loop_t *loop, const struct load_options *options);
 void nodes_close(struct nodes *nodes);
 
-/* nodes_tick asks those whose turn it is; to be called a few dozen times a second. */
+/* nodes_tick polls the nodes that are due. Call it a few dozen times a second. */
 void nodes_tick(struct nodes *nodes, uint64_t now);
 
-/* nodes_count counts those in a state. */
+/* nodes_count counts the nodes in a state. */
 uint32_t nodes_count(const struct nodes *nodes, enum node_state state);
 
-/* nodes_pick returns the node for a client that is at `present` (NULL: at none). NULL: none is
- * there. */
+/* nodes_pick returns the node for a client that is connected to `present` (NULL: to none). It
+ * returns NULL if no node is up. */
 struct node *nodes_pick(struct nodes *nodes, uint32_t client, struct node *present);
 
 #endif

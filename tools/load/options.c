@@ -86,8 +86,8 @@ static bool refuse(const char *flag, const char *word, const char *wants)
     return false;
 }
 
-/* The next part of a list, up to a comma; false at its end. One that is too long is cut, and is
- * then no good for anything. */
+/* Takes the next item of a comma-separated list, and returns false at the end. An item that is too
+ * long is truncated, and is then invalid. */
 static bool part_next(const char **list, char part[PART_BYTES])
 {
     if (*list == NULL)
@@ -120,7 +120,7 @@ static bool node_take(struct load_options *options, const char *word)
                          gai_strerror(error));
         return false;
     }
-    /* Of several the first of IPv4: "localhost" is ::1 too, where servers seldom listen. */
+    /* The first IPv4 address is preferred: "localhost" is also ::1, where servers seldom listen. */
     const struct addrinfo *best = found;
     for (const struct addrinfo *each = found; each != NULL; each = each->ai_next) {
         if (each->ai_family == AF_INET && best->ai_family != AF_INET)
@@ -196,7 +196,7 @@ static bool rate_read(struct load_options *options)
            refuse("rate", options->rate_text, "operations a second (1 to 10000000), as in 5000/s");
 }
 
-/* Which of `words` it is; the position is the value. */
+/* Finds the text in `words`. Its position is the value. */
 static bool word_read(const char *flag, const char *word, const char *const *words,
                       const char *wants, uint32_t *value)
 {

@@ -1,4 +1,4 @@
-/* What octo-load is asked to do. */
+/* The options of octo-load. */
 #ifndef OCTO_TOOLS_LOAD_OPTIONS_H
 #define OCTO_TOOLS_LOAD_OPTIONS_H
 
@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #define LOAD_NODES_MAX      16u
-#define LOAD_PASSWORD_BYTES 514u /* with its end; octod takes 512 */
+#define LOAD_PASSWORD_BYTES 514u /* including its terminator; octod accepts 512 */
 
 /* The kinds of operations, as --mix and the report name them. */
 #define LOAD_KINDS(K) K(GET, get) K(SET, set) K(CAS, cas) K(APPEND, append) K(DEL, del)
@@ -23,8 +23,8 @@ const char *load_kind_name(enum load_kind kind);
 
 enum load_place {
     LOAD_AT_LEADER = 0,
-    LOAD_AT_SPREAD = 1, /* client n at node n, modulo their number */
-    LOAD_AT_FIRST = 2,  /* the first of the list that is there */
+    LOAD_AT_SPREAD = 1, /* client n uses node n, modulo the number of nodes */
+    LOAD_AT_FIRST = 2,  /* the first node in the list that is up */
 };
 
 struct load_address {
@@ -33,7 +33,7 @@ struct load_address {
 };
 
 struct load_options {
-    /* As they stand on the line. */
+    /* The values as given on the command line. */
     const char *connect;
     const char *rate_text;
     const char *mix;
@@ -47,10 +47,10 @@ struct load_options {
     uint64_t seed;
     bool json;
 
-    /* What they mean. */
+    /* The parsed values. */
     struct load_address nodes[LOAD_NODES_MAX];
     uint32_t node_count;
-    uint64_t rate; /* operations a second; 0: as many as there are answers */
+    uint64_t rate; /* operations per second; 0: as fast as the answers arrive */
     uint32_t weights[LOAD_KIND_COUNT];
     uint32_t weights_total;
     enum load_place place;
@@ -60,7 +60,7 @@ struct load_options {
 
 extern const struct command load_command;
 
-/* load_options_read reads the line. Names of hosts are looked up. */
+/* load_options_read parses the command line, and resolves host names. */
 enum command_verdict load_options_read(int argc, char **argv, struct load_options *options)
     __attribute__((warn_unused_result));
 

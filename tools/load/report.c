@@ -9,11 +9,11 @@
 #define MS_NS     UINT64_C(1000000)
 #define SECOND_NS UINT64_C(1000000000)
 
-/* One line: of a kind, or of all. */
+/* One line of the report, for one kind of operation or for all. */
 struct sum {
     uint64_t ok, failed, unknown;
     uint64_t per_second;
-    uint64_t median, p99, p999, largest; /* us */
+    uint64_t median, p99, p999, largest; /* in microseconds */
 };
 
 static uint64_t microseconds(uint64_t ns)
@@ -77,7 +77,7 @@ static void row(FILE *out, const char *name, const struct sum *sum)
     fputc('\n', out);
 }
 
-/* A time after the beginning, in s. */
+/* Prints a time in seconds since the start of the run. */
 static void since_print(const struct tally *tally, uint64_t when, FILE *out)
 {
     const uint64_t tenths = when > tally->begin ? (when - tally->begin) / (SECOND_NS / 10) : 0;

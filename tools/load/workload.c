@@ -5,7 +5,7 @@
 #include <sys/random.h>
 
 #define NAME_BYTES  24u /* two numbers of 32 bits, a point and a comma */
-#define FRAME_BYTES 96u /* of a command, its keys and values left out */
+#define FRAME_BYTES 96u /* a command's size without its keys and values */
 
 uint8_t *load_bytes_room(struct load_bytes *bytes, size_t more)
 {
@@ -36,7 +36,7 @@ static uint64_t draw(struct workload *workload)
     return value ^ (value >> 31);
 }
 
-/* Evenly from 0 to below - 1, as good as. */
+/* Returns a nearly uniform number from 0 to below - 1. */
 static uint32_t draw_below(struct workload *workload, uint32_t below)
 {
     return (uint32_t)(((draw(workload) >> 32) * below) >> 32);
@@ -117,7 +117,7 @@ static size_t name_write(char *out, struct load_name name, bool append)
     return size;
 }
 
-/* How long a value is whose name has so many bytes. */
+/* Returns the size of a value whose name has `name` bytes. */
 static size_t value_size(const struct workload *workload, size_t name, bool append)
 {
     const size_t wanted = workload->options->value_bytes;
@@ -203,8 +203,8 @@ void workload_write(const struct workload *workload, const struct load_operation
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Errors that are told before a command is executed, or instead of it: octod's (docs/clients.md)
- * and Redis's. What is not here may have had an effect. */
+/* Errors of octod (docs/clients.md) and Redis which mean that the command was not executed. After
+ * any other error, it may have had an effect. */
 static enum load_fate error_judge(const struct answer *answer)
 {
     static const char *const harmless[] = {

@@ -1,9 +1,8 @@
-/* What the clients do: which operation on which key, its bytes, and what the answer means. Pure.
+/* The workload: it chooses operations and keys, encodes the commands, and interprets the answers.
+ * It performs no I/O.
  *
- * Every value that is written names its writer: "17.42" is the 42nd operation of client 17, filled
- * up with 'x' to the size that is wanted. What is appended is such a name with a comma, not filled
- * up.
- */
+ * Every written value names its writer: "17.42" is the 42nd operation of client 17, padded with 'x'
+ * to the requested size. An appended value is such a name with a comma, without padding. */
 #ifndef OCTO_TOOLS_LOAD_WORKLOAD_H
 #define OCTO_TOOLS_LOAD_WORKLOAD_H
 
@@ -12,17 +11,17 @@
 
 #define LOAD_KEY_BYTES 48u
 
-/* Growing bytes; a zeroed one is empty. */
+/* A growing byte buffer. A zeroed one is empty. */
 struct load_bytes {
     uint8_t *bytes;
     size_t size, capacity;
 };
 
-/* load_bytes_room returns where `more` bytes can be written, behind the others. No memory ends the
- * program. */
+/* load_bytes_room returns space for `more` bytes at the end of the buffer. The program exits if
+ * memory runs out. */
 uint8_t *load_bytes_room(struct load_bytes *bytes, size_t more);
 
-/* Who wrote a value: client and number of its operation; client 0: nobody. */
+/* The writer of a value: a client and the number of its operation. Client 0 means none. */
 struct load_name {
     uint32_t client, number;
 };
@@ -30,44 +29,45 @@ struct load_name {
 struct load_operation {
     enum load_kind kind;
     uint32_t key;
-    struct load_name writes;  /* the value */
-    struct load_name expects; /* cas: the value that it takes the place of */
+    struct load_name writes;  /* the value that it writes */
+    struct load_name expects; /* cas: the value that it expects */
 };
 
 enum load_fate {
     LOAD_OK = 1,
     LOAD_FAILED = 2,   /* it certainly had no effect */
-    LOAD_UNKNOWN = 3,  /* it may have had one, or may have it still */
-    LOAD_NONSENSE = 4, /* no answer to this operation */
+    LOAD_UNKNOWN = 3,  /* it may have had an effect, or may still have one */
+    LOAD_NONSENSE = 4, /* not a valid answer to this operation */
 };
 
 struct workload {
     const struct load_options *options;
     uint64_t random;
     char prefix[LOAD_KEY_BYTES / 2]; /* of all keys */
-    struct load_name *last;          /* of each key: what was last set, as far as was heard */
+    struct load_name *last;          /* by key: the last value known to be set */
 };
 
-/* workload_init: keys of a history are this run's own, so that they begin without a value. False:
- * no memory. */
+/* workload_init returns false if memory runs out. With a history, the keys are unique to this run,
+ * so that they begin without a value. */
 bool workload_init(struct workload *workload, const struct load_options *options);
 void workload_free(struct workload *workload);
 
-/* workload_draw draws an operation; name: who does it, and which of its operations it is. */
+/* workload_draw draws an operation. `name` gives its client and its number. */
 struct load_operation workload_draw(struct workload *workload, struct load_name name);
 
 /* workload_write appends the command. */
 void workload_write(const struct workload *workload, const struct load_operation *operation,
                     struct load_bytes *out);
 
-/* workload_key and workload_value write a text without an end to out, and return its size. What
- * they need: LOAD_KEY_BYTES; workload_value_room. */
+/* workload_key and workload_value write a text without a NUL to `out`, and return its size. They
+ * need LOAD_KEY_BYTES and workload_value_room bytes, respectively. */
 size_t workload_key(const struct workload *workload, uint32_t key, char *out);
 size_t workload_value(const struct workload *workload, struct load_name name, bool append,
                       char *out);
 size_t workload_value_room(const struct workload *workload);
 
-/* workload_judge says what the answer means, and remembers what was set. */
+/* workload_judge returns the outcome that the answer implies, and records the value that was
+ * set. */
 enum load_fate workload_judge(struct workload *workload, const struct load_operation *operation,
                               const struct answer *answer);
 

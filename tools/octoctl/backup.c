@@ -59,7 +59,7 @@ static struct date date_of(octo_time_ns time)
     return date;
 }
 
-/* Also of recover. */
+/* recover uses these options too. */
 struct backup {
     const char *output;
     bool before_crash;

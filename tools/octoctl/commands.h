@@ -1,5 +1,5 @@
-/* The commands of octoctl: each takes its part of the line, argv[0] being its name, and returns the
- * exit status. */
+/* The commands of octoctl. Each takes its part of the command line, with its name in argv[0], and
+ * returns the exit status. */
 #ifndef OCTO_TOOLS_OCTOCTL_COMMANDS_H
 #define OCTO_TOOLS_OCTOCTL_COMMANDS_H
 
@@ -7,10 +7,10 @@
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 
-#define DIRECTORIES_MAX 64u /* that one command takes */
+#define DIRECTORIES_MAX 64u /* per command */
 
-/* directories_parse reads the line of a command that takes the directories of nodes, one at least.
- * False: there is nothing to do but to exit with `status`. */
+/* directories_parse parses the arguments of a command that takes one or more node directories. If
+ * it returns false, the caller should exit with `status`. */
 bool directories_parse(const struct command *command, int argc, char **argv, void *values,
                        struct command_given *given, int *status);
 

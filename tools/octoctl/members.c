@@ -57,7 +57,7 @@ static int show(const struct command *command, const char *directory)
     return EXIT_DONE;
 }
 
-/* words: the directory, "add", the address, the key's file, and that for clients or NULL. */
+/* `words` are the directory, "add", the address, the key file, and the client address or NULL. */
 static int add(const struct command *command, const char *const *words)
 {
     struct octo_shim_node node = {.address = words[2], .client_address = words[4]};

@@ -92,8 +92,8 @@ const uint32_t settings_flag_count = sizeof settings_flags / sizeof settings_fla
 
 /* ---- Paths ----------------------------------------------------------------------------------- */
 
-/* A relative path of the file is meant from the file's folder, one of the line from where the
- * program was started. */
+/* A relative path in the settings file is resolved against the file's folder. One on the command
+ * line is relative to the working directory. */
 static bool path_settle(const struct command *command, const struct settings *settings,
                         const char *on_line, const char **path, char *room)
 {
@@ -124,7 +124,7 @@ static bool refuse(const struct command *command, const struct settings *setting
     return false;
 }
 
-/* nodes: where each listens for the others. clients: where clients reach each. */
+/* `nodes` lists the nodes' addresses for peers, and `clients` their addresses for clients. */
 static bool section_take(const struct command *command, struct settings *settings,
                          const struct entry *entry)
 {
@@ -302,7 +302,7 @@ static void options_fill(struct settings *settings)
     options->joins = settings->joins;
 }
 
-/* The paths that stood on the line; NULL: did not. */
+/* The paths that were given on the command line; NULL: not given. */
 struct line_paths {
     const char *directory, *key_file, *keys, *password_file, *second_password_file;
     const char *tls_certificate, *tls_key;

@@ -1,5 +1,5 @@
-/* What octod and octoctl know of a node: a file of settings, flags over it, keys from their files.
- */
+/* A node's settings for octod and octoctl: a settings file, flags that override it, and key
+ * files. */
 #ifndef OCTO_TOOLS_OCTOD_SETTINGS_H
 #define OCTO_TOOLS_OCTOD_SETTINGS_H
 
@@ -14,7 +14,7 @@ extern const struct command_flag settings_flags[];
 extern const uint32_t settings_flag_count;
 
 struct settings {
-    const char *config; /* the file */
+    const char *config; /* path of the settings file */
     const char *directory, *key_file, *keys, *password_file, *second_password_file;
     const char *tls_certificate, *tls_key, *transport;
     const char *sentinel_listen;
@@ -27,7 +27,7 @@ struct settings {
     uint64_t request_timeout_ns, idle_timeout_ns, election_timeout_ns, stop_timeout_ns;
     uint64_t session_timeout_ns;
 
-    /* What the options point at. */
+    /* The storage that the options point to. */
     struct octo_shim_options options;
     struct octo_shim_node nodes[OCTO_NODES_MAX];
     struct entries entries;
@@ -35,9 +35,9 @@ struct settings {
     char password[SETTINGS_PASSWORD_BYTES], second_password[SETTINGS_PASSWORD_BYTES];
 };
 
-/* settings_read fills settings from the line and the file that it names; settings->options is then
- * what octo_shim_check has accepted. Settings is large and stays where it is while options are
- * used. What is not well is said on standard error. */
+/* settings_read fills `settings` from the command line and the file that it names.
+ * settings->options has then passed octo_shim_check. The struct is large, and must not move while
+ * the options are in use. Errors are printed on standard error. */
 enum command_verdict settings_read(const struct command *command, int argc, char **argv,
                                    struct settings *settings,
                                    struct command_given *given) OCTO_MUST_USE;

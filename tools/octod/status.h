@@ -1,4 +1,4 @@
-/* What a node says of itself, as a table for people. */
+/* Prints the status of nodes as a table. */
 #ifndef OCTO_TOOLS_OCTOD_STATUS_H
 #define OCTO_TOOLS_OCTOD_STATUS_H
 
@@ -7,8 +7,8 @@
 
 void status_heading(FILE *out);
 
-/* status_row writes the row of the node whose answer (JSON) this is, and below it what somebody has
- * to look at. False, and nothing written, if it is no such answer. */
+/* status_row writes the row for a node's status answer (JSON), and below it any conditions that
+ * need attention. It writes nothing and returns false if the text is not such an answer. */
 bool status_row(FILE *out, const char *answer) __attribute__((warn_unused_result));
 
 /* status_has_leader returns true if the node runs and knows of a leader. */

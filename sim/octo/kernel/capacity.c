@@ -13,7 +13,7 @@ void capacity_begin(struct octo_world *world)
         world_at(world, from + id * EACH_NS, OCTO_ITEM_CAPACITY, id, 0);
 }
 
-/* Less than all by a part that is this node's own. */
+/* Reduces the capacity by a fraction that differs from node to node. */
 static void config_apart(const struct octo_world *world, struct octo_config *config)
 {
     const uint64_t most = world->options.tuning.values[OCTO_TUNE_ROOM_APART];
@@ -31,7 +31,7 @@ struct octo_config capacity_config(const struct octo_world *world, octo_node_id 
     struct octo_config config = replicas_of(world)->config;
 
     config.node_id = replicas_of(world)->ids[id];
-    /* A node that is no founder joins. */
+    /* A node that is not a founder joins. */
     config.node_count = config.node_id <= churn_voters(world) ? churn_voters(world) : 0;
     if (tuning_has(&world->options.tuning, OCTO_TUNE_PRIORITIES))
         config.priority = (id - 1) % (uint32_t)world->options.tuning.values[OCTO_TUNE_PRIORITIES];
@@ -39,7 +39,7 @@ struct octo_config capacity_config(const struct octo_world *world, octo_node_id 
         world->now < replicas_of(world)->room_from_ns || !world->hosts[id].formatted;
     if (begins && config.limits_from_log) {
         config_apart(world, &config);
-    } else if (begins) { /* all are formatted alike, however late */
+    } else if (begins) { /* all are formatted with the same limits, however late */
         config.sessions_max = replicas_of(world)->limits.sessions_max;
         config.result_bytes_max = replicas_of(world)->limits.result_bytes_max;
         config.machine_memory_bytes = replicas_of(world)->limits.machine_memory_bytes;
@@ -56,7 +56,7 @@ bool capacity_reduced(const struct octo_world *world, const struct octo_config *
            config->machine_memory_bytes != full->machine_memory_bytes;
 }
 
-/* The last one is restarted, starts, and a leader says so in the log. */
+/* This lasts until the last node has restarted and a leader has logged the new limits. */
 bool capacity_rises(const struct octo_world *world)
 {
     const octo_time_ns from = replicas_of(world)->room_from_ns;

@@ -4,8 +4,8 @@
 #include "sim/octo/kernel/engine.h"
 
 #define REDIRECTS_MAX  3u      /* hints in a row before a pause */
-#define READ_ASIDE_PPM 500000u /* reads that also go to who led before */
-#define SESSIONS_SPARE 8u      /* for crashes: give-ups leave them alone */
+#define READ_ASIDE_PPM 500000u /* reads that also go to the previous leader */
+#define SESSIONS_SPARE 8u      /* reserved for crashes; a client that gives up does not use them */
 #define CLOSES_PPM     400000u
 
 /* Replaces or cancels the client's timer. A crash comes first. */
@@ -17,10 +17,11 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
     client->timer = 0;
     if (when == OCTO_NEVER)
         return;
-    /* Few time-outs come: one waits for the item of an earlier one, which spares the heap most. */
+    /* Few timeouts fire. A later timer waits for the queue item of an earlier one, which keeps most
+     * timers out of the heap. */
     if (client->watch > world->now && client->watch < when) {
         client->timer = when;
-        world->items++; /* whose storm a run is, is judged by their number */
+        world->items++; /* this count decides what is blamed for a storm of events */
         return;
     }
     client->watch = octo_max_u64(client->watch, when);
@@ -32,7 +33,7 @@ static const struct client_driver driver = {.wait = client_timer};
 /* ---- Between operations ------------------------------------------------------------------------
  */
 
-/* Leaves the session, if it has one, for another. */
+/* Starts a new session, and leaves the client's current one, if any. */
 static void session_begin(struct octo_world *world, uint32_t number)
 {
     struct client *client = &world->clients->clients[number];
@@ -60,8 +61,8 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
     client_operation_end(world, number, count);
 }
 
-/* The client will never know: the command may take effect at any time from now on, or not. After a
- * read, it can keep its session. */
+/* The client will never learn the outcome: the command may take effect at any later time, or never.
+ * After a read, it can keep its session. */
 static void operation_abandon(struct octo_world *world, uint32_t number)
 {
     availability_unanswered(world, number);
@@ -80,7 +81,8 @@ static void client_crash(struct octo_world *world, uint32_t number)
 /* ---- Asking ------------------------------------------------------------------------------------
  */
 
-/* The believed leader; else a node by chance, another than the last one. */
+/* Returns the node that the client believes to be the leader, or else a random node other than the
+ * last target. */
 static octo_node_id target_choose(struct octo_world *world, uint32_t number)
 {
     const struct client *client = &world->clients->clients[number];
@@ -103,8 +105,8 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
     return (octo_node_id)world_value_in(world, VALUE_NODE, 1 + (int64_t)drawn, 1, nodes);
 }
 
-/* A read has no effect, and may be asked anywhere. Who led before may not know yet that it leads no
- * more: what it answers is judged like any other answer. */
+/* A read has no effect, so it may be sent to any node. The previous leader may not know yet that it
+ * was deposed. Its answer is checked like any other. */
 static void read_aside(struct octo_world *world, uint32_t number)
 {
     const struct client *client = &world->clients->clients[number];
@@ -137,7 +139,7 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     client_timer(world, number, world->now + world->swarm.timeout_ns);
 }
 
-/* Asks for a session: like an operation, but that nothing is lost with it. */
+/* Requests a session. That works like an operation, except that giving up loses nothing. */
 static void opening_begin(struct octo_world *world, uint32_t number)
 {
     struct client *client = &world->clients->clients[number];
@@ -174,7 +176,7 @@ static void operation_begin(struct octo_world *world, uint32_t number)
         client_crash(world, number);
 }
 
-/* The cluster opens none for it: so it opens itself. */
+/* The cluster opens no session for the client, so it uses one that its first command creates. */
 static void opening_end(struct octo_world *world, uint32_t number)
 {
     struct client *client = &world->clients->clients[number];
@@ -240,8 +242,8 @@ static void hears_not_leader(struct octo_world *world, uint32_t number, octo_nod
         client_back_off(world, number);
 }
 
-/* A refusal that no node will ever revoke. Only the first and only request of an operation is
- * surely without effect: of an earlier one or a copy nothing is known. */
+/* Handles a permanent refusal. An operation certainly had no effect only if it had a single
+ * request, because nothing is known about an earlier request or a duplicate. */
 static void hears_refusal(struct octo_world *world, uint32_t number, bool surely)
 {
     struct octo_clients *clients = world->clients;
@@ -288,8 +290,8 @@ static void hears_result(struct octo_world *world, uint32_t number,
     operation_end(world, number, &clients->acked);
 }
 
-/* An answer that its client waits for no longer is to be right all the same. What nodes answer to
- * commands the oracles see by themselves. */
+/* An answer must be correct even if its client no longer waits for it. This reports reads; the
+ * oracles see the replies to commands by themselves. */
 static void answer_overheard(struct octo_world *world, const struct client_packet *packet)
 {
     const struct octo_read_state state = {packet->index, packet->time};
@@ -300,8 +302,8 @@ static void answer_overheard(struct octo_world *world, const struct client_packe
         world->over = true;
 }
 
-/* Sessions whose opening nobody heard of may hold all places of a small table. Rather than have the
- * run end with nothing done, its last operation waits until they have expired. */
+/* Sessions whose opening was never acknowledged may fill a small table. So that the run does not
+ * end with nothing done, its last operation waits until they have expired. */
 static bool waits_for_place(const struct octo_world *world, const struct client *client)
 {
     const octo_time_ns began = client->give_up_at - world->swarm.give_up_ns;
@@ -312,8 +314,8 @@ static bool waits_for_place(const struct octo_world *world, const struct client 
                began + replicas_of(world)->config.session_idle_ns + 2 * world->swarm.timeout_ns;
 }
 
-/* No other node would say anything else. So it counts of an earlier attempt, too: a client whose
- * time-out is shorter than the way there and back hears no others. */
+/* Every node would give the same refusal, so it also counts if it answers an earlier attempt. A
+ * client whose timeout is shorter than the round trip receives no other replies. */
 static bool refuses_for_good(const struct client_packet *packet)
 {
     const enum octo_err status = packet->status;
@@ -348,7 +350,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
     const bool late = client->state != CLIENT_WAITING || packet->node != client->target;
     if (late && (packet->opens != client->opening || !refuses_for_good(packet)))
         return;
-    if (packet->abandoned) { /* nobody answers there: elsewhere, at once */
+    if (packet->abandoned) { /* that node will not answer, so try another at once */
         client->hint = 0;
         attempt_again(world, number);
         return;
@@ -359,16 +361,16 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
     case OCTO_ERR_NOT_LEADER:
         hears_not_leader(world, number, packet->leader);
         break;
-    case OCTO_ERR_STALE: /* it took effect, but what it returned is forgotten */
+    case OCTO_ERR_STALE: /* it took effect, but its result is no longer kept */
         hears_refusal(world, number, false);
         break;
     case OCTO_ERR_SESSIONS_FULL:
-        /* Another attempt may come when a place is free. If none ever is, then no attempt has taken
-         * effect, or the session would be known. */
+        /* Another attempt may arrive when a slot is free. If none ever is, then no attempt has
+         * taken effect, or the session would exist. */
         availability_answered(world, number);
         if (client->opening)
             opening_end(world, number);
-        else if (!capacity_rises(world) && !waits_for_place(world, client)) /* else it asks again */
+        else if (!capacity_rises(world) && !waits_for_place(world, client)) /* else it retries */
             hears_refusal(world, number,
                           only || (replicas_of(world)->open_ppm == 0 &&
                                    replicas_of(world)->room_from_ns == 0));
@@ -387,7 +389,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
     case OCTO_ERR_MALFORMED:
         hears_refusal(world, number, only);
         break;
-    default: /* not ready, full, in trouble: another node may do better */
+    default: /* not ready, full or faulty: another node may do better */
         clients_probe_met(world, PROBE_REFUSED, octo_err_text(packet->status));
         /* An overloaded leader that serves others may refuse one client again and again. */
         if (packet->status == OCTO_ERR_FULL &&

@@ -113,7 +113,7 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
 {
     struct octo_world *const world = from->world;
     if (to == 0 && replicas_of(world)->successors)
-        return; /* It is for a node that has been replaced. */
+        return; /* The message is for a node that has been replaced. */
     octo_assert(to >= 1);
     octo_assert(to <= world->options.node_count);
     if (world->strict && strict_pile_drops(world, from->id, to, bytes, size))

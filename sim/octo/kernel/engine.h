@@ -22,13 +22,13 @@ enum kernel_item_kind {
 };
 
 struct kernel_host {
-    void *block; /* This is the memory of the kernel. */
+    void *block; /* the kernel's memory */
     size_t block_bytes;
     bool full_capacity;     /* The kernel was started with its final capacity. */
     octo_time_ns turn_ends; /* A batching kernel gets its next TIMER at this virtual time. */
     octo_time_ns deadline;  /* The kernel has asked for a TIMER at this time of its clock. */
     uint32_t receiving;     /* OCTO_ITEM_RECEIVING is queued for these senders. */
-    uint32_t disk_pending;  /* So many of the kernel's disk operations have not completed. */
+    uint32_t disk_pending;  /* number of the kernel's disk operations in flight */
 };
 
 /* The member on this host is being replaced, unless `host` is 0 (repair.c). */
@@ -40,10 +40,10 @@ struct repair {
 struct kernel_engine {
     struct kernel_host hosts[OCTO_SIM_NODES_MAX + 1];
     struct client_packets packets;
-    struct octo_streams *streams;   /* This is NULL if messages travel as datagrams. */
-    struct octo_shipping *shipping; /* This is NULL if nodes ship no bulk data. */
-    struct octo_world_rpc *rpc;     /* This is NULL if nodes send each other no requests. */
-    octo_time_ns churn_ns;          /* This is the interval of membership changes. */
+    struct octo_streams *streams;   /* NULL if messages travel as datagrams */
+    struct octo_shipping *shipping; /* NULL if nodes ship no bulk data */
+    struct octo_world_rpc *rpc;     /* NULL if nodes send each other no requests */
+    octo_time_ns churn_ns;          /* interval between membership changes */
     struct repair repair;
 };
 

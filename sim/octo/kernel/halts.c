@@ -1,12 +1,12 @@
-/* A bare kernel stands for a server, and is restarted as that would be (docs/running.md, "When a
- * node halts"). After a halt that may pass, the server tries again. After any other it exits, and
- * stays down until the operator has applied the remedy. */
+/* A bare kernel stands for a server, and is restarted as a server would be (docs/running.md, "When
+ * a node halts"). After a halt that may be transient, the server tries again. After any other it
+ * exits, and stays down until the operator has applied the remedy. */
 #include "sim/octo/kernel/engine.h"
 
 /* This is the longest pause that a simulated server begins with. */
 #define HALT_PAUSE_NS (200 * OCTO_MS)
 
-/* The operator raises the setting and starts the node, which capacity_config stands for. */
+/* The operator raises the setting and starts the node. capacity_config models that. */
 static bool lacks_capacity(enum octo_err reason)
 {
     return reason == OCTO_ERR_ROOM_SESSIONS || reason == OCTO_ERR_ROOM_RESULTS ||
@@ -35,7 +35,7 @@ void halts_follow(struct octo_world *world, octo_node_id id, enum octo_err reaso
         return;
     }
     host_end(world, id, false);
-    /* Without the strict phase nobody replaces the node. Its operator starts it again and again,
+    /* Without the strict phase, the node is not replaced. Its operator starts it again and again,
      * which the lines of plans and the steps of scenarios may rely on. */
     if (final && feature_on(world, FEATURE_STRICT))
         host->held = true;

@@ -34,7 +34,7 @@ void membership_begin(struct octo_world *world)
 
 /* ---- One change ------------------------------------------------------------------------------ */
 
-/* The slots of those nodes that are members. */
+/* Returns the slots of those of `nodes` that are members. */
 static uint32_t slots_of(const struct octo_world *world, const struct octo_members *members,
                          uint32_t nodes)
 {
@@ -47,8 +47,9 @@ static uint32_t slots_of(const struct octo_world *world, const struct octo_membe
     return slots;
 }
 
-/* Some of the members in `left` vote afterwards, the others learn, and now and then one goes for
- * good, as long as there are more than voted at first; or those that are not upgraded do. */
+/* Chooses some of the members in `left` as voters, and the others as learners. Sometimes it removes
+ * one member, if there are more members than there were voters at first. Sometimes it removes those
+ * that are not upgraded. */
 static struct octo_members_change set_choose(const struct octo_world *world,
                                              const struct octo_members *members, uint32_t left,
                                              uint64_t bits)
@@ -75,7 +76,7 @@ static struct octo_members_change set_choose(const struct octo_world *world,
         .kind = OCTO_MEMBERS_SET, .voters = voters, .learners = left & ~voters};
 }
 
-/* The id of the next node to join; 0: all have. */
+/* Returns the ID of the next node to join, or 0 if all have joined. */
 static octo_node_id joining(const struct octo_world *world, const struct octo_members *members)
 {
     for (octo_node_id node = 1; node <= world->options.node_count; node++) {

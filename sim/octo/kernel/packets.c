@@ -1,15 +1,16 @@
-/* Requests and replies on their way between clients and nodes: slots from a recycled pool.
+/* Requests and replies in flight between clients and nodes, in the slots of a recycled pool.
  *
- * A request carries no bytes: the command is made again from its two random words when it arrives.
- * A pool that is full loses the packet, as a network may. */
+ * A request carries no bytes. Its command is regenerated from its two random words when it arrives.
+ * If the pool is full, the packet is lost, as it may be on a network. */
 #include "sim/world/network.h"
 #include "sim/octo/kernel/engine.h"
 #include "sim/machine/guard.h"
 
 #define SLOT_NONE UINT32_MAX
 
-#define READ_SLOT_BITS 32u     /* of a read's id: its packet's slot + 1; above them the session */
-#define TOLD_PPM       900000u /* the others are as clients of a host that ignores ABANDONED */
+/* a read's ID has its packet's slot + 1 in these bits, and the session above */
+#define READ_SLOT_BITS 32u
+#define TOLD_PPM       900000u /* the rest model clients of a host that ignores ABANDONED */
 
 void packets_init(struct client_packets *packets)
 {
@@ -81,7 +82,7 @@ static void packet_give(struct client_packets *packets, uint32_t slot)
     packets->free_slot = slot;
 }
 
-/* Copies a result into packet; false if there is no room. */
+/* Copies a result into the packet. Returns false if memory runs out. */
 static bool packet_fill(struct octo_world *world, struct client_packet *packet,
                         const uint8_t *result, uint32_t size)
 {
@@ -100,7 +101,7 @@ static bool packet_fill(struct octo_world *world, struct client_packet *packet,
 /* ---- On the way --------------------------------------------------------------------------------
  */
 
-/* A packet's way, and what the decisions about it have in common. */
+/* A packet's route, and the part of the key that all decisions about it share. */
 struct way {
     struct octo_key *key;
     struct octo_key_stem stem;
@@ -128,7 +129,7 @@ static inline bool packet_lost(struct octo_world *world, const struct way *way)
     return true;
 }
 
-/* How long the packet travels. */
+/* Returns the packet's travel time. */
 __attribute__((always_inline)) static inline octo_time_ns packet_travel(struct octo_world *world,
                                                                         const struct way *way)
 {
@@ -153,7 +154,7 @@ __attribute__((always_inline)) static inline octo_time_ns packet_travel(struct o
     return late + network_latency_of(world, key, bits);
 }
 
-/* A request of client number `number` to the key's target; NULL if it is lost at once. */
+/* Sends a request of client `number` to the key's target. Returns NULL if it is lost at once. */
 static struct client_packet *request_send(struct octo_world *world, uint32_t number,
                                           struct octo_key *key, octo_time_ns late)
 {
@@ -235,7 +236,7 @@ void packets_close(struct octo_world *world, uint32_t number)
         packet->closes = true;
 }
 
-/* A session is asked for, or given back. */
+/* Delivers a request to open or close a session. */
 static void session_arrives(struct octo_world *world, uint32_t slot)
 {
     struct client_packets *packets = &kernel_of(world)->packets;
@@ -251,7 +252,8 @@ static void session_arrives(struct octo_world *world, uint32_t slot)
     kernel_step(world, node, &event);
 }
 
-/* The packet of a read stays with the node until that answers, or ends: the event names it. */
+/* The packet of a read stays with the node until that answers or stops. The event refers to its
+ * slot. */
 static void read_arrives(struct octo_world *world, uint32_t slot)
 {
     struct client_packet *packet = packet_at(&kernel_of(world)->packets, slot);
@@ -266,7 +268,7 @@ static void read_arrives(struct octo_world *world, uint32_t slot)
     kernel_step(world, packet->node, &event);
 }
 
-/* Whether somebody asks the node for a snapshot when the packet has come. */
+/* Decides whether the node is asked for a snapshot when the packet arrives. */
 static bool snapshot_decide(struct octo_world *world, const struct client_packet *packet)
 {
     const struct octo_key key = {
@@ -281,7 +283,7 @@ static bool snapshot_decide(struct octo_world *world, const struct client_packet
            world_chance(world, &key, replicas_of(world)->snapshot_asks_ppm, false, &bits);
 }
 
-/* What has come goes to the node. */
+/* Delivers a request that has arrived to the node. */
 static void request_step(struct octo_world *world, uint32_t slot)
 {
     struct client_packets *packets = &kernel_of(world)->packets;
@@ -337,8 +339,7 @@ void clients_request_arrives(struct octo_world *world, uint32_t slot)
         kernel_step(world, node, &snapshot);
 }
 
-/* Sends a packet like `answer`, with the bytes that its result points at, to its session's client.
- */
+/* Sends a copy of `answer`, with the bytes of its result, to the client of its session. */
 static void answer_send(struct octo_world *world, const struct client_packet *answer)
 {
     struct octo_clients *clients = world->clients;
@@ -388,7 +389,8 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
     world_at(world, world->now + packet_travel(world, &way), OCTO_ITEM_REPLY, slot, 0);
 }
 
-/* What its client calls the session that nodes know by id; 0: nobody is in it any more. */
+/* Returns the client's own name for the session that nodes know as `id`, or 0 if no client uses it
+ * any more. */
 static octo_client_id session_name(const struct octo_world *world, octo_client_id id)
 {
     const struct octo_clients *clients = world->clients;
@@ -414,7 +416,7 @@ __attribute__((noinline)) void clients_session(struct octo_world *world, octo_no
         .leader = effect->session.leader,
     };
 
-    if (answer.session != 0) /* else it is closed, and nobody asks */
+    if (answer.session != 0) /* otherwise this answers a close, which no client waits for */
         answer_send(world, &answer);
 }
 

@@ -1,7 +1,8 @@
-/* Nodes that ask each other, and an oracle that knows who asked what.
+/* Nodes that send each other requests, and an oracle that tracks every request.
  *
- * Every request and every answer begins with a number of the simulator's, which the node's program
- * never sees: so it is known which request a handler runs for, and whose answer came. */
+ * Every request and every answer begins with a number that the simulator adds, and that the node's
+ * program never sees. It identifies the request that a handler runs for, and the request that an
+ * answer belongs to. */
 #include "sim/world/network.h"
 #include "sim/octo/kernel/rpc.h"
 #include "sim/machine/guard.h"
@@ -14,19 +15,19 @@
 #define CONTENT_BYTES (NUMBER_BYTES + OCTO_RPC_TESTS_BYTES)
 #define FRAME_BYTES   (OCTO_RPC_HEADER_BYTES + CONTENT_BYTES)
 
-#define REQUESTS_MAX 32u /* of a node, on their way */
-#define TASKS_MAX    24u /* that wait at a node */
+#define REQUESTS_MAX 32u /* in flight per node */
+#define TASKS_MAX    24u /* pending at a node */
 
-#define TICK_NS      (4 * OCTO_MS) /* a node may ask something so often */
+#define TICK_NS      (4 * OCTO_MS) /* a node may send a request at this interval */
 #define IDLE_TICK_NS (50 * OCTO_MS)
-#define ASKS_PPM     600000u /* and does */
-#define PATIENCE_MS  800u    /* the longest that it waits */
-#define TOLD_PPM     120000u /* of what nodes say wants no answer */
-#define LATER_PPM    300000u /* of the answers are given later */
-#define LATER_MS     400u    /* at the most */
+#define ASKS_PPM     600000u /* the chance that it does */
+#define PATIENCE_MS  800u    /* the longest request timeout */
+#define TOLD_PPM     120000u /* share of the requests that are one-way messages */
+#define LATER_PPM    300000u /* share of the answers that are delayed */
+#define LATER_MS     400u    /* the longest such delay */
 
-#define DETAIL_RPC 32u /* of messages' keys, and the frame's kind: beyond the types of messages */
-#define KIND_AT    9u  /* in a frame */
+#define DETAIL_RPC 32u /* key detail, plus the frame's kind; above all message types */
+#define KIND_AT    9u  /* offset in a frame */
 #define NUMBER_AT  24u
 
 #define SEED_SALT 0x6173632072706371ull
@@ -34,16 +35,16 @@
 
 /* What the oracle knows of a request. */
 struct asked {
-    uint64_t question, answer; /* hashes of what went out; answer 0: none was given */
-    octo_time_ns deadline;     /* on the asker's clock */
-    uint32_t life;             /* of the asker */
+    uint64_t question, answer; /* hashes of the bytes sent; answer 0: none was given */
+    octo_time_ns deadline;     /* on the sender's clock */
+    uint32_t life;             /* the sender's incarnation */
     uint16_t handler;
     uint8_t from, to;
-    uint8_t end; /* enum octo_rpc_end; NONE: it is on its way, or its asker is gone */
+    uint8_t end; /* enum octo_rpc_end; NONE: it is in flight, or its sender is gone */
     bool told, ran;
 };
 
-/* An answer that is given later. */
+/* A delayed answer. */
 struct owed {
     uint64_t task; /* 0: none */
     octo_time_ns when;
@@ -54,12 +55,12 @@ struct owed {
 struct asker {
     struct octo_rpc *rpc; /* NULL: the node is down */
     void *block, *state;
-    uint32_t live[REQUESTS_MAX]; /* numbers of its requests on their way; 0: none */
+    uint32_t live[REQUESTS_MAX]; /* numbers of its requests in flight; 0: a free slot */
     struct owed owed[TASKS_MAX];
-    uint64_t ticks;             /* of this life */
-    octo_time_ns ask_at, armed; /* virtual */
+    uint64_t ticks;             /* in this incarnation */
+    octo_time_ns ask_at, armed; /* virtual times */
     uint64_t generation;
-    uint16_t heard; /* bit id: it has answered in the quiet tail */
+    uint16_t heard; /* bit id: that node has answered in the healing phase */
 };
 
 struct octo_world_rpc {
@@ -67,12 +68,12 @@ struct octo_world_rpc {
     struct octo_rpc_config config;
     struct asker askers[OCTO_SIM_NODES_MAX + 1];
     uint32_t asked_max, asked_count; /* numbers begin at 1 */
-    uint32_t no_handler;             /* a number that has none */
+    uint32_t no_handler;             /* a handler number that is not in use */
     struct asked *asked;
     uint64_t answered;
 };
 
-/* The link's context: who sends. */
+/* The link's context, which identifies the sending node. */
 struct sender {
     struct octo_world *world;
     octo_node_id id;
@@ -101,7 +102,7 @@ static bool ask_echo(void *state, octo_node_id node, uint32_t node_count, uint64
                      struct octo_rpc_request *request, struct octo_buffer *bytes)
 {
     static const uint8_t handlers[16] = {1, 1, 1, 1, 1, 1, 1, 1,
-                                         1, 1, 1, 1, 1, 2, 2, 3}; /* 3: none */
+                                         1, 1, 1, 1, 1, 2, 2, 3}; /* 3 has no handler */
     (void)state;
     (void)node;
     request->to = 1 + (octo_node_id)octo_range(random, node_count);
@@ -123,7 +124,8 @@ static const struct octo_rpc_tests *used = &own_tests;
 
 void octo_rpc_tests_use(const struct octo_rpc_tests *tests)
 {
-    octo_assert(tests == NULL || tests->size == sizeof *tests); /* the first version has these */
+    /* the struct has only one version so far */
+    octo_assert(tests == NULL || tests->size == sizeof *tests);
     used = tests == NULL ? &own_tests : tests;
 }
 
@@ -132,7 +134,7 @@ bool rpc_tests_given(void)
     return used != &own_tests;
 }
 
-/* NULL: there is none. */
+/* Returns NULL if there is no such handler. */
 static octo_rpc_handler *handler_find(const struct octo_rpc_tests *tests, uint32_t number)
 {
     for (uint32_t i = 0; i < tests->handler_count; i++) {
@@ -157,7 +159,7 @@ static struct octo_rpc_config config_of(const struct octo_sim_options *options, 
 
 static uint32_t asked_max(const struct octo_sim_options *options, uint64_t wanted)
 {
-    /* And what they ask in the quiet tail. */
+    /* This adds the requests of the healing phase. */
     return wanted == 0 ? 0 : (uint32_t)wanted + 200 * options->node_count * options->node_count;
 }
 
@@ -199,7 +201,7 @@ bool rpc_create(struct octo_world *world)
 
 /* ---- The network ----------------------------------------------------------------------------- */
 
-/* struct octo_rpc_link's. */
+/* The `send` function of struct octo_rpc_link. */
 static enum octo_err frame_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     const struct sender *const sender = context;
@@ -230,7 +232,8 @@ static void broken(struct octo_world *world, octo_node_id id, uint32_t number, c
                        id, number, asked->from, asked->to, asked->handler, what);
 }
 
-/* The request that content belongs to; 0: none, and the run is over. */
+/* Returns the number of the request that the bytes belong to. If there is none, it ends the run and
+ * returns 0. */
 static uint32_t number_of(struct octo_world *world, octo_node_id id, const uint8_t *bytes,
                           uint32_t size)
 {
@@ -243,8 +246,8 @@ static uint32_t number_of(struct octo_world *world, octo_node_id id, const uint8
     return 0;
 }
 
-/* A handler is about to run: for a request that is as it was asked, for the first time, and not
- * after its asker was told that it never would. */
+/* Checks a request whose handler is about to run. It must arrive unchanged, run for the first time,
+ * and not run after its sender was told that it never would. */
 static bool judge_run(struct octo_world *world, octo_node_id id, uint32_t number,
                       const struct octo_rpc_event *event)
 {
@@ -294,7 +297,7 @@ static bool judge_end(struct octo_world *world, octo_node_id id, const struct oc
     return wrong == NULL;
 }
 
-/* Whatever was due has ended. */
+/* Checks that every request whose deadline has passed has ended. */
 static void judge_deadlines(struct octo_world *world, octo_node_id id)
 {
     const struct asker *const asker = &kernel_of(world)->rpc->askers[id];
@@ -312,14 +315,14 @@ static void answer_send(struct octo_world *world, octo_node_id id, const struct 
 {
     struct sender sender = {world, id};
     const struct octo_rpc_link link = {.context = &sender, .send = frame_send};
-    /* Too late, or its connection is gone: then it expires. */
+    /* If the answer is too late, or its connection is gone, the request expires. */
     const enum octo_err err =
         octo_rpc_answer(kernel_of(world)->rpc->askers[id].rpc, &link, host_clock(world, id),
                         owed->task, owed->bytes, owed->size);
     octo_assert(err != OCTO_ERR_RANGE);
 }
 
-/* Runs the handler, and answers at once or has that done later, as the request's number has it. */
+/* Runs the handler. The request's number decides whether the answer is sent at once or later. */
 static void on_asked(struct octo_world *world, octo_node_id id, struct octo_rpc_event *event)
 {
     struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
@@ -411,7 +414,8 @@ static void drain(struct octo_world *world, octo_node_id id)
 
 /* ---- Asking ---------------------------------------------------------------------------------- */
 
-/* What the node's program asks for; or, with `to`, whether that node answers at all. */
+/* Sends the request that the node's program generates. With `to`, it sends one that only tests
+ * whether that node answers. */
 static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_node_id to)
 {
     struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
@@ -464,7 +468,7 @@ static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_n
     asker->live[place] = number;
 }
 
-/* In the quiet tail: those whose answer is missing, one after the other. */
+/* In the healing phase, probes the nodes that have not answered yet, one after the other. */
 static void ask_quietly(struct octo_world *world, octo_node_id id)
 {
     const struct asker *const asker = &kernel_of(world)->rpc->askers[id];
@@ -535,7 +539,7 @@ void rpc_received(struct octo_world *world, octo_node_id id, octo_node_id from,
 void rpc_connected(struct octo_world *world, octo_node_id id, octo_node_id other, bool up)
 {
     octo_rpc_up(kernel_of(world)->rpc->askers[id].rpc, host_clock(world, id), other, up);
-    arm(world, id); /* it may be within a call of this node's: its turn comes */
+    arm(world, id); /* not drained here, because this may be inside one of the node's own calls */
 }
 
 /* ---- A node's life --------------------------------------------------------------------------- */

@@ -1,10 +1,9 @@
-/* Nodes that ship to each other: the same octo_ship as in production, over the world's network,
- * with files that outlive a process and, up to what was synced, a lost power.
+/* Nodes ship bulk data to each other with the production octo_ship, over the world's network. Their
+ * files survive the end of a process, and a power loss as far as they were synced.
  *
- * A *cargo* is one shipment of the run, with bytes that its number gives. It is offered until it
- * has arrived, whatever happens to either node, unless one stays out for good; some are cancelled
- * under way.
- */
+ * A *cargo* is one shipment of the run, whose bytes follow from its number. It is offered until it
+ * has arrived, whatever happens to either node, unless one of them stays down permanently. Some
+ * cargoes are cancelled midway. */
 #include "kernel/ship/ship.h"
 #include "sim/world/network.h"
 #include "sim/octo/kernel/shipping.h"
@@ -13,20 +12,20 @@
 
 #define PIECE_BYTES   512u
 #define WINDOW_PIECES 8u
-#define AT_A_TIME     4u /* of each node, and direction */
+#define AT_A_TIME     4u /* shipments per node and direction */
 #define PLACES        (2 * AT_A_TIME)
 #define PROBE_NS      (50 * OCTO_MS)
 #define SILENCE_NS    (2 * OCTO_SECOND)
 #define SIZE_MAX_     49152u
-#define SYNC_BYTES    4096u          /* between two syncs of what has come */
+#define SYNC_BYTES    4096u          /* bytes received between two syncs */
 #define APART_NS      (40 * OCTO_MS) /* from one shipment to the next */
 #define AGAIN_NS      (100 * OCTO_MS)
 
-/* Details of keys, beyond those of messages and connections. */
+/* The detail of these keys is above those of messages and connections. */
 #define DETAIL_FRAME 96u
 
-/* What is drawn for a cargo: identity[1] of its decisions. */
-enum { DRAW_FROM = 1, DRAW_TO, DRAW_SIZE, DRAW_CANCEL, DRAW_DAMAGE /* and the incarnation */ };
+/* The values drawn for a cargo, as identity[1] of its decisions. */
+enum { DRAW_FROM = 1, DRAW_TO, DRAW_SIZE, DRAW_CANCEL, DRAW_DAMAGE /* plus the incarnation */ };
 
 enum cancel { CANCEL_NOBODY = 0, CANCEL_SENDER, CANCEL_RECEIVER };
 
@@ -35,23 +34,23 @@ struct cargo {
     uint32_t size;
     uint64_t content;
     enum cancel cancels;
-    octo_shipment sent; /* 0: not on its way */
-    bool begun, over;   /* for good */
+    octo_shipment sent; /* 0: not in flight */
+    bool begun, over;   /* `over`: it is never offered again */
     bool complete;      /* at the receiver */
 
     /* The receiver's file. */
     uint8_t *file;
     uint32_t taken, durable;
-    uint32_t part;     /* that octo_ship_accept told of */
+    uint32_t part;     /* the size that was passed to octo_ship_accept */
     uint32_t expected; /* offset of the next write */
-    bool damaged;      /* of what is there, something is wrong */
+    bool damaged;      /* some bytes of the file are wrong */
 };
 
 struct dock {
     struct octo_ship *ship; /* NULL: the node is down */
     void *block;
     uint32_t cargoes[PLACES];
-    octo_shipment shipments[PLACES]; /* of what comes */
+    octo_shipment shipments[PLACES]; /* the incoming shipments */
     octo_time_ns timer_at;
     uint64_t timer;
 };
@@ -136,11 +135,12 @@ static void offered(struct octo_world *world, octo_node_id id, const struct octo
     octo_ship_accept(dock->ship, world->now, event->shipment, cargo->part);
 }
 
-/* Each byte comes once, in order, and none that was there and is right. */
+/* Each byte must arrive once and in order. Bytes that the file already holds intact must not be
+ * sent again. */
 static void write_piece(struct octo_world *world, struct cargo *cargo,
                         const struct octo_ship_event *event)
 {
-    if (event->offset == 0 && cargo->damaged) { /* found out: all comes again */
+    if (event->offset == 0 && cargo->damaged) { /* the damage was detected, so all is sent again */
         cargo->damaged = false;
         cargo->expected = cargo->durable = cargo->taken = 0;
     }
@@ -152,7 +152,7 @@ static void write_piece(struct octo_world *world, struct cargo *cargo,
     memcpy(cargo->file + event->offset, event->bytes, event->size);
 }
 
-/* Reads and writes take a while, the later ones sometimes less. */
+/* Reads and writes take a varying time, so they may complete out of order. */
 static void job_begin(struct octo_world *world, octo_node_id id,
                       const struct octo_ship_event *event)
 {
@@ -192,7 +192,7 @@ static void arrived(struct octo_world *world, struct cargo *cargo)
     cargo->taken = cargo->durable = cargo->size;
 }
 
-/* The sender hears how it ended; what was only silence is offered again. */
+/* The sender learns how the shipment ended. One that only timed out is offered again. */
 static void sent(struct octo_world *world, struct cargo *cargo, enum octo_ship_end end)
 {
     const uint32_t number = (uint32_t)(cargo - kernel_of(world)->shipping->cargoes);
@@ -267,8 +267,9 @@ static bool stays_out(const struct octo_world *world, octo_node_id id)
     return world->hosts[id].held || host_excused(world, id);
 }
 
-/* Nothing goes between two nodes in the quiet tail if one of them stays out. It may be up for a
- * moment at each start: long enough to keep a shipment from its end, and others from its place. */
+/* In the healing phase, nothing passes between two nodes if one of them stays out. That node may be
+ * up briefly at each start, which is long enough to keep a shipment from ending and to deny its
+ * slot to others. */
 static bool in_vain(const struct octo_world *world, octo_node_id from, octo_node_id to)
 {
     return world->quiet && (stays_out(world, from) || stays_out(world, to));
@@ -283,7 +284,7 @@ static void offer(struct octo_world *world, uint32_t number)
 
     cargo->begun = true;
     if (dock->ship == NULL || cargo->over || cargo->sent != 0)
-        return; /* when it starts */
+        return; /* a node that is down offers it when it starts */
     if (!in_vain(world, cargo->from, cargo->to) &&
         octo_ship_offer(dock->ship, world->now, &what, &cargo->sent) == OCTO_ERR_OK) {
         dock->cargoes[octo_ship_place(cargo->sent)] = number;
@@ -364,7 +365,7 @@ void shipping_start(struct octo_world *world, octo_node_id id)
     }
 }
 
-/* Of what was not synced a lost power leaves something else; and sometimes it harms what was. */
+/* A power loss destroys the bytes that were not synced, and sometimes damages synced ones. */
 static void power_lost(struct octo_world *world, uint32_t number)
 {
     struct cargo *const cargo = &kernel_of(world)->shipping->cargoes[number];
@@ -377,7 +378,7 @@ static void power_lost(struct octo_world *world, uint32_t number)
     if (cargo->durable > 0 &&
         draw(world, number, DRAW_DAMAGE + world->hosts[cargo->to].incarnation, 4) == 3) {
         cargo->file[cargo->content % SYNC_BYTES] ^= 0x10;
-        cargo->damaged = !cargo->damaged; /* the same bit */
+        cargo->damaged = !cargo->damaged; /* a second flip restores the bit */
     }
 }
 

@@ -11,7 +11,7 @@
 #define WINDOW       128u /* With this many packets in flight, more wait in the endpoint. */
 #define LOST_NS      (200 * OCTO_MS)
 
-/* Short, as the simulated time-outs of elections are. */
+/* Short, like the simulated election timeouts. */
 #define HANDSHAKE_NS OCTO_SECOND
 #define SILENCE_NS   OCTO_SECOND
 #define REDIAL_NS    (100 * OCTO_MS)
@@ -25,7 +25,7 @@
 
 /* This is the state of one stream of an endpoint. */
 struct end {
-    struct socket *socket; /* This is NULL while it is closed. */
+    struct socket *socket; /* NULL while it is closed */
     octo_node_id node;
     octo_stream stream;
     bool full; /* The endpoint may have more to write. */
@@ -40,13 +40,13 @@ struct host_endpoint {
     size_t block_bytes;
     struct end *ends; /* by stream */
     uint32_t end_count;
-    octo_time_ns timer_at; /* an item comes then */
+    octo_time_ns timer_at; /* time of its queued timer item */
     uint64_t timer;        /* its generation */
 };
 
 struct octo_streams {
-    const struct octo_transport *transport; /* a constant of the program, as the machine is */
-    uint32_t lanes;                         /* besides the kernel's */
+    const struct octo_transport *transport; /* a constant of the program, like the state machine */
+    uint32_t lanes;                         /* in addition to the kernel's */
     struct octo_transport_peer peers[OCTO_SIM_NODES_MAX];
     uint8_t secrets[OCTO_SIM_NODES_MAX + 1][OCTO_TRANSPORT_KEY_BYTES];
     struct host_endpoint hosts[OCTO_SIM_NODES_MAX + 1];
@@ -75,7 +75,7 @@ static void draw_bytes(uint64_t seed, uint8_t out[32])
         octo_put_u64(out + 8 * (size_t)i, octo_mix(seed + i * 0x9e3779b97f4a7c15ull));
 }
 
-/* Keys are the seed's. */
+/* The keys derive from the seed. */
 static void keys_make(struct octo_streams *streams, uint64_t seed, uint32_t node_count)
 {
     for (octo_node_id id = 1; id <= node_count; id++) {
@@ -405,7 +405,7 @@ __attribute__((noinline)) void streams_send(struct octo_world *world, octo_node_
                                             octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     const struct octo_streams *const streams = kernel_of(world)->streams;
-    /* What is not sent is lost, as the kernel expects of a network. */
+    /* A message that cannot be sent is lost, as the kernel expects of a network. */
     (void)octo_transport_send(streams->transport, streams->hosts[from].endpoint, world->now, to,
                               bytes, size);
     drain(world, from);
