@@ -70,7 +70,7 @@ Test(image_segments, ghosts_of_a_recycled_segment)
     close_image();
 }
 
-/* Bug C9: what goes was covered by no snapshot. */
+/* What goes was covered by no snapshot. */
 Test(image_segments, a_segment_that_goes_takes_the_log_with_it)
 {
     struct script script = {.last = 0};

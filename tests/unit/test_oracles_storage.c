@@ -63,7 +63,7 @@ Test(oracles_storage, a_log_longer_than_memory)
     rig_broke(BOUNDED);
 }
 
-/* Bug C9: log removed that no durable snapshot covers. */
+/* Log removed that no durable snapshot covers. */
 Test(oracles_storage, a_segment_reclaimed_too_early)
 {
     for (uint32_t how = 0; how < 2; how++) {

@@ -88,7 +88,7 @@ Test(raft, a_refusal_of_a_higher_term_is_learnt_from)
     struct bench *bench = bench_open(1, 3);
 
     bench_timer(bench);
-    bench_pre_vote(bench, 2, 7, false); /* A21 */
+    bench_pre_vote(bench, 2, 7, false);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
     cr_assert_eq(bench_view(bench).term, 7);
     bench_free(bench);
@@ -100,13 +100,13 @@ Test(raft, pre_votes_are_no_votes)
 
     bench_timer(bench);
     bench_pre_vote(bench, 2, 1, true);
-    bench_pre_vote(bench, 2, 1, true); /* delivered twice: A8 */
+    bench_pre_vote(bench, 2, 1, true); /* delivered twice */
     bench_pre_vote(bench, 3, 2, true); /* of another round */
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_PRE_CANDIDATE);
     bench_pre_vote(bench, 3, 1, true);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_CANDIDATE);
     bench_settle(bench);
-    bench_pre_vote(bench, 4, 1, true); /* late: A6 */
+    bench_pre_vote(bench, 4, 1, true); /* late */
     bench_pre_vote(bench, 5, 1, true);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_CANDIDATE);
     bench_vote(bench, 2, 1, true);
@@ -247,11 +247,11 @@ Test(raft, the_vote_survives_a_leader_and_a_step_down)
     bench_vote_request(bench, 2, 1, 0, 0);
     bench_settle(bench);
     bench_append(bench, &(struct bench_append){.from = 2, .term = 1});
-    cr_assert_eq(bench_view(bench).vote, 2, "A1");
+    cr_assert_eq(bench_view(bench).vote, 2);
     bench_timer(bench);
     bench_append(bench, &(struct bench_append){.from = 2, .term = 1});
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
-    cr_assert_eq(bench_view(bench).vote, 2, "A1");
+    cr_assert_eq(bench_view(bench).vote, 2);
     bench_forget(bench);
     bench_vote_request(bench, 3, 1, 0, 0);
     bench_settle(bench);
@@ -293,7 +293,7 @@ Test(raft, a_candidate_names_the_term_of_its_last_entry)
     cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_VOTE_REQUEST, 2, &request), 1);
     cr_assert_eq(request.term, 9);
     cr_assert_eq(request.vote_request.last_index, 2);
-    cr_assert_eq(request.vote_request.last_term, 3, "A9");
+    cr_assert_eq(request.vote_request.last_term, 3);
     bench_free(bench);
 }
 
@@ -310,7 +310,7 @@ Test(raft, an_acknowledgement_waits_for_the_disk)
     cr_assert_eq(bench_count(bench, OCTO_MESSAGE_APPEND_RESPONSE, 0), 0, "K3");
     bench_append(bench,
                  &(struct bench_append){
-                     .from = 2, .term = 1, .prev_index = 3, .prev_term = 1}); /* a heartbeat: B30 */
+                     .from = 2, .term = 1, .prev_index = 3, .prev_term = 1}); /* a heartbeat */
     cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_APPEND_RESPONSE, 2, &response), 1);
     cr_assert_eq(response.append_response.granted, 1);
     cr_assert_eq(response.append_response.index, 0, "nothing is durable yet");
@@ -364,7 +364,7 @@ Test(raft, only_a_different_entry_truncates)
     bench_settle(bench);
     bench_append(bench, &(struct bench_append){
                             .from = 2, .term = 2, .prev_index = 1, .prev_term = 1, .terms = "11"});
-    cr_assert_eq(bench_view(bench).last, 6, "B6: an old message that overlaps");
+    cr_assert_eq(bench_view(bench).last, 6, "an old message that overlaps");
     cr_assert_eq(bench_view(bench).durable, 6);
     cr_assert_eq(bench_probe(bench, OCTO_MARK_APPEND_OVERLAPPED), 2);
     bench_sent(bench, OCTO_MESSAGE_APPEND_RESPONSE, 2, &response);
@@ -391,7 +391,7 @@ Test(raft, an_old_completion_acknowledges_nothing_newer)
     bench_append(bench, &(struct bench_append){.from = 2, .term = 1, .terms = "11"});
     while (bench_disk(bench, OCTO_FILE_VOTE))
         continue;
-    bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .terms = "22"}); /* B16 */
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .terms = "22"});
     while (bench_disk(bench, OCTO_FILE_VOTE))
         continue;
     while (bench_count(bench, OCTO_MESSAGE_APPEND_RESPONSE, 0) == 0) {
@@ -414,16 +414,14 @@ Test(raft, commit_follows_what_a_message_verified_and_never_back)
     struct bench *bench = bench_open(1, 3);
 
     bench_append(bench, &(struct bench_append){.from = 2, .term = 1, .terms = "1111"});
-    bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .commit = 4}); /* B3 */
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .commit = 4});
     cr_assert_eq(bench_view(bench).commit, 0);
-    bench_append(bench, &(struct bench_append){.from = 3,
-                                               .term = 2,
-                                               .prev_index = 1,
-                                               .prev_term = 1,
-                                               .commit = 4,
-                                               .terms = "1"}); /* B2 */
+    bench_append(
+        bench,
+        &(struct bench_append){
+            .from = 3, .term = 2, .prev_index = 1, .prev_term = 1, .commit = 4, .terms = "1"});
     cr_assert_eq(bench_view(bench).commit, 2);
-    bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .commit = 1}); /* B4 */
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .commit = 1});
     cr_assert_eq(bench_view(bench).commit, 2);
     bench_append(
         bench,

@@ -25,7 +25,7 @@ Test(raft_leader, opens_its_term_with_a_no_op_sent_to_all_at_once)
 }
 
 /* Figure 8 of the paper: an entry of an older term that stands on a majority may still be replaced;
- * it is committed by one of the leader's own term only (B1). */
+ * it is committed by one of the leader's own term only. */
 Test(raft_leader, counts_only_entries_of_its_own_term)
 {
     struct bench *bench = bench_open(1, 5);
@@ -60,7 +60,7 @@ Test(raft_leader, counts_itself_when_its_own_disk_has_it)
     bench_request(bench, 7, 1, 10);
     cr_assert_eq(bench_view(bench).last, 2);
     while (bench_view(bench).durable < 2) {
-        cr_assert_eq(bench_view(bench).commit, 1, "B12");
+        cr_assert_eq(bench_view(bench).commit, 1);
         cr_assert_eq(bench_replied(bench, &reply), 0, "K3");
         bench_disk(bench, OCTO_FILE_MAIN);
         bench_disk(bench, OCTO_FILE_RECOVERY);
@@ -81,7 +81,7 @@ Test(raft_leader, believes_only_answers_to_its_own_term)
     bench_settle(bench);
     bench_lead(bench);
     cr_assert_eq(bench_view(bench).term, 3);
-    bench_ack(bench, 2, 1, 2); /* B14 */
+    bench_ack(bench, 2, 1, 2);
     cr_assert_eq(bench_view(bench).commit, 0);
     cr_assert_eq(bench_probe(bench, OCTO_MARK_STALE_MESSAGE), 1);
     bench_ack(bench, 2, 3, 3); /* more than there is: no correct node says so */
@@ -117,7 +117,7 @@ Test(raft_leader, steps_down_when_it_hears_no_majority)
     cr_assert_eq(bench_probe(bench, OCTO_MARK_STEPPED_DOWN_QUORUM), 1);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
     cr_assert_eq(bench_view(bench).term, 1);
-    cr_assert_eq(bench_view(bench).vote, 1, "A1");
+    cr_assert_eq(bench_view(bench).vote, 1);
     bench_free(bench);
 }
 
@@ -206,7 +206,7 @@ Test(raft_leader, a_full_window_that_is_lost_is_found_and_filled_again)
     const octo_index sent = request.append_request.prev_index + request.append_request.entry_count;
     cr_assert_lt(sent, 21);
 
-    bench_forget(bench); /* all of it is lost: L1 */
+    bench_forget(bench); /* all of it is lost */
     bench_timer(bench);
     cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_APPEND_REQUEST, 2, &request), 1);
     cr_assert_eq(request.append_request.entry_count, 0);
@@ -222,7 +222,7 @@ Test(raft_leader, a_full_window_that_is_lost_is_found_and_filled_again)
     bench_free(bench);
 }
 
-/* The follower may have lost the entries that it speaks of to a leader in between (B14). */
+/* The follower may have lost the entries that it speaks of to a leader in between. */
 Test(raft_leader, an_answer_of_an_older_term_speaks_of_another_log)
 {
     struct bench *bench = bench_open(1, 3);
@@ -613,7 +613,7 @@ Test(raft_leader, applies_a_page_at_a_time)
     bench_settle(bench);
     bench_append(bench,
                  &(struct bench_append){.from = 2, .term = 1, .commit = 10, .terms = "1111111111"});
-    for (octo_index applied = 4; applied < 10; applied += 4) { /* B26 */
+    for (octo_index applied = 4; applied < 10; applied += 4) {
         cr_assert_eq(bench_view(bench).commit, 10);
         cr_assert_eq(bench_view(bench).applied, applied);
         cr_assert_eq(bench->deadline, bench->now, "it wants to go on at once");

@@ -159,13 +159,13 @@ Test(reads, only_answers_to_a_question_that_came_after)
     confirm(bench, 3, 1, 1); /* late */
     confirm(bench, 2, 1, 1); /* twice */
     confirm(bench, 3, 1, 0); /* to a question of an older term */
-    cr_assert_eq(reads_answered(bench), 0, "E2");
+    cr_assert_eq(reads_answered(bench), 0);
     confirm(bench, 2, 1, 2);
     read_is(bench, 7, OCTO_ERR_OK, 1);
     cr_assert_eq(round_asked(bench), 3);
     bench_forget(bench);
     confirm(bench, 3, 1, 2); /* of the question before the second read */
-    cr_assert_eq(reads_answered(bench), 0, "E2");
+    cr_assert_eq(reads_answered(bench), 0);
     confirm(bench, 3, 1, 4); /* nobody asked */
     cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
     confirm(bench, 3, 1, 3);
@@ -223,7 +223,7 @@ Test(reads, wait_for_an_entry_of_the_leader_s_own_term)
     read_ask(bench, 7);
     confirm(bench, 3, 2, 1);
     confirm(bench, 3, 2, 2);
-    cr_assert_eq(reads_answered(bench), 0, "E1");
+    cr_assert_eq(reads_answered(bench), 0);
     cr_assert_eq(bench_probe(bench, OCTO_MARK_READ_WAITED_TERM), 1);
     bench_ack(bench, 3, 2, 3);
     cr_assert_eq(reads_answered(bench), 0);
