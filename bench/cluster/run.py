@@ -101,7 +101,8 @@ def require_quiet(arguments: argparse.Namespace) -> None:
 
 
 def median(results: list[load.Result]) -> load.Result:
-    return load.Result(*map(statistics.median, zip(*map(dataclasses.astuple, results))))
+    columns: list[tuple[float, ...]] = list(zip(*map(dataclasses.astuple, results)))
+    return load.Result(*(statistics.median(column) for column in columns))
 
 
 def row(clients: int, results: dict[str, load.Result]) -> str:

@@ -15,8 +15,8 @@
 #define THREADS         12u  /* This covers all batches of both log copies, and the other files. */
 #define COMPLETIONS_MAX 256u /* After this many in a row, the loop polls its sockets. */
 #define DRAIN_NS        OCTO_SECOND
-#define WATCH_MS        400u /* One tick requests a check of the directory, and the next has its result. \
-                              */
+/* One tick requests a check of the directory, and the next has its result. */
+#define WATCH_MS        400u
 
 static void displacement_report(struct octo_host *host)
 {
