@@ -7,22 +7,54 @@
 #define NEWEST_KNOWN SYS_epoll_pwait2 /* Programs expect that a Linux may lack later calls. */
 #define ERRNO_MAX    4095
 
+/* BY_COUNT picks from the choices after a list of one to six parameters. */
+#define BY_COUNT(a, b, c, d, e, f, choice, ...) choice
+#define COUNT(...)                              BY_COUNT(__VA_ARGS__, 6, 5, 4, 3, 2, 1, 0)
+#define REGISTERS(...)                                                                 \
+    BY_COUNT(__VA_ARGS__, (thread, r[0], r[1], r[2], r[3], r[4], r[5]),                \
+             (thread, r[0], r[1], r[2], r[3], r[4]), (thread, r[0], r[1], r[2], r[3]), \
+             (thread, r[0], r[1], r[2]), (thread, r[0], r[1]), (thread, r[0]), 0)
+
+/* enter_NAME passes the registers to call_NAME, whose prototype narrows them as Linux does. */
+#define ENTER(name, count, arguments)                                     \
+    enum { COUNT_##name = (count) };                                      \
+    static int64_t enter_##name(struct thread *thread, const uint64_t *r) \
+    {                                                                     \
+        (void)r;                                                          \
+        return call_##name arguments;                                     \
+    }
+#define CALL(name, ...)            ENTER(name, COUNT(__VA_ARGS__), REGISTERS(__VA_ARGS__))
+#define BARE(name)                 ENTER(name, 0, (thread))
+#define VARIADIC(name, count, ...) ENTER(name, count, REGISTERS(__VA_ARGS__))
+#define OLD(name, count)           ENTER(name, count, (thread, r))
+#define SAME(name, other)
+#define GIVES(name, result)
+#define LACKS(name)
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wconversion"
+#pragma GCC diagnostic ignored "-Wsign-conversion"
+#include "sim/programs/linux/calls.def"
+#pragma GCC diagnostic pop
+
 static const struct row {
-    int64_t (*perform)(struct thread *thread, const uint64_t *arg);
+    int64_t (*perform)(struct thread *thread, const uint64_t *registers);
     const char *lacking; /* its name, if it fails with ENOSYS */
     int result;
-    uint8_t count;
+    uint8_t count; /* of the arguments that it always has */
     bool known;
 } rows[NEWEST_KNOWN + 1] = {
-#define ROW_CALL(name, arguments) \
-    [SYS_##name] = {.perform = call_##name, .count = (arguments), .known = true},
-#define ROW_SAME(name, arguments, other) \
-    [SYS_##name] = {.perform = call_##other, .count = (arguments), .known = true},
-#define ROW_GIVES(name, value) [SYS_##name] = {.result = (value), .known = true},
-#define ROW_LACKS(name)        [SYS_##name] = {.lacking = #name, .known = true},
-    LINUX_CALLS(ROW_CALL, ROW_SAME, ROW_GIVES, ROW_LACKS)};
+#define SAME(name, other) \
+    [SYS_##name] = {.perform = enter_##other, .count = COUNT_##other, .known = true},
+#define BARE(name)          SAME(name, name)
+#define CALL(name, ...)     SAME(name, name)
+#define VARIADIC(name, ...) SAME(name, name)
+#define OLD(name, count)    SAME(name, name)
+#define GIVES(name, value)  [SYS_##name] = {.result = (value), .known = true},
+#define LACKS(name)         [SYS_##name] = {.lacking = #name, .known = true},
+#include "sim/programs/linux/calls.def"
+};
 
-uint32_t call_argument_count(const struct thread *thread)
+static uint32_t call_argument_count(const struct thread *thread)
 {
     return thread->call.number <= NEWEST_KNOWN ? rows[thread->call.number].count : 0;
 }

@@ -56,14 +56,29 @@ int64_t call_getresuid(struct thread *thread, const uint64_t *arg)
     return 0;
 }
 
-/* This serves every call that sets user or group IDs. */
-int64_t call_setuid(struct thread *thread, const uint64_t *arg)
+/* The user and its group have one ID, and no privilege to change it. */
+int64_t call_setuid(struct thread *thread, uint32_t id)
 {
-    for (uint32_t i = 0; i < call_argument_count(thread); i++) {
-        if ((uint32_t)arg[i] != TRACER_USER && (int)arg[i] != -1)
-            return -EPERM;
-    }
-    return 0;
+    (void)thread;
+    if (id == UINT32_MAX)
+        return -EINVAL;
+    return id == TRACER_USER ? 0 : -EPERM;
+}
+
+static bool id_stays(uint32_t id)
+{
+    return id == TRACER_USER || id == UINT32_MAX;
+}
+
+int64_t call_setresuid(struct thread *thread, uint32_t real, uint32_t effective, uint32_t saved)
+{
+    (void)thread;
+    return id_stays(real) && id_stays(effective) && id_stays(saved) ? 0 : -EPERM;
+}
+
+int64_t call_setreuid(struct thread *thread, uint32_t real, uint32_t effective)
+{
+    return call_setresuid(thread, real, effective, UINT32_MAX);
 }
 
 int64_t call_capget(struct thread *thread, const uint64_t *arg)

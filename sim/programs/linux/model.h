@@ -1,7 +1,7 @@
 /* The computers, processes and threads of the model. Private to sim/programs/linux/.
  *
- * A system call is a function of the calling thread and its arguments (calls.h). A call that has to
- * wait returns what thread_wait gives it, and is made again from its start whenever the thread
+ * A system call is a function of the calling thread and its arguments (calls.def). A call that has
+ * to wait returns what thread_wait gives it, and is made again from its start whenever the thread
  * wakes up. thread->retry tells the later attempts from the first.
  */
 #ifndef OCTO_SIM_PROGRAMS_LINUX_MODEL_H
@@ -14,6 +14,9 @@
 #include <sys/resource.h>
 
 #define US 1000ull /* nanoseconds */
+
+/* This is an address in the memory of a program. */
+typedef uint64_t guest_ptr;
 
 #define CORES           2u
 #define MEMORY_BYTES    (4ull << 30) /* that a computer claims to have */
