@@ -198,7 +198,7 @@ struct inode {
 
     int handle;      /* of its contents */
     uint64_t stored; /* It takes at most so many bytes of the host's memory. */
-    uint32_t opened;
+    uint32_t opened, storing_maps;
     struct fs_inode *on_disk; /* This is valid while it has a name on a disk. */
     bool mapped;              /* Programs may have stored to it through a shared map. */
     bool synced;              /* A program has ever synced it. */
@@ -224,6 +224,10 @@ void inode_touch(struct computer *computer, struct inode *inode);
 /* inode_open gives a regular file its handle. It returns 0, a negative errno or CALL_SETTLED. */
 int64_t inode_open(const struct thread *thread, struct inode *inode);
 void inode_close(struct linux_model *model, struct inode *inode);
+/* inode_map takes a reference to an open inode for one memory map, and inode_unmap gives it back.
+ * `stores` says that the program may change the file through the map. */
+void inode_map(struct inode *inode, bool stores);
+void inode_unmap(struct computer *computer, struct inode *inode, bool stores);
 /* inode_report tells the observer that the run depends on a file, if it is the host's. */
 void inode_report(struct linux_model *model, struct inode *inode);
 /* inode_path writes an absolute path. False: it has none, or that is too long. */
@@ -302,6 +306,10 @@ struct sync {
 uint64_t disk_latency(const struct thread *thread);
 int disk_sync_begin(struct computer *computer, const struct sync *sync, uint64_t *horizon);
 int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t horizon);
+
+/* sync_wait is the part of a call that makes these syncs and waits for them. Each attempt of the
+ * call passes the same ones. It uses thread->progress. */
+int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count);
 
 /* disk_acknowledge follows a write to any file, which may tell others that work is done. */
 void disk_acknowledge(const struct file *file);

@@ -272,22 +272,25 @@ int64_t call_fallocate(struct thread *thread, const uint64_t *arg)
 
 /* ---- Syncs ----------------------------------------------------------------------------------- */
 
-static int64_t sync_wait(struct thread *thread, const struct sync *sync)
+int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count)
 {
-    const int error =
-        thread->retry ? 0 : disk_sync_begin(thread->computer, sync, &thread->progress);
+    int64_t result = 0;
 
-    if (error != 0)
-        return error;
+    for (size_t i = 0; i < count && result == 0 && !thread->retry; i++)
+        result = disk_sync_begin(thread->computer, &syncs[i], &thread->progress);
+    if (result != 0 || count == 0)
+        return result;
     thread_timeout(thread, disk_latency(thread));
-    const int64_t waits = thread_wait(thread, WAIT_SLEEP, INTERRUPT_NEVER, 0);
-    return waits != 0 ? waits : disk_sync_end(thread->computer, sync, thread->progress);
+    result = thread_wait(thread, WAIT_SLEEP, INTERRUPT_NEVER, 0);
+    for (size_t i = 0; i < count && result == 0; i++)
+        result = disk_sync_end(thread->computer, &syncs[i], thread->progress);
+    return result;
 }
 
 int64_t call_sync(struct thread *thread, const uint64_t *arg)
 {
     (void)arg;
-    return sync_wait(thread, &(struct sync){.inode = NULL});
+    return sync_wait(thread, &(struct sync){.inode = NULL}, 1);
 }
 
 int64_t call_fsync(struct thread *thread, const uint64_t *arg)
@@ -296,9 +299,11 @@ int64_t call_fsync(struct thread *thread, const uint64_t *arg)
 
     if (file == NULL || (file->kind != &regular_kind && file->kind != &directory_kind))
         return file == NULL || file->kind == &path_kind ? -EBADF : -EINVAL;
-    return sync_wait(thread, &(struct sync){.inode = file->inode,
-                                            .file = file,
-                                            .data = thread->call.number == SYS_fdatasync});
+    return sync_wait(thread,
+                     &(struct sync){.inode = file->inode,
+                                    .file = file,
+                                    .data = thread->call.number == SYS_fdatasync},
+                     1);
 }
 
 /* A range that reaches beyond one map may have other files, so it syncs all. */
@@ -313,8 +318,10 @@ int64_t call_msync(struct thread *thread, const uint64_t *arg)
     if (map == NULL || map->inode == NULL ||
         arg[0] + arg[1] > map->address + octo_align_up(map->size, PAGE_BYTES))
         return call_sync(thread, arg);
-    return sync_wait(thread, &(struct sync){.inode = map->inode,
-                                            .data = true,
-                                            .offset = map->offset + arg[0] - map->address,
-                                            .size = octo_align_up(arg[1], PAGE_BYTES)});
+    return sync_wait(thread,
+                     &(struct sync){.inode = map->inode,
+                                    .data = true,
+                                    .offset = map->offset + arg[0] - map->address,
+                                    .size = octo_align_up(arg[1], PAGE_BYTES)},
+                     1);
 }

@@ -73,6 +73,21 @@ void inode_close(struct linux_model *model, struct inode *inode)
     contents_release(model, inode);
 }
 
+void inode_map(struct inode *inode, bool stores)
+{
+    octo_assert(inode->opened > 0);
+    inode->opened++;
+    inode->storing_maps += stores;
+    inode->mapped |= stores;
+}
+
+void inode_unmap(struct computer *computer, struct inode *inode, bool stores)
+{
+    octo_assert(inode->storing_maps >= stores);
+    inode->storing_maps -= stores;
+    inode_close(computer->model, inode);
+}
+
 void inode_report(struct linux_model *model, struct inode *inode)
 {
     char path[PATH_BYTES];
