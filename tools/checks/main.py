@@ -61,7 +61,7 @@ def main() -> int:
     chosen = [STAGES[name] for name in options.only or []] or stages.FULL + stages.LONG * options.long
     scope = stages.Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
                          remaining=options.full or options.remaining or options.long or bool(options.only))
-    packages = ("--long" if {stages.recipes, stages.aarch64} & set(chosen) else
+    packages = ("--long" if {stages.recipes, stages.aarch64, stages.suites} & set(chosen) else
                 "--full" if scope.remaining or options.update else "--check")
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1

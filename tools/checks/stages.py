@@ -375,6 +375,15 @@ def programs(scope: Scope) -> None:
                [*script, f"{pairs + 1}..{last}", "Examples.test_etcd", "Examples.test_octod"], show=True)])
 
 
+def suites(scope: Scope) -> None:
+    """the tests of CPython and Go that pass on the real Linux also pass in the simulator, in memory and on its disk"""
+    scope.sim()
+    scope.report.in_parallel(Check(f"outside suites: {name}", show=True, may_skip=True, command=[
+        sys.executable, "tests/programs/suites/compare.py", RELEASE.folder, "--jobs", "1", pattern])
+        for name, pattern in (("CPython", "python/fcntl" if scope.quick else "python/*"),
+                              ("Go", "go/syscall" if scope.quick else "go/*")))
+
+
 def sqlite(scope: Scope) -> None:
     """SQLite survives 100,000 power losses"""
     scope.report.check(Check("SQLite under power losses", show=True, command=[
@@ -467,5 +476,5 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, programs, quic, clients, sqlite, recipes, project,
-                     aarch64, cluster, gigabytes, files, piles]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, programs, suites, quic, clients, sqlite, recipes,
+                     project, aarch64, cluster, gigabytes, files, piles]
