@@ -4,14 +4,16 @@
 
 #include <elf.h>
 
-#define HEAD_BYTES  256u /* of a script's first line */
-#define SCRIPTS_MAX 4u   /* The interpreter of a script may be a script. */
-#define WORDS_MAX   (1 + 2 * SCRIPTS_MAX)
+#define HEAD_BYTES        256u /* of a script's first line */
+#define SCRIPTS_MAX       4u   /* The interpreter of a script may be a script. */
+#define WORDS_MAX         (1 + 2 * SCRIPTS_MAX)
+#define SCRIPT_PATH_BYTES (PATH_BYTES + 32)
 
 struct command_line {
     char heads[SCRIPTS_MAX + 1][HEAD_BYTES + 1];
     const char *words[WORDS_MAX]; /* Those from `first` on replace argv[0]. */
     uint32_t first;
+    guest_ptr arguments, environment;
 };
 
 /* Puts the interpreter of a "#!" line, and its argument, in front. */
@@ -24,6 +26,8 @@ static int interpreter_add(struct command_line *line, char *head)
         end--;
     *end = '\0';
     char *const gap = name + strcspn(name, " \t");
+    if (gap == head + HEAD_BYTES) /* The name may be cut off. */
+        return -ENOEXEC;
     if (*gap != '\0') {
         *gap = '\0';
         line->words[--line->first] = gap + 1 + strspn(gap + 1, " \t");
@@ -38,8 +42,12 @@ static int64_t program_find(struct thread *thread, struct place *place, struct c
     for (uint32_t depth = 0;; depth++) {
         struct inode *const inode = place->inode;
         char *const head = line->heads[depth];
-        if (inode == NULL || !S_ISREG(inode->mode) || (inode->mode & 0111) == 0)
-            return inode == NULL ? -ENOENT : -EACCES;
+        if (inode == NULL)
+            return -ENOENT;
+        if (S_ISLNK(inode->mode))
+            return -ELOOP;
+        if (!S_ISREG(inode->mode) || (inode->mode & 0111) == 0)
+            return -EACCES;
         int64_t error = inode_open(thread, inode);
         if (error != 0)
             return error;
@@ -51,8 +59,10 @@ static int64_t program_find(struct thread *thread, struct place *place, struct c
         inode_close(model_of(thread), inode);
         if (elf)
             return model_undecided(thread, "executes a 32-bit program, which is not simulated");
-        if (memcmp(head, "#!", 2) != 0 || depth == SCRIPTS_MAX)
-            return depth == SCRIPTS_MAX ? -ELOOP : -ENOEXEC;
+        if (memcmp(head, "#!", 2) != 0)
+            return -ENOEXEC;
+        if (depth == SCRIPTS_MAX)
+            return -ELOOP;
         if ((error = interpreter_add(line, head)) != 0 ||
             (error = path_resolve(thread, HERE, line->words[line->first], RESOLVE_FOLLOW, place)) !=
                 0)
@@ -87,16 +97,20 @@ static void process_renew(struct thread *thread, struct inode *program, const ch
             .handler = process->actions[signal].handler == (uintptr_t)SIG_IGN};
     descriptors_close(process, true);
     timers_drop(process, true);
-    maps_drop(process);
+    thread->robust_list = 0;
+    space_release(process);
+    space_begin(thread);
     process_release_parent(process);
 }
 
+/* The other threads end and the robust locks are freed before the real kernel has accepted the
+ * program. That cannot be undone. */
 static int64_t program_load(struct thread *thread, struct inode *program,
-                            const struct command_line *line, const uint64_t *arg)
+                            const struct command_line *line)
 {
     uint64_t *const arguments =
         model_alloc(model_of(thread), TRACER_ARGUMENTS_MAX * sizeof *arguments);
-    const int count = arguments_read(thread, arg[2], arguments);
+    const int count = arguments_read(thread, line->arguments, arguments);
     const bool script = line->first < WORDS_MAX - 1;
     const uint32_t skipped = script && count > 0;
     uint8_t random[TRACER_RANDOM_BYTES];
@@ -104,40 +118,71 @@ static int64_t program_load(struct thread *thread, struct inode *program,
     model_free(model_of(thread), arguments);
     if (count < 0)
         return count;
+    const bool final =
+        futexes_release_all(thread->process) || thread->process->threads->next != NULL;
     for (struct thread *other = thread->process->threads; other != NULL; other = other->next) {
         if (other != thread)
             thread_end(other);
     }
     model_random(thread->computer, random, sizeof random);
-    return tracer_exec(thread->tracee,
-                       &(struct exec){.program = {program->handle, program->number, false},
-                                      .words = line->words + line->first,
-                                      .word_count = script ? WORDS_MAX - line->first : 0,
-                                      .arguments = arguments + skipped,
-                                      .argument_count = (uint32_t)count - skipped,
-                                      .environment = arg[3],
-                                      .random = random});
-}
-
-int64_t call_execveat(struct thread *thread, const uint64_t *arg)
-{
-    char path[PATH_BYTES];
-    struct command_line line = {.words[WORDS_MAX - 1] = path, .first = WORDS_MAX - 1};
-    struct place place;
-    int64_t error = guest_string(thread, arg[1], path, sizeof path);
-
-    if (error != 0 ||
-        (error = path_resolve(thread, arg[0], path, resolve_how(arg[4]), &place)) != 0 ||
-        (error = program_find(thread, &place, &line)) != 0)
-        return error;
-    error = program_load(thread, place.inode, &line, arg);
-    inode_close(model_of(thread), place.inode);
-    if (error == 0)
-        process_renew(thread, place.inode, path);
+    const int64_t error = tracer_exec(
+        thread->tracee, &(struct exec){.program = {program->handle, program->number, false},
+                                       .words = line->words + line->first,
+                                       .word_count = script ? WORDS_MAX - line->first : 0,
+                                       .arguments = arguments + skipped,
+                                       .argument_count = (uint32_t)count - skipped,
+                                       .environment = line->environment,
+                                       .random = random});
+    if (error != 0 && final)
+        return model_undecided(thread,
+                               "has threads or robust locks, and fails to execute a program "
+                               "with %s, which is not simulated",
+                               strerrorname_np((int)-error));
     return error;
 }
 
-int64_t call_execve(struct thread *thread, const uint64_t *arg)
+/* An interpreter finds a script that was named through a descriptor in /dev/fd. This returns false
+ * if the descriptor will be closed by then. */
+static bool script_name(const struct process *process, int at, const char *path,
+                        char name[SCRIPT_PATH_BYTES])
 {
-    return call_execveat(thread, (const uint64_t[]){HERE, arg[0], arg[1], arg[2], 0});
+    if (at == AT_FDCWD || path[0] == '/') {
+        (void)snprintf(name, SCRIPT_PATH_BYTES, "%s", path);
+        return true;
+    }
+    (void)snprintf(name, SCRIPT_PATH_BYTES, "/dev/fd/%d%s%s", at, path[0] != '\0' ? "/" : "", path);
+    return !process->descriptors[at].closes_on_exec;
+}
+
+int64_t call_execveat(struct thread *thread, int at, guest_ptr path, guest_ptr arguments,
+                      guest_ptr environment, uint32_t flags)
+{
+    char given[PATH_BYTES], script[SCRIPT_PATH_BYTES];
+    struct command_line line = {.words[WORDS_MAX - 1] = script,
+                                .first = WORDS_MAX - 1,
+                                .arguments = arguments,
+                                .environment = environment};
+    struct place place;
+    int64_t error = guest_string(thread, path, given, sizeof given);
+
+    if ((flags & ~(uint32_t)(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
+        return -EINVAL;
+    if (error != 0 ||
+        (error = path_resolve(thread, (uint64_t)at, given, resolve_how(flags), &place)) != 0 ||
+        (error = program_find(thread, &place, &line)) != 0)
+        return error;
+    if (script_name(thread->process, at, given, script) || line.first == WORDS_MAX - 1)
+        error = program_load(thread, place.inode, &line);
+    else
+        error = -ENOENT;
+    if (error == 0)
+        process_renew(thread, place.inode, script);
+    inode_close(model_of(thread), place.inode);
+    return error;
+}
+
+int64_t call_execve(struct thread *thread, guest_ptr path, guest_ptr arguments,
+                    guest_ptr environment)
+{
+    return call_execveat(thread, AT_FDCWD, path, arguments, environment, 0);
 }

@@ -1,236 +1,436 @@
-/* Maps of files and shared memory. Private anonymous memory never reaches the model, and neither
- * does munmap: a struct shared_map stays until another one takes its address. */
+/* The calls that add, move, protect and remove memory maps. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/maps.h"
 #include "sim/programs/tracer/storage.h"
 
-#include <sys/mman.h>
-#include <sys/shm.h>
+#include <sys/syscall.h>
 
-struct segment {
-    struct segment *next;
-    int id;
-    bool removed;
-    struct shmid_ds facts;
-    struct inode *inode;
-};
+#define PROT_ALL     (PROT_READ | PROT_WRITE | PROT_EXEC)
+#define PROT_ATOMICS 0x8u              /* PROT_SEM, which means nothing on x86 */
+#define PLACES_END   0x7ffff7000000ull /* New maps go down from here, below those of execve. */
+#define LOW_PLACES   ((struct span){1ull << 30, 2ull << 30}) /* for MAP_32BIT */
+#define MAP_KNOWN                                                                            \
+    (MAP_TYPE | MAP_FIXED | MAP_ANONYMOUS | MAP_32BIT | MAP_GROWSDOWN | MAP_DENYWRITE |      \
+     MAP_EXECUTABLE | MAP_LOCKED | MAP_NORESERVE | MAP_POPULATE | MAP_NONBLOCK | MAP_STACK | \
+     MAP_HUGETLB | MAP_FIXED_NOREPLACE)
 
-static void map_add(struct process *process, struct shared_map added)
+bool span_of(uint64_t address, uint64_t size, struct span *span)
 {
-    struct linux_model *const model = process->computer->model;
-
-    for (struct shared_map **link = &process->maps; *link != NULL;) {
-        struct shared_map *const map = *link;
-        if (map->address >= added.address &&
-            map->address + map->size <= added.address + added.size) {
-            *link = map->next;
-            model_free(model, map);
-        } else {
-            link = &map->next;
-        }
-    }
-    if (added.object == 0)
-        return;
-    added.next = process->maps;
-    process->maps = memcpy(model_alloc(model, sizeof added), &added, sizeof added);
+    *span = (struct span){address, address + octo_align_up(size, PAGE_BYTES)};
+    return address % PAGE_BYTES == 0 && (size == 0 || span->end > address);
 }
 
-void maps_copy(struct process *to, const struct process *from)
+/* The model has found enough space and has applied the limits, so a lack is the host's. */
+static int64_t host_result(const struct thread *thread, int64_t result)
 {
-    struct shared_map **link = &to->maps;
-
-    for (const struct shared_map *map = from->maps; map != NULL;
-         map = map->next, link = &(*link)->next)
-        *link = memcpy(model_alloc(to->computer->model, sizeof *map), map, sizeof *map);
+    if (result == -ENOMEM || result == -ENFILE || result == -EEXIST)
+        return model_undecided(thread, "needs memory that the host refuses; see ulimit -v, "
+                                       "vm.overcommit_memory and vm.max_map_count");
+    return result;
 }
 
-void maps_drop(struct process *process)
+int64_t memory_call(struct thread *thread, uint64_t number, const uint64_t arguments[6])
 {
-    map_add(process, (struct shared_map){.size = UINT64_MAX});
+    return host_result(thread, tracer_memory_call(thread->tracee, number, arguments));
 }
 
-/* The arguments are those of mmap. `inode` is open, or NULL for anonymous memory. */
-static int64_t map(struct thread *thread, const uint64_t *arg, struct inode *inode, bool writable)
+/* Returns CALL_SETTLED if a span has memory of the simulator, and otherwise 0. */
+static int64_t span_check(const struct thread *thread, struct span span)
 {
-    const bool shared = (arg[3] & MAP_SHARED) != 0;
-    const uint64_t flags = arg[3] & ~(uint64_t)(MAP_LOCKED | MAP_POPULATE);
-    const int64_t address = tracer_map(
-        thread->tracee, (const uint64_t[]){arg[0], arg[1], arg[2], flags, 0, arg[5]},
-        inode != NULL ? &(struct mapped_file){inode->handle, inode->number, shared && writable}
-                      : NULL);
-
-    if (address >= 0 && shared)
-        map_add(thread->process,
-                (struct shared_map){.address = (uint64_t)address,
-                                    .size = arg[1],
-                                    .object = inode != NULL ? inode->number
-                                                            : ++model_of(thread)->serial << 32,
-                                    .offset = arg[5],
-                                    .inode = inode});
-    if (address >= 0 && shared && writable && inode != NULL)
-        inode->mapped = true;
-    return address;
-}
-
-int64_t call_mmap(struct thread *thread, const uint64_t *arg)
-{
-    const struct file *const file = descriptor_file(thread->process, arg[4]);
-
-    if ((arg[3] & MAP_HUGETLB) != 0)
-        return -ENOMEM;
-    if ((arg[3] & MAP_ANONYMOUS) != 0 || (file != NULL && file->kind == &zero_kind))
-        return map(thread, (const uint64_t[]){arg[0], arg[1], arg[2], arg[3] | MAP_ANONYMOUS, 0, 0},
-                   NULL, true);
-    if (file == NULL || file->kind != &regular_kind)
-        return file == NULL ? -EBADF : -ENODEV;
-    if ((file->flags & O_ACCMODE) == O_WRONLY)
-        return -EACCES;
-    if ((arg[2] & PROT_EXEC) != 0)
-        inode_report(model_of(thread), file->inode);
-    return map(thread, arg, file->inode, (file->flags & O_ACCMODE) == O_RDWR);
-}
-
-/* Every page is resident. */
-int64_t call_mincore(struct thread *thread, const uint64_t *arg)
-{
-    const uint64_t pages = (arg[1] + PAGE_BYTES - 1) / PAGE_BYTES;
-    uint8_t *const ones = model_of(thread)->scratch;
-
-    if (arg[0] % PAGE_BYTES != 0)
-        return -EINVAL;
-    if (pages > 0 && guest_read(thread, arg[0], ones, 1) != 0)
-        return -ENOMEM;
-    memset(ones, 1, octo_min_u64(pages, SCRATCH_BYTES));
-    for (uint64_t at = 0; at < pages; at += SCRATCH_BYTES) {
-        if (guest_write(thread, arg[2] + at, ones, octo_min_u64(pages - at, SCRATCH_BYTES)) != 0)
-            return -EFAULT;
+    FOR_MAPS (map, thread->process->space, span) {
+        if (map->kind == KIND_SIMULATOR)
+            return model_undecided(thread, "changes the map of the vDSO, which is not simulated");
     }
     return 0;
 }
 
-/* ---- System V shared memory ------------------------------------------------------------------ */
-
-void segments_drop(struct computer *computer)
+/* Returns 0, or the error if `size` more bytes like `map` exceed a limit. They replace a span. */
+static int limits_check(const struct process *process, const struct map *map, uint64_t size,
+                        struct span replaced)
 {
-    for (struct segment *segment; (segment = computer->segments) != NULL;) {
-        computer->segments = segment->next;
-        inode_close(computer->model, segment->inode);
-        model_free(computer->model, segment);
+    const struct rlimit *const limits = process->limits;
+
+    if (process->space->count >= MAPS_MAX)
+        return -ENOMEM;
+    if (limits[RLIMIT_AS].rlim_cur == RLIM_INFINITY &&
+        limits[RLIMIT_DATA].rlim_cur == RLIM_INFINITY && !map->locked)
+        return 0;
+    const struct space_sizes all = maps_sizes(process->space, ALL_ADDRESSES),
+                             gone = maps_sizes(process->space, replaced);
+    if (map->locked && all.locked + size > limits[RLIMIT_MEMLOCK].rlim_cur)
+        return -EAGAIN;
+    if (all.total - gone.total + size > limits[RLIMIT_AS].rlim_cur)
+        return -ENOMEM;
+    if (map_is_data(map) && size > gone.total &&
+        all.data + (size - gone.total) > limits[RLIMIT_DATA].rlim_cur)
+        return -ENOMEM;
+    return 0;
+}
+
+/* ---- mmap and munmap ------------------------------------------------------------------------- */
+
+static bool is_free(const struct address_space *space, uint64_t address, uint64_t size)
+{
+    return address >= ADDRESS_MIN && size <= ADDRESS_END && address <= ADDRESS_END - size &&
+           maps_next(space, (struct span){address, address + size}, NULL) == NULL;
+}
+
+/* Returns the address of a new map, a negative errno or CALL_SETTLED. */
+static int64_t place_choose(const struct thread *thread, uint64_t hint, uint64_t size,
+                            uint32_t flags)
+{
+    const struct address_space *const space = thread->process->space;
+
+    if (size > ADDRESS_END)
+        return -ENOMEM;
+    if ((flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) == 0) {
+        const bool low = (flags & MAP_32BIT) != 0;
+        const struct span bounds = low ? LOW_PLACES : (struct span){ADDRESS_MIN, PLACES_END};
+        hint -= hint % PAGE_BYTES;
+        if (is_free(space, hint, size) && (!low || hint + size <= bounds.end))
+            return (int64_t)hint;
+        const uint64_t address = maps_free_place(space, bounds, size);
+        return address != 0 ? (int64_t)address : -ENOMEM;
     }
+    if (hint > ADDRESS_END - size)
+        return -ENOMEM;
+    if (hint % PAGE_BYTES != 0)
+        return -EINVAL;
+    if (hint < ADDRESS_MIN)
+        return -EPERM;
+    if ((flags & MAP_FIXED_NOREPLACE) != 0 && !is_free(space, hint, size))
+        return -EEXIST;
+    return span_check(thread, (struct span){hint, hint + size}) != 0 ? CALL_SETTLED : (int64_t)hint;
 }
 
-static struct segment *segment_find(const struct computer *computer, int id)
+/* The computer always overcommits. With MAP_NORESERVE, the real kernel does so too. */
+int64_t memory_map(struct thread *thread, struct map added, struct span wanted, uint32_t flags)
 {
-    struct segment *segment = computer->segments;
+    struct address_space *const space = thread->process->space;
+    const struct inode *const inode = added.inode;
+    const uint64_t size = wanted.end - wanted.start;
+    const int64_t address = place_choose(thread, wanted.start, size, flags);
 
-    while (segment != NULL && segment->id != id)
-        segment = segment->next;
-    return segment;
+    if (address < 0)
+        return address;
+    added.start = (uint64_t)address;
+    added.end = added.start + size;
+    added.locked |= space->locks_new_maps;
+    const int error =
+        limits_check(thread->process, &added, size, (struct span){added.start, added.end});
+    if (error != 0)
+        return error;
+    const uint32_t real = MAP_NORESERVE | (added.shared ? MAP_SHARED : MAP_PRIVATE) |
+                          (inode == NULL ? MAP_ANONYMOUS : 0) |
+                          (is_free(space, added.start, size) ? MAP_FIXED_NOREPLACE : MAP_FIXED);
+    const int64_t result = tracer_map(
+        thread->tracee,
+        (const uint64_t[]){added.start, size, added.protection, real, 0, added.offset},
+        inode != NULL ? &(struct mapped_file){inode->handle, inode->number, added.stores} : NULL);
+    if (result < 0)
+        return host_result(thread, result);
+    octo_assert(result == address);
+    maps_insert(space, added);
+    return address;
 }
 
-static shmatt_t attachments(const struct computer *computer, const struct segment *segment)
-{
-    shmatt_t count = 0;
-
-    for (const struct process *process = computer->processes; process != NULL;
-         process = process->next) {
-        for (const struct shared_map *attached = process->maps; attached != NULL;
-             attached = attached->next)
-            count += attached->object == segment->inode->number;
-    }
-    return count;
-}
-
-static int64_t segment_add(struct thread *thread, const uint64_t *arg)
+int64_t memory_create(struct thread *thread, uint64_t size, struct inode **inode)
 {
     struct computer *const computer = thread->computer;
-    struct inode *const inode = inode_own(computer, computer->mounts[MOUNT_SHM], S_IFREG | 0600);
-    const int64_t error = inode_open(thread, inode);
 
-    if (error != 0 || storage_resize(inode->handle, octo_align_up(arg[1], PAGE_BYTES)) != 0)
-        return error != 0 ? error : -ENOMEM;
-    struct segment *const segment = model_alloc(computer->model, sizeof *segment);
-    segment->next = computer->segments;
-    segment->id = segment->next != NULL ? segment->next->id + 1 : 1;
-    segment->inode = inode;
-    segment->facts.shm_perm.__key = (key_t)arg[0];
-    segment->facts.shm_perm.uid = segment->facts.shm_perm.cuid = TRACER_USER;
-    segment->facts.shm_perm.gid = segment->facts.shm_perm.cgid = TRACER_USER;
-    segment->facts.shm_perm.mode = arg[2] & 0777;
-    segment->facts.shm_segsz = arg[1];
-    segment->facts.shm_cpid = thread->process->id;
-    computer->segments = segment;
-    return segment->id;
-}
-
-int64_t call_shmget(struct thread *thread, const uint64_t *arg)
-{
-    const key_t key = (key_t)arg[0];
-
-    for (const struct segment *segment = thread->computer->segments;
-         segment != NULL && key != IPC_PRIVATE; segment = segment->next) {
-        if (segment->removed || segment->facts.shm_perm.__key != key)
-            continue;
-        if ((arg[2] & IPC_CREAT) != 0 && (arg[2] & IPC_EXCL) != 0)
-            return -EEXIST;
-        return arg[1] > segment->facts.shm_segsz ? -EINVAL : segment->id;
-    }
-    if (key != IPC_PRIVATE && (arg[2] & IPC_CREAT) == 0)
-        return -ENOENT;
-    if (arg[1] == 0 || arg[1] > MEMORY_BYTES)
-        return -EINVAL;
-    return (arg[2] & SHM_HUGETLB) != 0 ? -ENOMEM : segment_add(thread, arg);
-}
-
-/* A segment that has been removed exists while it is attached. */
-static struct segment *segment_of(const struct thread *thread, uint64_t id)
-{
-    struct segment *const segment = segment_find(thread->computer, (int)id);
-
-    if (segment != NULL)
-        segment->facts.shm_nattch = attachments(thread->computer, segment);
-    return segment != NULL && (!segment->removed || segment->facts.shm_nattch > 0) ? segment : NULL;
-}
-
-int64_t call_shmat(struct thread *thread, const uint64_t *arg)
-{
-    const struct segment *const segment = segment_of(thread, arg[0]);
-    const bool writable = (arg[2] & SHM_RDONLY) == 0;
-
-    if (segment == NULL)
-        return -EINVAL;
-    return map(thread,
-               (const uint64_t[]){arg[1], segment->facts.shm_segsz,
-                                  PROT_READ | (writable ? PROT_WRITE : 0),
-                                  MAP_SHARED | (arg[1] != 0 ? MAP_FIXED_NOREPLACE : 0), 0, 0},
-               segment->inode, writable);
-}
-
-int64_t call_shmdt(struct thread *thread, const uint64_t *arg)
-{
-    for (const struct shared_map *attached = thread->process->maps; attached != NULL;
-         attached = attached->next) {
-        if (attached->address != arg[0])
-            continue;
-        map_add(thread->process, (struct shared_map){.address = arg[0], .size = attached->size});
-        return tracer_unmap(thread->tracee, arg[0], attached->size);
-    }
-    return -EINVAL;
-}
-
-int64_t call_shmctl(struct thread *thread, const uint64_t *arg)
-{
-    struct segment *const segment = segment_of(thread, arg[0]);
-
-    if (segment == NULL)
-        return -EINVAL;
-    switch ((int)arg[1]) {
-    case IPC_RMID:
-        segment->removed = true;
+    *inode = inode_own(computer, computer->mounts[MOUNT_SHM], S_IFREG | 0600);
+    const int64_t error = inode_open(thread, *inode);
+    if (error != 0)
+        return error;
+    if (storage_resize((*inode)->handle, size) == 0)
         return 0;
-    case IPC_STAT:
-        return guest_write(thread, arg[2], &segment->facts, sizeof segment->facts);
-    default:
-        return model_undecided(thread, "calls shmctl with the command %d, which is not simulated",
-                               (int)arg[1]);
+    inode_close(computer->model, *inode);
+    return -ENOMEM;
+}
+
+/* Shared memory gets an inode, by which futexes know it. */
+static int64_t anonymous_map(struct thread *thread, struct map added, struct span wanted,
+                             uint32_t flags)
+{
+    added.kind = KIND_ANONYMOUS;
+    added.stores = added.shared;
+    if (!added.shared)
+        return memory_map(thread, added, wanted, flags);
+    int64_t result = memory_create(thread, wanted.end - wanted.start, &added.inode);
+    if (result != 0)
+        return result;
+    result = memory_map(thread, added, wanted, flags);
+    inode_close(model_of(thread), added.inode);
+    return result;
+}
+
+static int file_check(const struct file *file, const struct map *added)
+{
+    const int access = file->flags & O_ACCMODE;
+
+    if (access == O_WRONLY)
+        return -EACCES;
+    if (added->shared && (added->protection & PROT_WRITE) != 0 && access != O_RDWR)
+        return -EACCES;
+    if (file->kind != &regular_kind && file->kind != &zero_kind)
+        return -ENODEV;
+    return added->grows_down ? -EINVAL : 0;
+}
+
+static int flags_check(const struct process *process, uint32_t flags)
+{
+    const uint32_t type = flags & MAP_TYPE;
+    const bool anonymous = (flags & MAP_ANONYMOUS) != 0;
+
+    if ((flags & MAP_HUGETLB) != 0) /* The computer has no huge pages. */
+        return anonymous ? -ENOMEM : -EINVAL;
+    if ((flags & MAP_LOCKED) != 0 && process->limits[RLIMIT_MEMLOCK].rlim_cur == 0)
+        return -EPERM;
+    if (type != MAP_PRIVATE && (flags & MAP_GROWSDOWN) != 0)
+        return -EINVAL;
+    if (type == MAP_SHARED_VALIDATE && !anonymous)
+        return (flags & ~(uint32_t)MAP_KNOWN) != 0 ? -EOPNOTSUPP : 0;
+    return type == MAP_PRIVATE || type == MAP_SHARED ? 0 : -EINVAL;
+}
+
+int64_t call_mmap(struct thread *thread, guest_ptr address, size_t size, uint32_t protection,
+                  uint32_t flags, int fd, uint64_t offset)
+{
+    const bool anonymous = (flags & MAP_ANONYMOUS) != 0;
+    struct file *const file = anonymous ? NULL : descriptor_file(thread->process, (uint64_t)fd);
+    const struct span wanted = {address, address + octo_align_up(size, PAGE_BYTES)};
+    struct map added = {.protection = protection & PROT_ALL,
+                        .shared = (flags & MAP_TYPE) != MAP_PRIVATE,
+                        .locked = (flags & MAP_LOCKED) != 0,
+                        .grows_down = (flags & MAP_GROWSDOWN) != 0};
+
+    if (offset % PAGE_BYTES != 0)
+        return -EINVAL;
+    if (!anonymous && (file == NULL || file->kind == &path_kind))
+        return -EBADF;
+    if (size == 0)
+        return -EINVAL;
+    if (size > ADDRESS_END)
+        return -ENOMEM;
+    int error = flags_check(thread->process, flags);
+    if (error == 0 && file != NULL)
+        error = file_check(file, &added);
+    if (error != 0)
+        return error;
+    if (file == NULL || file->kind == &zero_kind)
+        return anonymous_map(thread, added, wanted, flags);
+    added.kind = KIND_FILE;
+    added.file = file;
+    added.inode = file->inode;
+    added.offset = offset;
+    added.stores = added.shared && (file->flags & O_ACCMODE) == O_RDWR;
+    if ((protection & PROT_EXEC) != 0)
+        inode_report(model_of(thread), file->inode);
+    return memory_map(thread, added, wanted, flags);
+}
+
+int64_t memory_unmap(struct thread *thread, struct span span)
+{
+    if (span_check(thread, span) != 0)
+        return CALL_SETTLED;
+    const int64_t error =
+        memory_call(thread, SYS_munmap, (const uint64_t[6]){span.start, span.end - span.start});
+    if (error == 0)
+        maps_remove(thread->process->space, span);
+    return error;
+}
+
+int64_t call_munmap(struct thread *thread, guest_ptr address, size_t size)
+{
+    struct span span;
+
+    if (!span_of(address, size, &span) || size == 0 || span.end > ADDRESS_END)
+        return -EINVAL;
+    return memory_unmap(thread, span);
+}
+
+/* ---- mremap ---------------------------------------------------------------------------------- */
+
+static int remap_check(struct span from, struct span to, uint32_t flags)
+{
+    const bool moves = (flags & (MREMAP_FIXED | MREMAP_DONTUNMAP)) != 0;
+
+    if ((flags & ~(uint32_t)(MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP)) != 0 ||
+        (moves && (flags & MREMAP_MAYMOVE) == 0) || to.start == to.end)
+        return -EINVAL;
+    if ((flags & MREMAP_DONTUNMAP) != 0 && to.end - to.start != from.end - from.start)
+        return -EINVAL;
+    if (moves && (to.end > ADDRESS_END || (from.start < to.end && to.start < from.end)))
+        return -EINVAL;
+    return 0;
+}
+
+/* Returns where a map goes, a negative errno or CALL_SETTLED. */
+static int64_t remap_place(const struct thread *thread, struct span from, struct span to,
+                           uint32_t flags)
+{
+    const uint64_t size = to.end - to.start;
+
+    if ((flags & (MREMAP_FIXED | MREMAP_DONTUNMAP)) != 0)
+        return place_choose(thread, to.start, size, (flags & MREMAP_FIXED) != 0 ? MAP_FIXED : 0);
+    if (from.start < from.end &&
+        is_free(thread->process->space, from.end, size - (from.end - from.start)))
+        return (int64_t)from.start;
+    return (flags & MREMAP_MAYMOVE) != 0 ? place_choose(thread, 0, size, 0) : -ENOMEM;
+}
+
+/* This moves or grows a span that begins in one map. A span of no size is mapped once more. */
+static int64_t remap(struct thread *thread, struct span from, struct span to, uint32_t flags)
+{
+    struct address_space *const space = thread->process->space;
+    const uint64_t old_size = from.end - from.start, size = to.end - to.start;
+    const bool keeps = (flags & MREMAP_DONTUNMAP) != 0;
+    struct map moved = *maps_find(space, from.start);
+
+    if (old_size == 0 && !moved.shared)
+        return -EINVAL;
+    if (octo_min_u64(old_size, size) > moved.end - from.start)
+        return -EFAULT;
+    const uint64_t more = keeps ? size : size - octo_min_u64(size, old_size);
+    const int error = more > 0 ? limits_check(thread->process, &moved, more, (struct span){0}) : 0;
+    if (error != 0)
+        return error;
+    const int64_t address = remap_place(thread, from, to, flags);
+    if (address < 0)
+        return address;
+    const uint32_t real = (uint64_t)address == from.start ? 0 : flags | MREMAP_FIXED;
+    const int64_t result =
+        memory_call(thread, SYS_mremap,
+                    (const uint64_t[6]){from.start, old_size, size, real, (uint64_t)address});
+    if (result < 0)
+        return result;
+    octo_assert(result == address);
+    moved.offset += moved.inode != NULL ? from.start - moved.start : 0;
+    moved.start = (uint64_t)address;
+    moved.end = moved.start + size;
+    maps_insert(space, moved);
+    if (real != 0 && !keeps)
+        maps_remove(space, from);
+    return address;
+}
+
+int64_t call_mremap(struct thread *thread, guest_ptr address, size_t size, size_t new_size,
+                    uint32_t flags, guest_ptr new_address)
+{
+    const bool moves = (flags & (MREMAP_FIXED | MREMAP_DONTUNMAP)) != 0;
+    struct span from, to;
+
+    if (!span_of(address, size, &from) || !span_of(moves ? new_address : 0, new_size, &to) ||
+        remap_check(from, to, flags) != 0)
+        return -EINVAL;
+    if (maps_find(thread->process->space, address) == NULL)
+        return -EFAULT;
+    if (from.end > ADDRESS_END)
+        return -EINVAL;
+    if (span_check(thread, from) != 0)
+        return CALL_SETTLED;
+    if (moves || to.end > from.end - from.start) {
+        return remap(thread, from, to, flags);
     }
+    const struct span tail = {address + to.end, from.end};
+    const int64_t error = tail.start < tail.end ? memory_unmap(thread, tail) : 0;
+    return error != 0 ? error : (int64_t)address;
+}
+
+/* ---- brk and mprotect ------------------------------------------------------------------------ */
+
+/* A page stays free between the heap and the next map. */
+static bool heap_may_grow(const struct process *process, const struct map *added)
+{
+    const uint64_t size = added->end - added->start;
+
+    return is_free(process->space, added->start, size + PAGE_BYTES) &&
+           limits_check(process, added, size, (struct span){0}) == 0;
+}
+
+/* The call fails by returning the old end. */
+int64_t call_brk(struct thread *thread, guest_ptr end)
+{
+    struct address_space *const space = thread->process->space;
+
+    if (space->heap_start == 0)
+        space->heap_start = space->heap_end =
+            (uint64_t)tracer_memory_call(thread->tracee, SYS_brk, (const uint64_t[6]){0});
+    const struct map added = {.start = octo_align_up(space->heap_end, PAGE_BYTES),
+                              .end = octo_align_up(end, PAGE_BYTES),
+                              .kind = KIND_HEAP,
+                              .protection = PROT_READ | PROT_WRITE,
+                              .locked = space->locks_new_maps};
+    const bool grows = added.start < added.end;
+    if (end < space->heap_start || end > ADDRESS_END ||
+        (grows && !heap_may_grow(thread->process, &added)))
+        return (int64_t)space->heap_end;
+    if ((uint64_t)tracer_memory_call(thread->tracee, SYS_brk, (const uint64_t[6]){end}) != end)
+        return grows ? host_result(thread, -ENOMEM) : (int64_t)space->heap_end;
+    if (grows)
+        maps_insert(space, added);
+    else
+        maps_remove(space, (struct span){added.end, added.start});
+    return (int64_t)(space->heap_end = end);
+}
+
+/* Cuts a span off at the first page that cannot get a protection, and returns the error there. */
+static int protection_check(const struct process *process, struct span *span, uint32_t protection)
+{
+    const uint64_t limit = process->limits[RLIMIT_DATA].rlim_cur;
+    const uint64_t hole = maps_first_hole(process->space, *span);
+    const int error = hole < span->end ? -ENOMEM : 0;
+    uint64_t data = limit != RLIM_INFINITY ? maps_sizes(process->space, ALL_ADDRESSES).data : 0;
+
+    span->end = hole;
+    FOR_MAPS (map, process->space, *span) {
+        const struct span part = map_part(map, *span);
+        if ((protection & ~map->protection & PROT_WRITE) == 0)
+            continue;
+        data += map->shared ? 0 : part.end - part.start;
+        if (map->shared ? !map->stores : data > limit) {
+            span->end = part.start;
+            return map->shared ? -EACCES : -ENOMEM;
+        }
+    }
+    return error;
+}
+
+int64_t call_mprotect(struct thread *thread, guest_ptr address, size_t size, uint32_t protection)
+{
+    struct address_space *const space = thread->process->space;
+    const struct map *const first = maps_find(space, address);
+    const bool grows = (protection & PROT_GROWSDOWN) != 0;
+    struct span span;
+
+    if (address % PAGE_BYTES != 0)
+        return -EINVAL;
+    if (size == 0)
+        return 0;
+    if (!span_of(address, size, &span))
+        return -ENOMEM;
+    if ((protection & ~(PROT_ALL | PROT_ATOMICS | PROT_GROWSDOWN)) != 0)
+        return -EINVAL;
+    if (first == NULL)
+        return -ENOMEM;
+    if (grows && first->kind != KIND_STACK && !first->grows_down)
+        return -EINVAL;
+    span.start = grows ? first->start : address;
+    const int error = protection_check(thread->process, &span, protection);
+    if (span_check(thread, span) != 0)
+        return CALL_SETTLED;
+    const int64_t result =
+        memory_call(thread, SYS_mprotect,
+                    (const uint64_t[6]){span.start, span.end - span.start, protection & PROT_ALL});
+    if (result != 0)
+        return result;
+    maps_split(space, span);
+    FOR_MAPS (map, space, span) {
+        map->protection = protection & PROT_ALL;
+        map->guarded = false;
+        if (map->kind == KIND_FILE && map->inode != NULL && (protection & PROT_EXEC) != 0)
+            inode_report(model_of(thread), map->inode);
+    }
+    maps_merge(space, span);
+    return error;
 }

@@ -80,6 +80,7 @@ struct computer {
     bool spared;       /* Its disk gets no errors, and its operations are not traced. */
     bool powerless, disk_failed;
     struct segment *segments; /* of System V shared memory */
+    int last_segment;         /* the latest ID */
     struct endpoint *sockets;
     struct epoll *epolls;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
@@ -95,11 +96,19 @@ struct descriptor {
     bool closes_on_exec;
 };
 
-struct shared_map {
-    struct shared_map *next;
-    uint64_t address, size;
-    uint64_t object, offset; /* Equal ones mean the same memory. */
-    struct inode *inode;     /* NULL: it is anonymous. */
+/* Equal keys mean the same futex. The object is the ID of an address space or an inode's number. */
+struct futex_key {
+    enum { FUTEX_OF_PROCESS, FUTEX_OF_PAGE, FUTEX_OF_INODE } scope;
+    uint64_t object, offset;
+};
+
+struct futex_waiter {
+    struct futex_key key;
+    guest_ptr address;
+    uint64_t order;
+    uint32_t bits;
+    int owner; /* of the lock with priority inheritance that it waits for, or 0 */
+    bool woken;
 };
 
 struct pending_signal {
@@ -128,7 +137,7 @@ struct process {
     uint32_t descriptor_count;
     struct signal_action actions[SIGNALS + 1];
     struct pending_signal *pending;
-    struct shared_map *maps;
+    struct address_space *space; /* NULL: it is a zombie */
     struct rlimit limits[RLIM_NLIMITS];
     uint64_t calls;
     struct byte_string lines[2]; /* that it has begun to print, by `errors` of the file */
@@ -155,6 +164,7 @@ struct thread {
     char name[NAME_BYTES];
     uint64_t steps;       /* its calls and other stops */
     uint64_t clear_id_at; /* set_tid_address */
+    guest_ptr robust_list;
 
     octo_time_ns wake, queued; /* virtual: when it runs next, and the time of its item */
     uint64_t token;            /* of that item */
@@ -172,11 +182,8 @@ struct thread {
     bool deadline_is_wall;
     struct file *file; /* The call holds this reference. */
     uint64_t progress; /* The call may count here. It begins at 0. */
-    struct {
-        uint64_t object, offset, order;
-        uint32_t bits;
-        bool woken;
-    } futex;
+    struct futex_waiter futex;
+    struct map_syncs *map_syncs; /* of msync, or NULL */
 };
 
 struct linux_model {
@@ -298,12 +305,26 @@ void process_stop(struct process *process, int signal);
 /* process_release_parent lets a parent return from vfork. */
 void process_release_parent(struct process *process);
 
-/* ---- futexes.c, memory.c, identity.c --------------------------------------------------------- */
+/* ---- futexes.c, maps.h, identity.c ----------------------------------------------------------- */
 
 /* futex_wake_shared wakes one thread that waits at an address without FUTEX_PRIVATE_FLAG. */
-void futex_wake_shared(struct thread *thread, uint64_t address);
-void maps_copy(struct process *to, const struct process *from);
-void maps_drop(struct process *process);
+void futex_wake_shared(struct thread *thread, guest_ptr address);
+/* These free the robust and PI locks of threads that are about to end, and whose memory is still
+ * there. They return true if there was such a lock. */
+bool futexes_release(struct thread *thread);
+bool futexes_release_all(struct process *process);
+
+/* space_begin gives a process the address space that execve has just made. space_inherit gives a
+ * child that of its parent, or a copy. */
+void space_begin(struct thread *thread);
+void space_inherit(struct process *child, const struct process *parent, bool shares);
+void space_release(struct process *process);
+/* map_syncs_drop ends the msync of a thread, if it is in one. */
+void map_syncs_drop(struct thread *thread);
+/* pages_guard must precede each run of a thread. pages_fault looks at a fault first, and may change
+ * its signal. It returns false if the program is not to get one. */
+void pages_guard(struct thread *thread);
+bool pages_fault(struct thread *thread, siginfo_t *info);
 void segments_drop(struct computer *computer);
 void limits_init(struct process *process);
 

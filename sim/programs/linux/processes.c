@@ -102,6 +102,7 @@ void process_first(struct computer *computer, struct tracee *tracee, bool piped)
         process->program = shell.inode;
         inode_report(computer->model, shell.inode);
     }
+    space_begin(process->threads);
 }
 
 static struct process *process_copy(struct process *parent)
@@ -118,7 +119,6 @@ static struct process *process_copy(struct process *parent)
     memcpy(child->actions, parent->actions, sizeof child->actions);
     memcpy(child->limits, parent->limits, sizeof child->limits);
     descriptors_copy(child, parent);
-    maps_copy(child, parent);
     return child;
 }
 
@@ -162,6 +162,8 @@ int64_t call_clone(struct thread *thread, const uint64_t *arg)
     struct process *const process = forks ? process_copy(thread->process) : thread->process;
     struct thread *const child =
         thread_add(process, tracee, forks ? process->id : thread->computer->next_id++);
+    if (forks)
+        space_inherit(process, thread->process, (flags & CLONE_VM) != 0);
     child->mask = thread->mask;
     child->clear_id_at = (flags & CLONE_CHILD_CLEARTID) != 0 ? arg[3] : 0;
     if ((flags & CLONE_PARENT_SETTID) != 0)
@@ -213,6 +215,7 @@ static void thread_remove(struct thread *thread)
     }
     model->threads[thread->slot] = NULL;
     signals_drop(model, &thread->pending);
+    map_syncs_drop(thread);
     thread->process = NULL;
     thread->file = NULL;
     if (file != NULL)
@@ -222,6 +225,7 @@ static void thread_remove(struct thread *thread)
 
 void thread_end(struct thread *thread)
 {
+    (void)futexes_release(thread);
     if (thread->clear_id_at != 0 &&
         guest_write(thread, thread->clear_id_at, &(int){0}, sizeof(int)) == 0)
         futex_wake_shared(thread, thread->clear_id_at);
@@ -311,6 +315,7 @@ void process_exit(struct process *process, int status, bool reported)
 
     if (process->threads == NULL)
         return;
+    (void)futexes_release_all(process);
     tracer_kill(process->threads->tracee);
     while (process->threads != NULL)
         thread_remove(process->threads);
@@ -322,7 +327,7 @@ void process_exit(struct process *process, int status, bool reported)
     model_free(model, process->lines[1].bytes);
     descriptors_close(process, false);
     timers_drop(process, false);
-    maps_drop(process);
+    space_release(process);
     signals_drop(model, &process->pending);
     process_release_parent(process);
     children_orphan(process);

@@ -305,23 +305,3 @@ int64_t call_fsync(struct thread *thread, const uint64_t *arg)
                                     .data = thread->call.number == SYS_fdatasync},
                      1);
 }
-
-/* A range that reaches beyond one map may have other files, so it syncs all. */
-int64_t call_msync(struct thread *thread, const uint64_t *arg)
-{
-    const struct shared_map *map = thread->process->maps;
-
-    if (arg[0] % PAGE_BYTES != 0 || (arg[2] & MS_SYNC) == 0)
-        return arg[0] % PAGE_BYTES != 0 ? -EINVAL : 0;
-    while (map != NULL && arg[0] - map->address >= map->size)
-        map = map->next;
-    if (map == NULL || map->inode == NULL ||
-        arg[0] + arg[1] > map->address + octo_align_up(map->size, PAGE_BYTES))
-        return call_sync(thread, arg);
-    return sync_wait(thread,
-                     &(struct sync){.inode = map->inode,
-                                    .data = true,
-                                    .offset = map->offset + arg[0] - map->address,
-                                    .size = octo_align_up(arg[1], PAGE_BYTES)},
-                     1);
-}

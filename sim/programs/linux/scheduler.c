@@ -133,7 +133,8 @@ static bool thread_advance(struct thread *thread)
         break;
     case STOP_FAULT:
         stop_record(thread, "faults");
-        signal_fault(thread, &stop->signal);
+        if (pages_fault(thread, &stop->signal))
+            signal_fault(thread, &stop->signal);
         break;
     case STOP_SPIN:
         stop_record(thread, "spins");

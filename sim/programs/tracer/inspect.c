@@ -6,8 +6,10 @@
 #include <elf.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/procfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -19,9 +21,10 @@
 #define PAGE_OF_FILE (1ull << 61) /* or shared */
 
 struct region {
-    uint64_t from, to;
+    uint64_t from, to, offset;
     char rights[8]; /* as in /proc/PID/maps: "rw-p" */
     bool of_file;
+    char rest[PATH_MAX]; /* of its line: spaces and its name */
 };
 
 struct memory {
@@ -56,13 +59,47 @@ static void memory_close(const struct memory *memory)
 static bool region_next(const struct memory *memory, struct region *region)
 {
     uint64_t inode = 0;
-    const bool found =
-        memory->maps != NULL &&
-        fscanf(memory->maps, "%" SCNx64 "-%" SCNx64 " %7s %*s %*s %" SCNu64 "%*[^\n]",
-               &region->from, &region->to, region->rights, &inode) == 4;
 
+    if (memory->maps == NULL ||
+        fscanf(memory->maps,
+               "%" SCNx64 "-%" SCNx64 " %7s %" SCNx64 " %*s %" SCNu64 "%4095[^\n]%*[^\n]",
+               &region->from, &region->to, region->rights, &region->offset, &inode,
+               region->rest) != 6)
+        return false;
     region->of_file = inode != 0;
-    return found;
+    return true;
+}
+
+static enum region_kind region_classify(const struct region *region, const char *name,
+                                        const char *program)
+{
+    if (region->from - AREA_ADDRESS < AREA_BYTES)
+        return REGION_TRACER;
+    if (region->of_file)
+        return strcmp(name, program) == 0 ? REGION_PROGRAM : REGION_INTERPRETER;
+    if (strcmp(name, "[stack]") == 0)
+        return REGION_STACK;
+    return strncmp(name, "[v", 2) == 0 ? REGION_KERNEL : REGION_ANONYMOUS;
+}
+
+bool tracer_regions(const struct tracee *tracee,
+                    void (*visit)(void *context, const struct tracer_region *region), void *context)
+{
+    const struct memory memory = memory_open(tracee->tid);
+    char link[64], program[PATH_MAX] = "";
+
+    (void)snprintf(link, sizeof link, "/proc/%d/exe", tracee->tid);
+    const bool shown = readlink(link, program, sizeof program - 1) > 0 && memory.maps != NULL;
+    for (struct region region; shown && region_next(&memory, &region);) {
+        const char *const name = region.rest + strspn(region.rest, " ");
+        const uint32_t protection = (region.rights[0] == 'r' ? PROT_READ : 0u) |
+                                    (region.rights[1] == 'w' ? PROT_WRITE : 0u) |
+                                    (region.rights[2] == 'x' ? PROT_EXEC : 0u);
+        visit(context, &(struct tracer_region){region_classify(&region, name, program), region.from,
+                                               region.to, region.offset, protection, name});
+    }
+    memory_close(&memory);
+    return shown;
 }
 
 typedef void page_visitor(void *context, uint64_t address, const uint8_t *page);

@@ -48,12 +48,8 @@ static bool filter_install(void)
         LOAD(instruction_pointer, 1), IF_IS(native >> 32, 3),
             LOAD(instruction_pointer, 0), IF_IS(native, 1), RETURN(SECCOMP_RET_ALLOW),
         LOAD(nr, 0),
-        ALLOW(brk), ALLOW(munmap), ALLOW(mremap), ALLOW(mprotect), ALLOW(madvise),
-        ALLOW(arch_prctl), ALLOW(set_robust_list), ALLOW(sigaltstack),
+        ALLOW(arch_prctl), ALLOW(sigaltstack),
         IF_IS_NOT(SYS_mmap, 1), RETURN(SECCOMP_RET_TRACE),
-        LOAD(args[3], 0),
-        BPF_STMT(BPF_ALU | BPF_AND | BPF_K, MAP_ANONYMOUS | MAP_SHARED | MAP_HUGETLB | MAP_LOCKED),
-        IF_IS(MAP_ANONYMOUS, 1), RETURN(SECCOMP_RET_ALLOW),
         LOAD(args[0], 1), IF_IS(AREA_ADDRESS >> 32, 3),
             LOAD(args[0], 0), IF_IS(AREA_ADDRESS, 1), RETURN(SECCOMP_RET_ALLOW),
         RETURN(SECCOMP_RET_TRACE),
@@ -260,9 +256,9 @@ int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struc
                                                  arguments[3], FILE_DESCRIPTOR, arguments[5]});
 }
 
-int64_t tracer_unmap(struct tracee *tracee, uint64_t address, uint64_t size)
+int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_t arguments[6])
 {
-    return tracee_call(tracee, SYS_munmap, (const uint64_t[6]){address, size});
+    return tracee_call(tracee, number, arguments);
 }
 
 /* The scratch space gets an empty path, the words, and the array of all arguments. */

@@ -16,7 +16,7 @@
  *     0x1000   struct shared_clock
  *     0x2000   arguments of the calls that the tracer has a thread make
  */
-#define AREA_ADDRESS    0x700000000000ull
+#define AREA_ADDRESS    0x7ffff8000000ull /* between the stack and the other maps */
 #define AREA_CLOCK      0x1000u
 #define AREA_SCRATCH    0x2000u
 #define AREA_BYTES      0x100000u

@@ -3,7 +3,7 @@
  * call means. Together with storage.h it is the only part of sim/programs/ that makes system calls.
  *
  * A traced process has no descriptors, signal mask or process ID that it could use: the model of
- * Linux (sim/programs/linux/) has them. Only private anonymous memory is left to the real kernel.
+ * Linux (sim/programs/linux/) has them, and decides each change of its memory maps.
  *
  * A process has one tracer at a time, and uses it from one thread.
  */
@@ -114,7 +114,8 @@ int64_t tracer_exec(struct tracee *tracee, const struct exec *exec);
 /* tracer_map is mmap(2) with its six arguments, of `file` or, if that is NULL, of no file. */
 int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments,
                    const struct mapped_file *file);
-int64_t tracer_unmap(struct tracee *tracee, uint64_t address, uint64_t size);
+/* tracer_memory_call makes one of the calls brk, madvise, mprotect, mremap and munmap. */
+int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_t arguments[6]);
 
 /* tracer_exit ends one thread of several, and tracer_kill a process. They free the tracees. */
 void tracer_exit(struct tracee *tracee);
@@ -136,6 +137,27 @@ uint64_t tracer_leave_handler(struct tracee *tracee);
 
 /* ---- Inspection (inspect.c) ---- */
 
+enum region_kind {
+    REGION_ANONYMOUS,
+    REGION_PROGRAM,
+    REGION_INTERPRETER,
+    REGION_STACK,
+    REGION_TRACER,
+    REGION_KERNEL
+};
+
+struct tracer_region {
+    enum region_kind kind;
+    uint64_t start, end, offset;
+    uint32_t protection; /* PROT_ bits */
+    const char *path;    /* of the interpreter, on the host */
+};
+
+/* tracer_regions lists the memory maps of a program that has not yet run, by address. False: the
+ * host does not show them. */
+bool tracer_regions(const struct tracee *tracee,
+                    void (*visit)(void *context, const struct tracer_region *region),
+                    void *context);
 /* tracer_memory_hash hashes the private writable memory of a thread's process. */
 uint64_t tracer_memory_hash(const struct tracee *tracee);
 /* tracer_core writes a core file of the process. False: errno. */

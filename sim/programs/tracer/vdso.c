@@ -10,7 +10,7 @@
 /* clang-format off */
 static const char code[] =
     /* now: */
-    "\x49\xb8\x00\x10\x00\x00\x00\x70\x00\x00"  /*  0: movabs $0x700000001000,%r8 */
+    "\x49\xb8\x00\x10\x00\xf8\xff\x7f\x00\x00"  /*  0: movabs $0x7ffff8001000,%r8 */
     "\x49\xff\x48\x10"                          /*  a: decq 0x10(%r8) */
     "\x79\x07"                                  /*  e: jns 17 */
     "\xb8\x18\x00\x00\x00"                      /* 10: mov $0x18,%eax */
@@ -90,7 +90,7 @@ enum {
     AT_NATIVE = 0xa9,
     AT_GETCPU = 0xb5
 };
-_Static_assert(AREA_ADDRESS + AREA_CLOCK == 0x700000001000 && TRACER_READING_NS == 0x14 &&
+_Static_assert(AREA_ADDRESS + AREA_CLOCK == 0x7ffff8001000 && TRACER_READING_NS == 0x14 &&
                    offsetof(struct shared_clock, wall_offset_ns) == 8 &&
                    offsetof(struct shared_clock, budget) == 16,
                "the code has these numbers");

@@ -42,6 +42,8 @@ void test_polling(void);
 void test_files(void);
 void test_names(void);
 void test_memory(void);
+void test_maps(void);
+void test_futexes(void);
 void test_tcp(void);
 void test_unix(void);
 void test_udp(void);
