@@ -302,6 +302,7 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without-ptrace'
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/maps.c', 'programs/calls/futexes.c',
+      'programs/calls/paths.c',
       'programs/calls/files.c', 'programs/calls/sockets.c']}
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])

@@ -4,6 +4,7 @@ vfs_sources = files(
   'files/content.c',
   'files/landing.c',
   'files/names.c',
+  'files/paths.c',
   'files/profiles.c',
   'files/sync.c',
   'names.c',

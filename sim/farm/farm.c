@@ -11,6 +11,7 @@
 #include "sim/farm/database/signatures.h"
 
 #include "sim/main/report/scenario_list.h"
+#include "sim/scenario/programs.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -103,6 +104,10 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     const struct farm_owner owner = {&farm, next, take, request};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
     farm.shows_progress = !arguments->quiet && isatty(STDERR_FILENO) == 1;
+    programs_output_add(arguments->db);
+    programs_output_add(arguments->plans);
+    for (int form = 0; form < FARM_FORM_COUNT; form++)
+        programs_output_add(arguments->outputs[form]);
     if (!farm_baseline_check(arguments, machine->name) || !farm_forms_check(arguments) ||
         !farm_plans_check(arguments) || !farm_store_create(&farm.store, arguments, machine))
         return SIM_EXIT_USAGE;

@@ -13,16 +13,18 @@
 /* The power may fail just before or just after an operation. This does not return then. */
 static void crash_maybe(struct disk *disk, const struct octo_fs_request *request)
 {
+    const struct fs_operation operation = simfs_operation(&disk->volume.fs, request);
     struct fs_crash crash;
 
-    if (simfs_crashes_at(&disk->volume, request, &crash))
+    if (simfs_crashes_at(&disk->volume, &operation, &crash))
         octo_at_crash(disk->at, OCTO_FAULT_CRASH_AT_IO, crash.down);
 }
 
 /* The power can fail between a write with OCTO_FS_O_SYNC and its sync, too. */
 static int64_t perform(struct disk *disk, const struct octo_fs_request *request, uint64_t horizon)
 {
-    const int64_t result = simfs_perform(&disk->volume, request, horizon);
+    struct fs_operation operation = simfs_operation(&disk->volume.fs, request);
+    const int64_t result = simfs_perform(&disk->volume, &operation, horizon);
     struct octo_fs_request sync;
 
     if (result == -ENOMEM)
@@ -30,7 +32,8 @@ static int64_t perform(struct disk *disk, const struct octo_fs_request *request,
     if (!simfs_sync_after(&disk->volume.fs, request, result, &sync))
         return result;
     crash_maybe(disk, &sync);
-    const int64_t synced = simfs_perform(&disk->volume, &sync, UINT64_MAX);
+    operation = simfs_operation(&disk->volume.fs, &sync);
+    const int64_t synced = simfs_perform(&disk->volume, &operation, UINT64_MAX);
     return synced < 0 ? synced : result;
 }
 
@@ -116,11 +119,12 @@ void octo_fs_submit(struct octo_at *at, const struct octo_fs_request *request, u
     struct octo_world *const world = at->world;
     struct text_line line;
     const struct octo_fs_request own = request_of(request);
+    const struct fs_operation operation = simfs_operation(&disk->volume.fs, &own);
     const enum octo_fs_op op = request->op;
 
     crash_maybe(disk, &own);
     const octo_time_ns latency =
-        simfs_latency(&disk->volume, simfs_disk_op(request), simfs_path(&disk->volume, request));
+        simfs_latency(&disk->volume, simfs_disk_op(request), simfs_path(&operation));
     struct disk_task *const task = simfs_task_add(disk, token, world->now + latency / 2);
     task->due = world->now + latency;
     task->horizon = disk->volume.fs.sequence;
@@ -131,7 +135,7 @@ void octo_fs_submit(struct octo_at *at, const struct octo_fs_request *request, u
                                     ? request->target
                                     : NULL);
     if (text_watched(world)) {
-        simfs_describe(&disk->volume, request, &line);
+        simfs_describe(&operation, &line);
         text_request(world, disk->at->id, "  submit", "%s", line.text);
     }
 }
@@ -188,10 +192,12 @@ static void due(struct octo_at *at, uint64_t number)
     const int64_t result = task->result;
     if (task->record)
         disk->log.durable = octo_max_u64(disk->log.durable, (uint64_t)result + 1);
-    if (text_watched(world) && task->record)
+    if (text_watched(world) && task->record) {
         text_add(&line, "record %" PRId64, result);
-    else if (text_watched(world))
-        simfs_describe(&disk->volume, &task->request, &line);
+    } else if (text_watched(world)) {
+        const struct fs_operation operation = simfs_operation(&disk->volume.fs, &task->request);
+        simfs_describe(&operation, &line);
+    }
     if (text_watched(world) && result < 0)
         text_add(&line, " error=%s", simfs_error_text(result));
     *link = task->next;

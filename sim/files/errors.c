@@ -16,7 +16,8 @@ enum { WRITE_NOTHING = 1, WRITE_SHORT = 3 };
 
 struct call {
     struct fs_volume *volume;
-    struct octo_fs_request *request;
+    struct fs_operation *operation;
+    struct octo_fs_request *request; /* of the operation */
     struct fs_inode *file;
     const char *path;
     struct octo_disk_question question;
@@ -74,9 +75,9 @@ static bool sync_fails(const struct call *call, int64_t *result)
     if (answer == 0 || call->file == NULL)
         return answer != 0;
     const bool partial = happens(call, FS_DETAIL_PARTIAL_SYNC, PARTIAL_SYNC_PPM, &seed);
-    const bool reported = fs->open[call->request->fd - 1].errors_seen == call->file->errors;
+    const bool reported = call->operation->descriptor->errors_seen == call->file->errors;
     if (!simfs_sync_fails(fs, call->file, !partial, seed)) {
-        (void)simfs_error_take(fs, call->request->fd);
+        (void)simfs_error_take(call->operation->descriptor);
         return true;
     }
     if (text_watched(call->volume->world))
@@ -86,7 +87,7 @@ static bool sync_fails(const struct call *call, int64_t *result)
         simfs_evict(fs, call->file);
     const bool late = partial && reported && call->volume->late_errors &&
                       happens(call, FS_DETAIL_LATE_ERROR, LATE_ERROR_PPM, NULL);
-    *result = late ? 0 : simfs_error_take(fs, call->request->fd);
+    *result = late ? 0 : simfs_error_take(call->operation->descriptor);
     return true;
 }
 
@@ -98,7 +99,7 @@ static bool change_fails(const struct call *call)
         return answer != 0;
     call->request->size /= 2;
     if (answer != WRITE_SHORT)
-        (void)simfs_execute(&call->volume->fs, call->request, 0);
+        (void)simfs_apply(&call->volume->fs, call->operation, 0);
     return answer != WRITE_SHORT;
 }
 
@@ -109,11 +110,11 @@ static bool lacks_space(const struct call *call)
     struct octo_fs_request *const request = call->request;
     uint64_t fits, seed;
 
-    if (!simfs_needs_space(fs, request, &fits) || ask(call, OCTO_CHANCE_NO_SPACE) == 0)
+    if (!simfs_needs_space(fs, call->operation, &fits) || ask(call, OCTO_CHANCE_NO_SPACE) == 0)
         return false;
     if (request->op != OCTO_FS_WRITE)
         return true;
-    const uint64_t unit = fs->rules.blocks ? FS_BLOCK : 1, offset = simfs_offset(fs, request);
+    const uint64_t unit = fs->rules.blocks ? FS_BLOCK : 1, offset = simfs_offset(call->operation);
     const uint64_t first = (offset + octo_max_u64(fits, 1) + unit - 1) / unit;
     const uint64_t last = (offset + request->size - 1) / unit;
     if (first > last || !happens(call, FS_DETAIL_SHORT_WRITE, SHORT_WRITE_PPM, &seed))
@@ -122,14 +123,16 @@ static bool lacks_space(const struct call *call)
     return false;
 }
 
-bool simfs_inject(struct fs_volume *volume, struct octo_fs_request *request, int64_t *result)
+bool simfs_inject(struct fs_volume *volume, struct fs_operation *operation, int64_t *result)
 {
+    struct octo_fs_request *const request = &operation->request;
     const uint8_t op = simfs_disk_op(request);
     const bool by_descriptor = simfs_has_descriptor(request->op);
     struct call call = {.volume = volume,
+                        .operation = operation,
                         .request = request,
-                        .file = by_descriptor ? simfs_file(&volume->fs, request->fd) : NULL,
-                        .path = simfs_path(volume, request)};
+                        .file = operation->descriptor != NULL ? operation->descriptor->inode : NULL,
+                        .path = simfs_path(operation)};
 
     if (op == OCTO_DISK_NONE || (by_descriptor && call.file == NULL))
         return false;

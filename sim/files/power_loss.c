@@ -69,20 +69,21 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
     return true;
 }
 
-bool simfs_crashes_at(struct fs_volume *volume, const struct octo_fs_request *request,
+bool simfs_crashes_at(struct fs_volume *volume, const struct fs_operation *operation,
                       struct fs_crash *crash)
 {
+    const struct octo_fs_request *const request = &operation->request;
     const uint8_t op = simfs_disk_op(request);
     struct text_line line;
 
     if (op == OCTO_DISK_NONE || op == OCTO_DISK_READ ||
         !simfs_crashes(volume, simfs_crash_detail((uint8_t)(FS_DETAIL + request->op)),
-                       simfs_path(volume, request), crash))
+                       simfs_path(operation), crash))
         return false;
     if (crash->after) {
-        (void)simfs_perform(volume, request, UINT64_MAX);
+        crash->result = simfs_perform(volume, operation, UINT64_MAX);
     } else {
-        simfs_describe(volume, request, &line);
+        simfs_describe(operation, &line);
         text_request(volume->world, volume->host->id, "  file", "%s interrupted", line.text);
     }
     return true;

@@ -80,26 +80,23 @@ uint8_t simfs_disk_op(const struct octo_fs_request *request)
 
 /* ---- The trace ------------------------------------------------------------------------------- */
 
-const char *simfs_path(const struct fs_volume *volume, const struct octo_fs_request *request)
+const char *simfs_path(const struct fs_operation *operation)
 {
-    const struct fs_inode *const file = simfs_file(&volume->fs, request->fd);
-
-    if (simfs_has_descriptor(request->op))
-        return file != NULL ? file->path : "";
-    return request->path != NULL ? request->path : "";
+    if (simfs_has_descriptor(operation->request.op))
+        return operation->descriptor != NULL ? operation->descriptor->inode->path : "";
+    return operation->request.path != NULL ? operation->request.path : "";
 }
 
-void simfs_describe(const struct fs_volume *volume, const struct octo_fs_request *request,
-                    struct text_line *line)
+void simfs_describe(const struct fs_operation *operation, struct text_line *line)
 {
+    const struct octo_fs_request *const request = &operation->request;
     const enum octo_fs_op op = request->op;
     const char *const word = op <= OCTO_FS_READLINK ? simfs_detail_text(FS_DETAIL + op) : NULL;
 
     line->size = 0;
-    text_add(line, "%s %s", word != NULL ? word : "?", simfs_path(volume, request));
+    text_add(line, "%s %s", word != NULL ? word : "?", simfs_path(operation));
     if (op == OCTO_FS_READ || op == OCTO_FS_WRITE || op == OCTO_FS_ALLOCATE || op == OCTO_FS_PUNCH)
-        text_add(line, " offset=%" PRIu64 " length=%zu", simfs_offset(&volume->fs, request),
-                 request->size);
+        text_add(line, " offset=%" PRIu64 " length=%zu", simfs_offset(operation), request->size);
     if (op == OCTO_FS_TRUNCATE)
         text_add(line, " size=%" PRIu64, request->offset);
     if ((op == OCTO_FS_RENAME || op == OCTO_FS_LINK || op == OCTO_FS_SYMLINK) &&
@@ -140,38 +137,38 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
     text_request(world, volume->host->id, "fault", "%s %s", octo_fault_text(fault), text);
 }
 
-int64_t simfs_perform(struct fs_volume *volume, const struct octo_fs_request *asked,
-                      uint64_t horizon)
+int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked, uint64_t horizon)
 {
     struct octo_world *const world = volume->world;
     struct fs *const fs = &volume->fs;
-    struct octo_fs_request request = *asked;
+    struct fs_operation operation = *asked;
+    const struct octo_fs_request *const request = &operation.request;
     const uint64_t inodes = fs->inodes_made, written_back = fs->written_back;
     const bool watched = text_watched(world);
     struct text_line line;
     int64_t result;
 
     if (watched)
-        simfs_describe(volume, asked, &line);
+        simfs_describe(asked, &line);
     fs->now = world->now;
-    if (!simfs_inject(volume, &request, &result))
-        result = simfs_execute(fs, &request, horizon);
+    if (!simfs_inject(volume, &operation, &result))
+        result = simfs_apply(fs, &operation, horizon);
     if (result == -ENOMEM)
         return result;
-    world->hash = record_chain(world->hash, RECORD_EFFECT | request.op, (uint64_t)result);
-    if (request.op == OCTO_FS_WRITE && result > 0)
+    world->hash = record_chain(world->hash, RECORD_EFFECT | request->op, (uint64_t)result);
+    if (request->op == OCTO_FS_WRITE && result > 0)
         world->hash =
-            record_chain(world->hash, request.offset, octo_hash(request.data, request.size, 0));
+            record_chain(world->hash, request->offset, octo_hash(request->data, request->size, 0));
     if (!watched)
         return result;
     if (result < 0)
         text_add(&line, " error=%s", simfs_error_text(result));
-    else if (request.op == OCTO_FS_SIZE || request.op == OCTO_FS_STAT)
+    else if (request->op == OCTO_FS_SIZE || request->op == OCTO_FS_STAT)
         text_add(&line, " size=%" PRId64, result);
-    else if ((request.op == OCTO_FS_READ || request.op == OCTO_FS_WRITE) &&
-             (uint64_t)result != asked->size)
+    else if ((request->op == OCTO_FS_READ || request->op == OCTO_FS_WRITE) &&
+             (uint64_t)result != asked->request.size)
         text_add(&line, " done=%" PRId64, result);
-    else if (request.op == OCTO_FS_OPEN && fs->inodes_made != inodes)
+    else if (request->op == OCTO_FS_OPEN && (fs->inodes_made != inodes || asked->inode != NULL))
         text_add(&line, " created");
     text_request(world, volume->host->id, "  file", "%s", line.text);
     if (fs->written_back != written_back)

@@ -26,20 +26,18 @@ enum octo_fs_profile simfs_profile_draw(struct octo_world *world, enum octo_fs_p
 void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
                        struct block_pool *pool, enum octo_fs_profile profile);
 
-/* simfs_perform is simfs_execute with injected errors, the trace and its hash. */
-int64_t simfs_perform(struct fs_volume *volume, const struct octo_fs_request *asked,
-                      uint64_t horizon);
+/* simfs_perform is simfs_apply with injected errors, the trace and its hash. */
+int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked, uint64_t horizon);
 
 /* simfs_latency decides how long an operation takes. `op` is an enum octo_disk_kind, which
  * simfs_disk_op returns for a request; that is OCTO_DISK_NONE if it needs no disk. */
 octo_time_ns simfs_latency(struct fs_volume *volume, uint8_t op, const char *path);
 uint8_t simfs_disk_op(const struct octo_fs_request *request);
 
-/* simfs_path returns the path of a request's file, or "". simfs_describe writes a request as the
+/* simfs_path returns the path of an operation's file, or "". simfs_describe writes one as the
  * trace has it, and simfs_error_text returns the name of a negative result. */
-const char *simfs_path(const struct fs_volume *volume, const struct octo_fs_request *request);
-void simfs_describe(const struct fs_volume *volume, const struct octo_fs_request *request,
-                    struct text_line *line);
+const char *simfs_path(const struct fs_operation *operation);
+void simfs_describe(const struct fs_operation *operation, struct text_line *line);
 const char *simfs_error_text(int64_t result);
 
 /* simfs_key returns the next key of this kind in this incarnation. */
@@ -53,13 +51,14 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
 
 /* simfs_inject returns true if a fault has ended the request with *result, perhaps after a part of
  * it. Otherwise it may have shortened the request. */
-bool simfs_inject(struct fs_volume *volume, struct octo_fs_request *request, int64_t *result);
+bool simfs_inject(struct fs_volume *volume, struct fs_operation *operation, int64_t *result);
 
 /* ---- Power losses (power_loss.c) ------------------------------------------------------------- */
 
 struct fs_crash {
     bool after;
     octo_time_ns down;
+    int64_t result; /* of an operation that simfs_crashes_at has performed */
 };
 
 /* simfs_crashes decides whether the power fails at an operation. If so, the caller performs the
@@ -67,7 +66,7 @@ struct fs_crash {
  * a CRASH_AT_IO decision. simfs_crashes_at does the same for a request, but performs it itself. */
 bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
                    struct fs_crash *crash);
-bool simfs_crashes_at(struct fs_volume *volume, const struct octo_fs_request *request,
+bool simfs_crashes_at(struct fs_volume *volume, const struct fs_operation *operation,
                       struct fs_crash *crash);
 
 /* simfs_acknowledge notes that the host has told someone that its work is done. It returns true if

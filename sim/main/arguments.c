@@ -347,6 +347,12 @@ bool sim_inspection_fits(const struct sim_program *program)
                      quote(wanted->keep).text, strerror(errno));
         return false;
     }
+    programs_output_add(wanted->keep);
+    programs_output_add(wanted->history);
+    programs_output_add(program->arguments.trace);
+    programs_output_add(program->arguments.html);
+    programs_output_add(program->arguments.record);
+    programs_output_add(program->arguments.sweep);
     wanted->cores = program->arguments.dump;
     wanted->calls |= programs && program->arguments.check_determinism;
     wanted->memory |= programs && program->arguments.check_determinism;

@@ -3,6 +3,8 @@
  * than a regular file, such as a pipe, is written directly. */
 #include "sim/min/min.h"
 
+#include "sim/scenario/programs.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -31,6 +33,7 @@ bool min_output_open(struct min_output *output, const char *path)
     if (output->moves && !place_find(output, there))
         return false;
     (void)snprintf(output->beside, sizeof output->beside, "%s.new", output->place);
+    programs_output_add(output->beside);
     output->file = fopen(output->moves ? output->beside : path, "w");
     if (output->file != NULL && output->moves && there)
         (void)fchmod(fileno(output->file), status.st_mode & 07777);

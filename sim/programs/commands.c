@@ -211,6 +211,15 @@ static bool is_crash(int status)
            signal == SIGFPE || signal == SIGTRAP;
 }
 
+/* No program gives up by an invalid access or a division by zero. */
+static bool is_excusable(const struct programs *programs, int status)
+{
+    const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+
+    return (signal != SIGSEGV || programs->excuses_sigsegv) &&
+           (signal != SIGFPE || programs->excuses_sigfpe);
+}
+
 /* Returns whether the command has ended in a way that is allowed. A program may give up after an
  * injected disk error, and `node` also on a rotten disk. */
 static bool node_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -219,14 +228,22 @@ static bool node_exited(struct octo_world *world, const struct linux_exit *exit)
     const struct computer_state *const computer_state = &run->computers[exit->computer];
     const bool failed = exit->first && exit->status != 0;
     const bool checks = computer_state->command == PROGRAMS_CHECK_NODE;
+    const bool stops = computer_state->stop_by != 0;
+    const bool erred = computer_state->set_up && linux_disk_failed(run->model, exit->computer);
+    const bool rotten = is_rotten(world, exit->computer) && !checks && !stops;
+    const bool unexpected = is_crash(exit->status) ||
+                            (!stops && (failed || (exit->last && !checks && !works_alone(world))));
 
-    if (computer_state->set_up && linux_disk_failed(run->model, exit->computer))
-        return failed || exit->last || (checks && exit->first);
-    if (is_rotten(world, exit->computer) && !checks && computer_state->stop_by == 0)
-        return failed || is_crash(exit->status) || (exit->last && !works_alone(world));
+    if ((erred || rotten) && is_excusable(run->programs, exit->status)) {
+        if (unexpected)
+            case_exempted(world, CHECK_EXIT);
+        return erred ? failed || exit->last || (checks && exit->first) : unexpected;
+    }
+    if (exit->first || unexpected)
+        case_judged(world, CHECK_EXIT);
     if (is_crash(exit->status))
         exit_break(world, exit, OCTO_PROPERTY_CRASH, exit->name);
-    else if (computer_state->stop_by != 0 && computer_state->set_up)
+    else if (stops && computer_state->set_up)
         return exit->last;
     else if (failed && !computer_state->set_up)
         exit_break(world, exit, OCTO_PROPERTY_CRASH, setup_name(world));

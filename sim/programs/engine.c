@@ -170,8 +170,8 @@ static void shown_choose(struct programs_run *run)
 
 static bool create(struct octo_world *world)
 {
-    static const struct linux_observer observer = {output_line, command_exited, input,
-                                                   node_power_fails, service_received};
+    static const struct linux_observer observer = {
+        output_line, command_exited, input, node_power_fails, service_received, file_is_output};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,
@@ -296,15 +296,17 @@ static void rot_inject(struct octo_world *world, const struct octo_plan_line *li
 /* ---- Inputs ---------------------------------------------------------------------------------- */
 
 struct folder_digest {
+    const char *path;
     uint64_t sum;
-    bool hides;
 };
 
 static void name_add(void *context, const char *name)
 {
     struct folder_digest *const folder = context;
+    char path[2 * PATH_MAX + NAME_MAX + 1];
 
-    if (linux_lists(name, folder->hides))
+    (void)snprintf(path, sizeof path, "%s/%s", folder->path, name);
+    if (strcmp(name, LINUX_CACHE) != 0 && !file_is_output(path))
         folder->sum += octo_hash(name, strlen(name), 0);
 }
 
@@ -312,9 +314,9 @@ static bool digest(const struct programs *programs, const char *path, uint64_t *
 {
     const char *const folders[][2] = {{LINUX_FILES, programs->folder},
                                       {LINUX_TOOLS, storage_own_folder()}};
-    struct folder_digest folder = {.sum = 0};
     struct storage_facts facts;
     char real[2 * PATH_MAX];
+    struct folder_digest folder = {.path = real};
 
     (void)snprintf(real, sizeof real, "%s", path);
     for (size_t i = 0; i < 2; i++) {
@@ -322,7 +324,6 @@ static bool digest(const struct programs *programs, const char *path, uint64_t *
         if (strncmp(path, folders[i][0], size) != 0 || folders[i][1] == NULL)
             continue;
         (void)snprintf(real, sizeof real, "%s%s", folders[i][1], path + size);
-        folder.hides = path[size] == '\0';
     }
     if (storage_examine(real, true, &facts) != 0)
         return false;

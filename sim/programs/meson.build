@@ -10,6 +10,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/polling.c', 'linux/processes.c', 'linux/queue.c', 'linux/regular.c', 'linux/root.c', 'linux/scheduler.c',
     'linux/signals.c', 'linux/sockets.c', 'linux/timers.c', 'linux/transfers.c', 'linux/tree.c',
     'linux/advice.c', 'linux/maps.c', 'linux/pages.c', 'linux/segments.c',
+    'linux/open.c', 'linux/paths.c', 'own_files.c',
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

@@ -245,4 +245,9 @@ void operations_end(struct octo_world *world);
 /* operations_judge returns false if it has ended the run. */
 bool operations_judge(struct octo_world *world);
 
+/* ---- own_files.c ---- */
+
+/* file_is_output says whether Octo has written a file or folder of the host, or is writing it. */
+bool file_is_output(const char *path);
+
 #endif

@@ -69,6 +69,17 @@ void programs_add_line(char **lines, const char *line)
     *lines = longer;
 }
 
+void programs_output_add(const char *path)
+{
+    struct programs_inspection *const inspection = &programs_inspection;
+
+    if (registered == NULL || path == NULL || strcmp(path, "-") == 0)
+        return;
+    octo_assert(inspection->output_count <
+                sizeof inspection->outputs / sizeof *inspection->outputs);
+    inspection->outputs[inspection->output_count++] = path;
+}
+
 /* ---- Reading --------------------------------------------------------------------------------- */
 
 static const char *const text_keys[PROGRAMS_TEXT_COUNT] = {
@@ -150,6 +161,20 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
     return true;
 }
 
+static bool signals_read(const struct apply *apply, const char *text, struct programs *programs)
+{
+    for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
+        size = strcspn(text, ", \t\n");
+        if (size == strlen("SIGSEGV") && strncmp(text, "SIGSEGV", size) == 0)
+            programs->excuses_sigsegv = true;
+        else if (size == strlen("SIGFPE") && strncmp(text, "SIGFPE", size) == 0)
+            programs->excuses_sigfpe = true;
+        else
+            return value_refuse(apply, "SIGSEGV, SIGFPE or both");
+    }
+    return true;
+}
+
 bool programs_read(const struct apply *apply, size_t number)
 {
     struct programs *const programs = programs_of(&apply->scenario->options);
@@ -167,6 +192,8 @@ bool programs_read(const struct apply *apply, size_t number)
     if (!workload_key_read(apply, (enum programs_text)number, &text))
         return false;
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
+        return false;
+    if (number == PROGRAMS_EXCUSED_SIGNALS && !signals_read(apply, text, programs))
         return false;
     if (text[strspn(text, " \t\n")] == '\0')
         return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");

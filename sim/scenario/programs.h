@@ -19,7 +19,8 @@
     T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") T(INVOKE, "invoke") T(READY, "ready") \
     T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
-    T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions")
+    T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") \
+    T(EXCUSED_SIGNALS, "excused-signals")
 /* clang-format on */
 
 enum programs_text {
@@ -46,8 +47,9 @@ struct programs {
     char *inputs;  /* the paths that runs in this process have depended on, one per line, or NULL */
     char *changes; /* how the host differs from the plan's, one difference per line, or NULL */
     bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these disk errors and permanent faults. */
-    int images;                      /* an in-memory file for the output of `setup-once` */
-    bool makes_images;               /* This process runs that command, as `setup`. */
+    bool excuses_sigsegv, excuses_sigfpe; /* after a disk error */
+    int images;                           /* an in-memory file for the output of `setup-once` */
+    bool makes_images;                    /* This process runs that command, as `setup`. */
     enum generated_kind workload;
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
@@ -123,14 +125,20 @@ const struct programs_support *programs_support(void); /* NULL: none is register
 /* Selects the diagnostics that the next runs produce. Like a watcher, it is outside the world and
  * does not affect a run. */
 struct programs_inspection {
-    bool calls, memory;  /* The trace has system calls; memory_hash is computed. */
-    const char *history; /* a file, or NULL */
-    const char *keep;    /* an existing folder, or NULL */
-    octo_node_id cores;  /* `keep` also gets core files of this node. */
+    bool calls, memory;      /* The trace has system calls; memory_hash is computed. */
+    const char *history;     /* a file, or NULL */
+    const char *keep;        /* an existing folder, or NULL */
+    octo_node_id cores;      /* `keep` also gets core files of this node. */
+    const char *outputs[16]; /* See programs_output_add. */
+    size_t output_count;
     /* octo_world_destroy sets these. */
     uint64_t memory_hash;
     char error[OCTO_SCENARIO_ERROR_BYTES]; /* what could not be written, or "" */
 };
 extern struct programs_inspection programs_inspection;
+
+/* programs_output_add names a file or folder that this process writes, so that programs do not find
+ * it in a listing even while it is empty. The path must stay valid. NULL and "-" are ignored. */
+void programs_output_add(const char *path);
 
 #endif

@@ -1,4 +1,6 @@
 /* The disk of a host: how long its operations take, and which of them fail. */
+#include "sim/world/disk.h"
+
 #include "sim/faults/exempt.h"
 #include "sim/world/vacuous.h"
 
@@ -140,14 +142,20 @@ static uint64_t answer_lie(struct octo_world *world, octo_node_id id, uint64_t b
                               1 + octo_range(octo_mix(bits), ASTRAY_SECTORS_MAX));
 }
 
+bool host_disk_is_full(const struct octo_world *world, octo_node_id id)
+{
+    if (permanent_fault_on(world, id, OCTO_FAULT_DISK_STAYS_FULL) ||
+        steps_affect(world, id, OCTO_SIM_FILL))
+        return true;
+    return !world_healed(world) && world->now < world->budget.full_until[id] &&
+           (!world->swarm.nearly_full ||
+            octo_simdisk_used(world->hosts[id].disk) >= world->budget.capacity[id]);
+}
+
 static uint64_t answer_space(struct octo_world *world, octo_node_id id,
                              const struct octo_disk_question *question)
 {
-    if (!permanent_fault_on(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
-        !steps_affect(world, id, OCTO_SIM_FILL) &&
-        (world_healed(world) || world->now >= world->budget.full_until[id] ||
-         (world->swarm.nearly_full &&
-          octo_simdisk_used(world->hosts[id].disk) < world->budget.capacity[id])))
+    if (!host_disk_is_full(world, id))
         return 0;
     record_fault(world, OCTO_FAULT_DISK_NO_SPACE, id, 0, file_word(question->file));
     return 1;

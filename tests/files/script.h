@@ -62,7 +62,7 @@ static int64_t step_on_file(int fd, const char *verb, uint64_t number, size_t si
         simfs_evict(&fs, simfs_file(&fs, fd));
     else
         octo_assert(strcmp(verb, "create") == 0);
-    (void)simfs_error_take(&fs, fd);
+    (void)simfs_error_take(&fs.open[fd - 1]);
     return 0;
 }
 

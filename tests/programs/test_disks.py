@@ -153,7 +153,7 @@ class Disks(Case):
                       more="steps:\n  - at 100ms power off n1\n  - at 200ms start n1\n",
                       **{"check-node": "echo $(find /tmp/ /dev/shm/ -type f) $(stat -c '%n:%A:%h' e e/a b c p) $(cat b)"})
         self.assertEqual(self.output("n1").splitlines()[0],
-                         "e:drwxr-x---:1 e/a:-rw-r--r--:2 b:-rw-r--r--:2 c:lrwxrwxrwx:1 p:prw-r--r--:1 kept")
+                         "e:drwxr-x---:2 e/a:-rw-r--r--:2 b:-rw-r--r--:2 c:lrwxrwxrwx:1 p:prw-r--r--:1 kept")
 
     def test_keep_saves_an_empty_file_that_nobody_has_opened(self):
         self.scenario(setup="echo text >z", **{"setup-once": ": >b", "check-node": "true"})
@@ -184,9 +184,43 @@ class Disks(Case):
         self.scenario(**{"setup-once": "echo no luck; exit 4", "check-node": "true"})
         self.assertEqual(self.run_seed()["why"], "the command 'setup-once' on n1 exits with status 4; its last line: no luck")
 
-    def test_limits_and_checks_that_do_not_end(self):
-        self.scenario(node=f"touch {'x' * 200}", **{"check-node": "true"})
-        self.assertIn("exceeds the limit of 191 bytes", self.run_seed()["why"])
+    def test_a_deep_tree_survives_a_power_loss_and_is_kept(self):
+        name = "x" * 255
+        down = f"for i in $(seq 17); do mkdir -p {name}; cd -P {name}; done"
+        self.scenario(time="300ms", more="steps:\n  - at 100ms power off n1\n  - at 200ms start n1\n",
+                      **{"setup-once": f"{down}; echo deep >f", "check-node": f"{down}; cat f"})
+        self.assertIn("deep", self.output("n1").split())
+
+    def test_statfs_shows_a_full_disk_and_excuses_an_exit_but_no_sigsegv(self):
+        full = "steps:\n  - at 1ms fill the disk of n1 for 300ms\n"
+        node = "sleep .1; test $(stat -f -c %a .) != 0 || {}; exec sleep 9"
+        self.scenario(node=node.format("exit 3"), check="true", more=full)
+        run = self.run_seed()
+        self.assertEqual((run["verdict"], run["checks"]["exit"]["exempted"]), ("ok", 1))
+        self.scenario(node=node.format("kill -SEGV $$"), check="true", more=full)
+        self.assertIn("dies of SIGSEGV", self.run_seed()["why"])
+        self.scenario(node=node.format("kill -SEGV $$"), check="true", more=full, **{"excused-signals": "SIGSEGV"})
+        self.assertEqual(self.run_seed()["verdict"], "ok")
+
+    def test_direct_transfers_need_alignment_and_reads_set_the_access_time(self):
+        self.scenario(check="dd if=/dev/zero of=f bs=512 count=1 oflag=direct && touch -a -d @5 f && cat f >/dev/null &&"
+                            "test $(stat -c %X f) != 5 && ! dd if=f of=g bs=100 iflag=direct", time="100ms")
+        self.assertIn("Invalid argument", self.output())
+
+    def test_the_order_of_a_directory_depends_on_the_seed(self):
+        self.scenario(check="touch $(seq 9); echo $(ls -U)", time="100ms")
+        self.assertEqual(len({self.output(seed=seed) for seed in (1, 2, 1)}), 2)
+
+    def test_a_listing_has_the_files_of_the_user_and_no_outputs(self):
+        for name in ".env", "a.db", "b.log", "c.plan":
+            (self.folder / name).write_text("")
+        self.scenario(check="echo $(ls -A $OCTO_FILES)", time="100ms")
+        first = self.run_seed()["hash"]
+        self.assertEqual(self.run_seed("--record", "p", "--trace", "t", "--html", "h", "--keep", "k")["hash"], first)
+        self.assertEqual(self.run_seed()["hash"], first)
+        self.assertEqual(self.output(), ".env a.db b.log c.plan test.yaml\n")
+
+    def test_a_check_that_does_not_end(self):
         self.scenario(recovery="1s", **{"check-node": "sleep 99"})
         self.assertIn("'check-node' does not end", self.run_seed()["why"])
 

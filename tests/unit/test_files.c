@@ -292,9 +292,10 @@ static uint64_t fitting(uint64_t offset, size_t size)
     const int fd = (int)CALL(OPEN, .path = "a");
     const struct octo_fs_request write = {
         .op = OCTO_FS_WRITE, .fd = fd, .offset = offset, .size = size};
+    const struct fs_operation operation = simfs_operation(&fs, &write);
     uint64_t fits;
 
-    return simfs_needs_space(&fs, &write, &fits) ? fits : size;
+    return simfs_needs_space(&fs, &operation, &fits) ? fits : size;
 }
 
 Test(files, holes_need_space_unless_it_is_reserved)

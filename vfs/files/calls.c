@@ -104,10 +104,10 @@ static bool revives(const struct fs *fs, const struct fs_content *content, uint6
 }
 
 static int64_t write_file(struct fs *fs, struct fs_inode *inode,
-                          const struct octo_fs_request *request)
+                          const struct octo_fs_request *request, uint64_t offset)
 {
     struct fs_content *const content = &inode->content;
-    const uint64_t offset = simfs_offset(fs, request), end = offset + request->size;
+    const uint64_t end = offset + request->size;
     const uint64_t old_size = content->size[FS_CACHED], new_size = octo_max_u64(old_size, end);
     size_t cost = 0;
 
@@ -154,8 +154,7 @@ static int64_t part_zero(struct fs *fs, struct fs_inode *inode, uint64_t from, u
     to = octo_min_u64(to, inode->content.size[FS_CACHED]);
     if (from >= to || page == NULL || !page->used[FS_CACHED])
         return 0;
-    return write_file(fs, inode,
-                      &(struct octo_fs_request){.data = zeros, .size = to - from, .offset = from});
+    return write_file(fs, inode, &(struct octo_fs_request){.data = zeros, .size = to - from}, from);
 }
 
 /* Only whole blocks become a hole. The parts at both ends are ordinary writes. */
@@ -206,14 +205,22 @@ struct fs_inode *simfs_file(const struct fs *fs, int fd)
     return fd >= 1 && fd <= (int)OCTO_FS_OPEN_MAX ? fs->open[fd - 1].inode : NULL;
 }
 
-uint64_t simfs_offset(const struct fs *fs, const struct octo_fs_request *request)
+struct fs_operation simfs_operation(struct fs *fs, const struct octo_fs_request *request)
 {
-    const struct fs_inode *const inode = simfs_file(fs, request->fd);
+    const bool open = simfs_has_descriptor(request->op) && simfs_file(fs, request->fd) != NULL;
 
-    return request->op == OCTO_FS_WRITE && inode != NULL &&
-                   (fs->open[request->fd - 1].flags & OCTO_FS_O_APPEND) != 0
-               ? inode->content.size[FS_CACHED]
-               : request->offset;
+    return (struct fs_operation){.request = *request,
+                                 .descriptor = open ? &fs->open[request->fd - 1] : NULL};
+}
+
+uint64_t simfs_offset(const struct fs_operation *operation)
+{
+    const struct fs_descriptor *const descriptor = operation->descriptor;
+
+    return operation->request.op == OCTO_FS_WRITE && descriptor != NULL &&
+                   (descriptor->flags & OCTO_FS_O_APPEND) != 0
+               ? descriptor->inode->content.size[FS_CACHED]
+               : operation->request.offset;
 }
 
 bool simfs_sync_after(const struct fs *fs, const struct octo_fs_request *write, int64_t done,
@@ -222,18 +229,18 @@ bool simfs_sync_after(const struct fs *fs, const struct octo_fs_request *write, 
     if (write->op != OCTO_FS_WRITE || done <= 0)
         return false;
     const unsigned flags = fs->open[write->fd - 1].flags;
+    const uint64_t size = fs->open[write->fd - 1].inode->content.size[FS_CACHED];
     *sync = (struct octo_fs_request){
         .op = (flags & OCTO_FS_O_SYNC) != 0 ? OCTO_FS_SYNC : OCTO_FS_DATASYNC,
         .fd = write->fd,
         .flags = FS_SYNC_RANGE,
         .size = (size_t)done,
-        .offset = simfs_offset(fs, write) - ((flags & OCTO_FS_O_APPEND) != 0 ? (uint64_t)done : 0)};
+        .offset = (flags & OCTO_FS_O_APPEND) != 0 ? size - (uint64_t)done : write->offset};
     return (flags & (OCTO_FS_O_SYNC | OCTO_FS_O_DSYNC)) != 0;
 }
 
-int simfs_error_take(struct fs *fs, int fd)
+int simfs_error_take(struct fs_descriptor *descriptor)
 {
-    struct fs_descriptor *const descriptor = &fs->open[fd - 1];
     struct fs_inode *const inode = descriptor->inode;
 
     if (descriptor->errors_seen == inode->errors)
@@ -263,22 +270,22 @@ static int open_file(struct fs *fs, const char *path, unsigned flags)
 
 static void close_file(struct fs *fs, struct fs_descriptor *descriptor)
 {
-    descriptor->inode->descriptors--;
-    simfs_suspect(fs, descriptor->inode);
+    simfs_close(fs, descriptor->inode);
     descriptor->inode = NULL;
 }
 
-static int64_t on_descriptor(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
+static int64_t on_descriptor(struct fs *fs, const struct fs_operation *operation, uint64_t horizon)
 {
-    struct fs_inode *const inode = simfs_file(fs, request->fd);
+    const struct octo_fs_request *const request = &operation->request;
     const enum octo_fs_op op = request->op;
 
-    if (inode == NULL)
+    if (operation->descriptor == NULL)
         return -EBADF;
+    struct fs_inode *const inode = operation->descriptor->inode;
     if (op == OCTO_FS_READ)
         return read_file(&inode->content, request);
     if (op == OCTO_FS_WRITE)
-        return write_file(fs, inode, request);
+        return write_file(fs, inode, request, simfs_offset(operation));
     if (op == OCTO_FS_TRUNCATE)
         return truncate_file(fs, inode, request->offset);
     if (op == OCTO_FS_ALLOCATE || op == OCTO_FS_PUNCH) {
@@ -289,15 +296,16 @@ static int64_t on_descriptor(struct fs *fs, const struct octo_fs_request *reques
     if (op == OCTO_FS_SIZE)
         return (int64_t)inode->content.size[FS_CACHED];
     if (op == OCTO_FS_CLOSE) {
-        close_file(fs, &fs->open[request->fd - 1]);
+        close_file(fs, operation->descriptor);
         return 0;
     }
     simfs_sync(fs, inode, request, horizon);
-    return simfs_error_take(fs, request->fd);
+    return simfs_error_take(operation->descriptor);
 }
 
-static int64_t execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
+static int64_t execute(struct fs *fs, const struct fs_operation *operation, uint64_t horizon)
 {
+    const struct octo_fs_request *const request = &operation->request;
     const enum octo_fs_op op = request->op;
     const bool reads = op == OCTO_FS_READ || op == OCTO_FS_LIST || op == OCTO_FS_READLINK;
 
@@ -306,19 +314,31 @@ static int64_t execute(struct fs *fs, const struct octo_fs_request *request, uin
     if (request->size > 0 &&
         (reads ? request->buffer == NULL : op == OCTO_FS_WRITE && request->data == NULL))
         return -EINVAL;
-    if (op == OCTO_FS_OPEN)
-        return open_file(fs, request->path, request->flags);
-    return simfs_has_descriptor(op) ? on_descriptor(fs, request, horizon)
-                                    : simfs_on_path(fs, request, horizon);
+    if (simfs_has_descriptor(op))
+        return on_descriptor(fs, operation, horizon);
+    if (operation->inode == NULL)
+        return op == OCTO_FS_OPEN ? open_file(fs, request->path, request->flags)
+                                  : simfs_on_path(fs, request, horizon);
+    if (op != OCTO_FS_SYNC_DIRECTORY)
+        return simfs_name_change(fs, op, operation->inode, operation->from, operation->to);
+    simfs_sync(fs, operation->inode, request, horizon);
+    return 0;
 }
 
-int64_t simfs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
+int64_t simfs_apply(struct fs *fs, const struct fs_operation *operation, uint64_t horizon)
 {
-    const int64_t result = execute(fs, request, horizon);
+    const int64_t result = execute(fs, operation, horizon);
 
     simfs_write_back(fs);
     simfs_collect(fs);
     return result;
+}
+
+int64_t simfs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
+{
+    const struct fs_operation operation = simfs_operation(fs, request);
+
+    return simfs_apply(fs, &operation, horizon);
 }
 
 void simfs_kill(struct fs *fs)
@@ -347,17 +367,20 @@ static uint64_t space_end(const struct fs *fs, const struct fs_content *content,
     return fs->rules.blocks ? next : octo_max_u64(at, octo_min_u64(next, content->size[FS_CACHED]));
 }
 
-bool simfs_needs_space(struct fs *fs, const struct octo_fs_request *request, uint64_t *fits)
+bool simfs_needs_space(struct fs *fs, const struct fs_operation *operation, uint64_t *fits)
 {
+    const struct octo_fs_request *const request = &operation->request;
     const enum octo_fs_op op = request->op;
-    struct fs_inode *inode = simfs_file(fs, request->fd);
+    struct fs_inode *inode = operation->descriptor != NULL ? operation->descriptor->inode : NULL;
 
     *fits = 0;
+    if (operation->inode != NULL)
+        return operation->to != NULL && operation->from == NULL;
     if (op == OCTO_FS_MKDIR || op == OCTO_FS_SYMLINK || op == OCTO_FS_LINK ||
         (op == OCTO_FS_OPEN && (request->flags & OCTO_FS_O_CREATE) != 0))
         return simfs_look_up(fs, op == OCTO_FS_LINK ? request->target : request->path,
                              op == OCTO_FS_OPEN, &inode) == -ENOENT;
-    const uint64_t from = simfs_offset(fs, request), to = from + request->size;
+    const uint64_t from = simfs_offset(operation), to = from + request->size;
     if ((op != OCTO_FS_WRITE && op != OCTO_FS_ALLOCATE) || inode == NULL ||
         too_big(from, request->size))
         return false;

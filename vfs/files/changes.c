@@ -50,6 +50,8 @@ static void name_depends_on(struct fs *fs, const struct fs_change *change, struc
     }
     /* A directory is empty when it disappears, and never ends up inside itself. */
     add(groups, change->op == OCTO_FS_RMDIR, &inode->inside);
+    if (change->emptied != NULL)
+        add(groups, true, &change->emptied->inside);
     add(groups, change->nested, &fs->moves);
     add(groups, change->replaces && fs->rules.sized_replacement, &inode->sizes);
 }

@@ -7,6 +7,9 @@
  * resets the cached state. A profile says which earlier changes a surviving change depends on, and
  * how a write can be damaged.
  *
+ * Names are addressed by the inode of their directory (names.c). paths.c resolves the paths of
+ * sim/files.h to those. The model of Linux resolves its own, and has no other tree than this.
+ *
  * All state is in an arena, and none of it is a function pointer, so a world can be copied. A sync
  * and a power loss allocate nothing.
  */
@@ -59,10 +62,16 @@ struct fs_inode {
     uint32_t links[2];    /* This many names refer to it, by enum fs_side. */
     uint32_t descriptors; /* And this many descriptors. */
 
-    struct fs_content content;     /* A file has this. */
-    struct fs_entry *first, *last; /* A directory has these, sorted by name. */
-    struct fs_inode *parent;       /* A directory is in this one, in the cached state. */
-    char *text;                    /* A symbolic link has this. */
+    /* The host may keep a pointer to the inode here. It becomes NULL when the inode is freed. */
+    struct fs_inode **holder;
+    struct fs_entry *entry; /* This is its latest cached name, or NULL if that is gone. */
+
+    struct fs_content content;         /* A file has this. */
+    struct fs_entry *first, *last;     /* A directory has these, sorted by name. */
+    struct fs_entry *index;            /* They also form a treap. */
+    uint32_t children, subdirectories; /* These count its cached names. */
+    struct fs_inode *parent;           /* A directory is in this one, in the cached state. */
+    char *text;                        /* A symbolic link has this. */
 
     struct fs_group inside;  /* These change its content, or the names in it. */
     struct fs_group names;   /* These change its own names. */
@@ -83,11 +92,19 @@ struct fs_inode {
 
 /* An entry is a name in a directory. It refers to NULL while the name is unused. */
 struct fs_entry {
-    struct fs_entry *previous, *next;
+    struct fs_entry *previous, *next, *below[2];
     struct fs_inode *directory, *inodes[2];
     struct fs_group changes;
-    uint32_t name_at; /* The name is the end of the path, from here on. */
-    char path[OCTO_FS_PATH_BYTES];
+    uint64_t hash;                 /* of the name */
+    char path[OCTO_FS_PATH_BYTES]; /* This is for the trace. */
+    char name[];
+};
+
+/* This is a name in a directory, which need not be in use. `path` is its text for the trace, and is
+ * shorter than OCTO_FS_PATH_BYTES. */
+struct fs_name {
+    struct fs_inode *directory;
+    const char *name, *path;
 };
 
 /* These are in the order of the words of `how=` in a plan, after FS_LOST. */
@@ -117,6 +134,7 @@ struct fs_change {
     struct fs_inode *inode;
 
     struct fs_entry *from, *to; /* A change of names has one or both. */
+    struct fs_inode *emptied;   /* The rename took the name of this directory. */
     bool replaces;              /* The rename took the name of another file. */
     bool nested;                /* It moves a directory below one whose own move is unsynced. */
 
@@ -145,8 +163,20 @@ struct fs_descriptor {
     uint64_t errors_seen;
 };
 
+/* This is a request with the files that it refers to. */
+struct fs_operation {
+    struct octo_fs_request request;
+    struct fs_descriptor *descriptor; /* It replaces request.fd, and is NULL if that is not open. */
+    /* If this is set, the request's paths only go to the trace. The operation then syncs this
+     * directory, or takes the name `from` from this inode and gives it the name `to`, as in
+     * simfs_name_change. */
+    struct fs_inode *inode;
+    const struct fs_name *from, *to;
+};
+
 struct fs {
     struct block_pool *pool;
+    bool in_memory; /* It has only names, and no durable state. */
     struct fs_rules rules;
     struct fs_inode root; /* The list of all inodes begins here. */
     struct fs_inode *suspects;
@@ -192,36 +222,39 @@ static inline const char *simfs_change_path(const struct fs_change *change)
  * quarter of what is left in the pool. */
 void simfs_init(struct fs *fs, struct block_pool *pool, enum octo_fs_profile profile);
 
-/* simfs_execute performs a request and returns its result. A sync covers the changes whose sequence
- * is below `horizon`. The result -ENOMEM means that the pool is exhausted.
+/* simfs_apply performs an operation and returns its result, and simfs_execute does so for a
+ * request. A sync covers the changes whose sequence is below `horizon`. The result -ENOMEM means
+ * that the pool is exhausted.
  *
  * A sync with FS_SYNC_RANGE in its flags covers only `size` bytes at `offset`. A write does not
  * sync itself, so that the host can cut the power in between: simfs_sync_after returns whether a
  * write that has returned `done` needs a sync, and sets *sync to that. */
 #define FS_SYNC_RANGE (1u << 31)
+struct fs_operation simfs_operation(struct fs *fs, const struct octo_fs_request *request);
+int64_t simfs_apply(struct fs *fs, const struct fs_operation *operation, uint64_t horizon);
 int64_t simfs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon);
 bool simfs_sync_after(const struct fs *fs, const struct octo_fs_request *write, int64_t done,
                       struct octo_fs_request *sync);
 
 /* simfs_has_descriptor says whether an operation names its file by `fd`, and not by `path`.
- * simfs_file returns the file of a descriptor, or NULL. simfs_offset returns where a request reads
- * or writes, which for a write in append mode is not its `offset`. */
+ * simfs_file returns the file of a descriptor, or NULL. simfs_offset returns where an operation
+ * reads or writes, which for a write in append mode is not its `offset`. */
 bool simfs_has_descriptor(enum octo_fs_op op);
 struct fs_inode *simfs_file(const struct fs *fs, int fd);
-uint64_t simfs_offset(const struct fs *fs, const struct octo_fs_request *request);
+uint64_t simfs_offset(const struct fs_operation *operation);
 
-/* simfs_needs_space says whether a request takes space on the disk. It sets *fits to the number of
- * bytes that a write could write without any. */
-bool simfs_needs_space(struct fs *fs, const struct octo_fs_request *request, uint64_t *fits);
+/* simfs_needs_space says whether an operation takes space on the disk. It sets *fits to the number
+ * of bytes that a write could write without any. */
+bool simfs_needs_space(struct fs *fs, const struct fs_operation *operation, uint64_t *fits);
 
 /* simfs_error_take returns -EIO once for each descriptor after a failed sync, and otherwise 0. A
  * descriptor that is opened later gets the error only if no other one has. */
-int simfs_error_take(struct fs *fs, int fd);
+int simfs_error_take(struct fs_descriptor *descriptor);
 
 /* simfs_kill closes all descriptors. Unsynced changes stay unsynced. */
 void simfs_kill(struct fs *fs);
 
-/* ---- Names (names.c) ------------------------------------------------------------------------- */
+/* ---- Paths (paths.c) ------------------------------------------------------------------------- */
 
 /* simfs_look_up sets *inode to what a path names, and returns 0 or the error. */
 int simfs_look_up(struct fs *fs, const char *path, bool follow, struct fs_inode **inode);
@@ -230,6 +263,34 @@ int simfs_look_up(struct fs *fs, const char *path, bool follow, struct fs_inode 
  * operations that have a path. */
 int simfs_open_path(struct fs *fs, const char *path, unsigned flags, struct fs_inode **inode);
 int64_t simfs_on_path(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon);
+
+/* ---- Names (names.c) ------------------------------------------------------------------------- */
+
+/* simfs_inode_create returns an inode without a name, or NULL if the pool is exhausted. The next
+ * simfs_collect frees it, unless it has got a name or a descriptor. simfs_close drops one of those
+ * descriptors. */
+struct fs_inode *simfs_inode_create(struct fs *fs, enum fs_kind kind);
+void simfs_close(struct fs *fs, struct fs_inode *inode);
+
+/* simfs_find returns the inode that a name has in the cache, or NULL. */
+struct fs_inode *simfs_find(const struct fs_inode *directory, const char *name);
+
+/* simfs_name_change takes the name `from` from an inode, gives it the name `to`, or does both. The
+ * other one is NULL. Only a rename may take a name that is in use, by a file or by an empty
+ * directory. It returns 0 or -ENOMEM. */
+int simfs_name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
+                      const struct fs_name *from, const struct fs_name *to);
+
+/* simfs_path_text writes the path of a name for the trace, or that of the directory if the name is
+ * NULL. A long one loses its beginning. */
+const char *simfs_path_text(const struct fs_inode *directory, const char *name,
+                            char text[OCTO_FS_PATH_BYTES]);
+
+/* simfs_walk returns the cached name below `top` that follows `entry`, depth first and in the order
+ * of names. It begins and ends with NULL. After a power loss it needs simfs_repair, which does what
+ * fsck would: a directory that a torn move has left with two names keeps the first. */
+struct fs_entry *simfs_walk(const struct fs_inode *top, const struct fs_entry *entry);
+void simfs_repair(struct fs *fs);
 
 /* simfs_entry_set makes a name refer to an inode or to NULL. simfs_entry_release frees an entry if
  * nothing uses it. simfs_suspect notes that an inode has lost a reference, and simfs_collect frees

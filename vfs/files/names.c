@@ -1,9 +1,100 @@
-/* Paths, directories and links, and the lifetime of what they refer to. */
+/* Inodes and their names, and how long they live. */
 #include "vfs/files/files.h"
 
 #include <errno.h>
 
-#define LINKS_MAX 40u
+/* A new name counts as this much unsynced memory. Runs depend on the number. */
+#define NAME_COST 816u
+
+/* ---- The entries of a directory -------------------------------------------------------------- */
+
+/* Returns the entry of a name, or else NULL and the entry that would precede it. */
+static struct fs_entry *entry_find(const struct fs_inode *directory, const char *name,
+                                   struct fs_entry **before)
+{
+    struct fs_entry *entry = directory->index;
+
+    *before = NULL;
+    for (int order; entry != NULL && (order = strcmp(name, entry->name)) != 0;) {
+        *before = order > 0 ? entry : *before;
+        entry = entry->below[order > 0];
+    }
+    return entry;
+}
+
+struct fs_inode *simfs_find(const struct fs_inode *directory, const char *name)
+{
+    struct fs_entry *before;
+    const struct fs_entry *const entry = entry_find(directory, name, &before);
+
+    return entry != NULL ? entry->inodes[FS_CACHED] : NULL;
+}
+
+/* The treap is ordered by name, and no entry has a higher hash than the one above it. */
+static void index_add(struct fs_entry *entry)
+{
+    struct fs_entry **link = &entry->directory->index;
+    struct fs_entry **ends[2] = {&entry->below[0], &entry->below[1]};
+
+    while (*link != NULL && (*link)->hash >= entry->hash)
+        link = &(*link)->below[strcmp(entry->name, (*link)->name) > 0];
+    for (struct fs_entry *rest = *link; rest != NULL;) {
+        const bool after = strcmp(rest->name, entry->name) > 0;
+        *ends[after] = rest;
+        ends[after] = &rest->below[!after];
+        rest = rest->below[!after];
+    }
+    *ends[0] = *ends[1] = NULL;
+    *link = entry;
+}
+
+static void index_remove(const struct fs_entry *entry)
+{
+    struct fs_entry **link = &entry->directory->index;
+    struct fs_entry *sides[2] = {entry->below[0], entry->below[1]};
+
+    while (*link != entry)
+        link = &(*link)->below[strcmp(entry->name, (*link)->name) > 0];
+    while (sides[0] != NULL && sides[1] != NULL) {
+        const bool after = sides[1]->hash > sides[0]->hash;
+        *link = sides[after];
+        link = &sides[after]->below[!after];
+        sides[after] = *link;
+    }
+    *link = sides[sides[0] == NULL];
+}
+
+static size_t entry_bytes(const char *name)
+{
+    return sizeof(struct fs_entry) + strlen(name) + 1;
+}
+
+/* Returns the entry of a name, which is created if necessary, or NULL without memory. */
+static struct fs_entry *entry_of(struct fs *fs, const struct fs_name *name)
+{
+    struct fs_inode *const directory = name->directory;
+    struct fs_entry *before;
+
+    octo_assert(directory != NULL && directory->kind == FS_DIRECTORY);
+    octo_assert(strlen(name->path) < OCTO_FS_PATH_BYTES);
+    struct fs_entry *entry = entry_find(directory, name->name, &before);
+    if (entry == NULL) {
+        if ((entry = pool_try(fs->pool, entry_bytes(name->name))) == NULL)
+            return NULL;
+        struct fs_entry **const link = before != NULL ? &before->next : &directory->first;
+        *entry = (struct fs_entry){.previous = before,
+                                   .next = *link,
+                                   .directory = directory,
+                                   .hash = octo_hash(name->name, strlen(name->name), 0)};
+        memcpy(entry->name, name->name, strlen(name->name) + 1);
+        *(*link != NULL ? &(*link)->previous : &directory->last) = entry;
+        *link = entry;
+        index_add(entry);
+    }
+    /* A directory above it may have been renamed. */
+    memcpy(entry->path, name->path, strlen(name->path) + 1);
+    return entry;
+}
 
 /* ---- Lifetimes ------------------------------------------------------------------------------- */
 
@@ -16,19 +107,51 @@ void simfs_suspect(struct fs *fs, struct fs_inode *inode)
     fs->suspects = inode;
 }
 
+struct fs_inode *simfs_inode_create(struct fs *fs, enum fs_kind kind)
+{
+    struct fs_inode *const inode = pool_try(fs->pool, sizeof *inode);
+
+    if (inode == NULL)
+        return NULL;
+    *inode = (struct fs_inode){
+        .previous = &fs->root, .next = fs->root.next, .kind = kind, .number = ++fs->inodes_made};
+    if (inode->next != NULL)
+        inode->next->previous = inode;
+    fs->root.next = inode;
+    simfs_suspect(fs, inode);
+    return inode;
+}
+
+void simfs_close(struct fs *fs, struct fs_inode *inode)
+{
+    octo_assert(inode->descriptors > 0);
+    inode->descriptors--;
+    simfs_suspect(fs, inode);
+}
+
 void simfs_entry_set(struct fs *fs, struct fs_entry *entry, enum fs_side side,
                      struct fs_inode *inode)
 {
-    if (entry->inodes[side] != NULL) {
-        entry->inodes[side]->links[side]--;
-        simfs_suspect(fs, entry->inodes[side]);
+    struct fs_inode *const directory = entry->directory, *const old = entry->inodes[side];
+
+    if (old != NULL) {
+        old->links[side]--;
+        simfs_suspect(fs, old);
+    }
+    if (old != NULL && side == FS_CACHED) {
+        old->entry = old->entry == entry ? NULL : old->entry;
+        directory->children--;
+        directory->subdirectories -= old->kind == FS_DIRECTORY;
     }
     entry->inodes[side] = inode;
-    if (inode == NULL)
-        return;
-    inode->links[side]++;
-    if (side == FS_CACHED)
-        inode->parent = entry->directory;
+    if (inode != NULL)
+        inode->links[side]++;
+    if (inode != NULL && side == FS_CACHED) {
+        inode->entry = entry;
+        inode->parent = directory;
+        directory->children++;
+        directory->subdirectories += inode->kind == FS_DIRECTORY;
+    }
 }
 
 void simfs_entry_release(struct fs *fs, struct fs_entry *entry)
@@ -38,7 +161,8 @@ void simfs_entry_release(struct fs *fs, struct fs_entry *entry)
         return;
     *(entry->previous != NULL ? &entry->previous->next : &entry->directory->first) = entry->next;
     *(entry->next != NULL ? &entry->next->previous : &entry->directory->last) = entry->previous;
-    pool_give(fs->pool, entry, sizeof *entry);
+    index_remove(entry);
+    pool_give(fs->pool, entry, entry_bytes(entry->name));
 }
 
 static void inode_free(struct fs *fs, struct fs_inode *inode)
@@ -48,6 +172,8 @@ static void inode_free(struct fs *fs, struct fs_inode *inode)
         simfs_entry_set(fs, inode->first, FS_DURABLE, NULL);
         simfs_entry_release(fs, inode->first);
     }
+    if (inode->holder != NULL)
+        *inode->holder = NULL;
     inode->previous->next = inode->next;
     if (inode->next != NULL)
         inode->next->previous = inode->previous;
@@ -73,320 +199,118 @@ void simfs_collect(struct fs *fs)
 
 /* ---- Paths ----------------------------------------------------------------------------------- */
 
-/* This is where a path leads. */
-struct place {
-    struct fs_inode *directory; /* This is NULL if the path ends at the root, or with "..". */
-    struct fs_entry *entry;     /* This is the name, or else the one before it, or NULL. */
-    bool named;                 /* `entry` is the name itself. */
-    struct fs_inode *inode;     /* This is NULL if the name is unused. */
-    uint32_t name_at, used;
-    char path[OCTO_FS_PATH_BYTES]; /* This has no symbolic link, empty component, "." or "..". */
-};
-
-/* Programs number their files upwards, and use the latest ones, so the search runs backwards. */
-static int place_enter(struct place *place, const char *name, size_t length)
-{
-    int order = 1;
-
-    place->name_at = place->used + (place->used > 0);
-    if (place->name_at + length >= OCTO_FS_PATH_BYTES)
-        return -ENAMETOOLONG;
-    place->path[place->used] = '/';
-    memcpy(place->path + place->name_at, name, length);
-    place->used = place->name_at + (uint32_t)length;
-    place->path[place->used] = '\0';
-    place->directory = place->inode;
-    struct fs_entry *entry = place->directory->last;
-    while (entry != NULL &&
-           (order = strcmp(entry->path + entry->name_at, place->path + place->name_at)) > 0)
-        entry = entry->previous;
-    place->entry = entry;
-    place->named = order == 0;
-    place->inode = entry != NULL && place->named ? entry->inodes[FS_CACHED] : NULL;
-    return 0;
-}
-
-static void place_leave(struct place *place, struct fs_inode *directory)
-{
-    while (place->used > 0 && place->path[--place->used] != '/')
-        continue;
-    place->path[place->used] = '\0';
-    place->inode = directory;
-    place->directory = NULL;
-}
-
-/* The rest of the path is at the end of a buffer, and the text of a link goes before it. */
-static int link_follow(struct fs *fs, struct place *place, const char *buffer, char **rest)
-{
-    const char *const text = place->inode->text;
-    const size_t length = strlen(text);
-
-    if ((size_t)(*rest - buffer) < length)
-        return -ENAMETOOLONG;
-    *rest = memcpy(*rest - length, text, length);
-    if (text[0] == '/')
-        *place = (struct place){.inode = &fs->root};
-    else
-        place_leave(place, place->directory);
-    return 0;
-}
-
-static int resolve(struct fs *fs, const char *path, bool follow, struct place *place)
-{
-    char buffer[4 * OCTO_FS_PATH_BYTES];
-    uint32_t links = 0;
-    int error = 0;
-
-    if (path == NULL)
-        return -EINVAL;
-    if (strlen(path) >= OCTO_FS_PATH_BYTES)
-        return -ENAMETOOLONG;
-    char *rest = memcpy(buffer + sizeof buffer - strlen(path) - 1, path, strlen(path) + 1);
-    const char *given = rest; /* From here on, it is the caller's text. */
-    *place = (struct place){.inode = &fs->root};
-    while (error == 0 && *(rest += strspn(rest, "/")) != '\0') {
-        const char *const name = rest;
-        const size_t length = strcspn(name, "/");
-        rest += length;
-        given = name >= given ? name : given;
-        if (length == 1 && name[0] == '.')
-            continue;
-        if (place->inode == NULL || place->inode->kind != FS_DIRECTORY)
-            return place->inode == NULL ? -ENOENT : -ENOTDIR;
-        if (length == 2 && memcmp(name, "..", 2) == 0) {
-            error = name == given ? -EINVAL : 0;
-            place_leave(place, place->inode == &fs->root ? &fs->root : place->inode->parent);
-            continue;
-        }
-        error = place_enter(place, name, length);
-        if (error != 0 || place->inode == NULL || place->inode->kind != FS_SYMLINK ||
-            (!follow && *rest == '\0'))
-            continue;
-        given = rest > given ? rest : given;
-        error = ++links > LINKS_MAX ? -ELOOP : link_follow(fs, place, buffer, &rest);
-    }
-    return error;
-}
-
-static int resolve_existing(struct fs *fs, const char *path, bool follow, struct place *place)
-{
-    const int error = resolve(fs, path, follow, place);
-
-    return error == 0 && place->inode == NULL ? -ENOENT : error;
-}
-
-static int resolve_unused(struct fs *fs, const char *path, struct place *place)
-{
-    const int error = resolve(fs, path, false, place);
-
-    return error == 0 && place->inode != NULL ? -EEXIST : error;
-}
-
-int simfs_look_up(struct fs *fs, const char *path, bool follow, struct fs_inode **inode)
-{
-    struct place place;
-    const int error = resolve_existing(fs, path, follow, &place);
-
-    *inode = error == 0 ? place.inode : NULL;
-    return error;
-}
-
-/* Returns the entry of a place, which is created if necessary, or NULL without memory. */
-static struct fs_entry *entry_of(struct fs *fs, const struct place *place)
-{
-    struct fs_inode *const directory = place->directory;
-    struct fs_entry *entry = place->entry;
-
-    octo_assert(directory != NULL);
-    if (!place->named) {
-        entry = pool_try(fs->pool, sizeof *entry);
-        if (entry == NULL)
-            return NULL;
-        struct fs_entry **const link =
-            place->entry != NULL ? &place->entry->next : &directory->first;
-        *entry = (struct fs_entry){.previous = place->entry, .next = *link, .directory = directory};
-        *(*link != NULL ? &(*link)->previous : &directory->last) = entry;
-        *link = entry;
-    }
-    /* A directory above it may have been renamed. */
-    entry->name_at = place->name_at;
-    memcpy(entry->path, place->path, sizeof entry->path);
-    return entry;
-}
-
 /* ---- Changes of names ------------------------------------------------------------------------ */
 
-/* Takes a name from a file or directory, gives it one, or does both. */
-static int name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
-                       const struct place *from, const struct place *to)
+/* Whether a directory moves below one whose own name is unsynced. */
+static bool nests(const struct fs_inode *inode, const struct fs_name *from,
+                  const struct fs_name *to)
+{
+    if (inode->kind != FS_DIRECTORY || from == NULL || to == NULL ||
+        from->directory == to->directory)
+        return false;
+    for (const struct fs_inode *above = to->directory; above != NULL; above = above->parent) {
+        if (above->names.count > 0)
+            return true;
+    }
+    return false;
+}
+
+int simfs_name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
+                      const struct fs_name *from, const struct fs_name *to)
 {
     struct fs_change *const change = pool_try(fs->pool, sizeof *change);
-    struct fs_entry *const new = to != NULL &&change != NULL ? entry_of(fs, to) : NULL;
+    struct fs_entry *const added = to != NULL && change != NULL ? entry_of(fs, to) : NULL;
 
-    if (change == NULL || (to != NULL && new == NULL)) {
+    if (change == NULL || (to != NULL && added == NULL)) {
         pool_give(fs->pool, change, sizeof *change);
         return -ENOMEM;
     }
-    *change = (struct fs_change){.op = op,
-                                 .inode = inode,
-                                 .from = from != NULL ? entry_of(fs, from) : NULL,
-                                 .to = new,
-                                 .cost = from == NULL ? sizeof *inode + sizeof *new : 0};
-    if (change->from != NULL)
+    struct fs_inode *const replaced = added != NULL ? added->inodes[FS_CACHED] : NULL;
+    octo_assert(replaced == NULL || (op == OCTO_FS_RENAME && replaced->children == 0));
+    *change = (struct fs_change){
+        .op = op,
+        .inode = inode,
+        .from = from != NULL ? entry_of(fs, from) : NULL,
+        .to = added,
+        .emptied = replaced != NULL && replaced->kind == FS_DIRECTORY ? replaced : NULL,
+        .replaces = replaced != NULL,
+        .nested = nests(inode, from, to),
+        .cost = from == NULL ? NAME_COST : 0};
+    if (from != NULL) {
+        octo_assert(change->from != NULL && change->from->inodes[FS_CACHED] == inode);
         simfs_entry_set(fs, change->from, FS_CACHED, NULL);
-    if (new != NULL) {
-        change->replaces = new->inodes[FS_CACHED] != NULL;
-        simfs_entry_set(fs, new, FS_CACHED, inode);
-        memcpy(inode->path, new->path, sizeof inode->path);
     }
-    simfs_append(fs, change);
+    if (added != NULL) {
+        simfs_entry_set(fs, added, FS_CACHED, inode);
+        memcpy(inode->path, added->path, sizeof inode->path);
+    }
+    if (fs->in_memory) {
+        simfs_entry_release(fs, change->from);
+        pool_give(fs->pool, change, sizeof *change);
+    } else {
+        simfs_append(fs, change);
+    }
     return 0;
 }
 
-static int create(struct fs *fs, enum octo_fs_op op, enum fs_kind kind, struct place *place)
+/* ---- The whole tree -------------------------------------------------------------------------- */
+
+const char *simfs_path_text(const struct fs_inode *directory, const char *name,
+                            char text[OCTO_FS_PATH_BYTES])
 {
-    struct fs_inode *const inode = pool_try(fs->pool, sizeof *inode);
+    size_t at = OCTO_FS_PATH_BYTES - 1;
 
-    if (inode == NULL)
-        return -ENOMEM;
-    *inode = (struct fs_inode){
-        .previous = &fs->root, .next = fs->root.next, .kind = kind, .number = ++fs->inodes_made};
-    if (inode->next != NULL)
-        inode->next->previous = inode;
-    fs->root.next = place->inode = inode;
-    simfs_suspect(fs, inode);
-    if (kind == FS_SYMLINK && (inode->text = pool_try(fs->pool, OCTO_FS_PATH_BYTES)) == NULL)
-        return -ENOMEM;
-    return name_change(fs, op, inode, NULL, place);
-}
-
-int simfs_open_path(struct fs *fs, const char *path, unsigned flags, struct fs_inode **inode)
-{
-    struct place place;
-    const bool exclusive = (flags & OCTO_FS_O_EXCLUSIVE) != 0;
-    int error = resolve(fs, path, !exclusive, &place);
-
-    if (error != 0)
-        return error;
-    if (place.inode == NULL)
-        error =
-            (flags & OCTO_FS_O_CREATE) != 0 ? create(fs, OCTO_FS_OPEN, FS_FILE, &place) : -ENOENT;
-    else if (exclusive || place.inode->kind == FS_DIRECTORY)
-        error = exclusive ? -EEXIST : -EISDIR;
-    if (error != 0)
-        return error;
-    memcpy(place.inode->path, place.path, sizeof place.path);
-    *inode = place.inode;
-    return 0;
-}
-
-static int make(struct fs *fs, const struct octo_fs_request *request)
-{
-    const char *const text = request->target;
-    struct place place;
-    int error = resolve_unused(fs, request->path, &place);
-
-    if (error != 0 || request->op == OCTO_FS_MKDIR)
-        return error != 0 ? error : create(fs, OCTO_FS_MKDIR, FS_DIRECTORY, &place);
-    if (text == NULL || text[0] == '\0')
-        return text == NULL ? -EINVAL : -ENOENT;
-    if (strlen(text) >= OCTO_FS_PATH_BYTES)
-        return -ENAMETOOLONG;
-    error = create(fs, OCTO_FS_SYMLINK, FS_SYMLINK, &place);
-    if (error == 0)
-        memcpy(place.inode->text, text, strlen(text) + 1);
-    return error;
-}
-
-static int link_path(struct fs *fs, struct fs_inode *inode, const char *target)
-{
-    struct place to;
-    const int error = inode->kind == FS_DIRECTORY ? -EPERM : resolve_unused(fs, target, &to);
-
-    return error != 0 ? error : name_change(fs, OCTO_FS_LINK, inode, NULL, &to);
-}
-
-static int rename_path(struct fs *fs, const struct place *from, const char *target)
-{
-    const bool directory = from->inode->kind == FS_DIRECTORY;
-    bool nested = false;
-    struct place to;
-
-    if (from->directory == NULL)
-        return -EINVAL;
-    int error = resolve(fs, target, false, &to);
-    if (error != 0 || to.inode == from->inode)
-        return error;
-    for (const struct fs_inode *above = to.directory; directory && above != NULL;
-         above = above->parent) {
-        if (above == from->inode)
-            return -EINVAL;
-        nested |= above->names.count > 0 && from->directory != to.directory;
+    text[at] = '\0';
+    for (; at > 0 && (name != NULL || directory->entry != NULL); name = NULL) {
+        if (name == NULL) {
+            name = directory->entry->name;
+            directory = directory->entry->directory;
+        }
+        if (at < OCTO_FS_PATH_BYTES - 1)
+            text[--at] = '/';
+        for (size_t i = strlen(name); i-- > 0 && at > 0;)
+            text[--at] = (char)((unsigned char)name[i] < ' ' ? '?' : name[i]);
     }
-    if (to.inode != NULL && (directory || to.inode->kind == FS_DIRECTORY))
-        return directory ? -EEXIST : -EISDIR;
-    error = name_change(fs, OCTO_FS_RENAME, from->inode, from, &to);
-    if (error == 0)
-        fs->newest->nested = nested;
-    return error;
+    if (at == 0)
+        memset(text, '.', 3);
+    if (text[at] == '\0')
+        text[--at] = '.';
+    return memmove(text, text + at, OCTO_FS_PATH_BYTES - at);
 }
 
-static int64_t list(const struct fs_inode *directory, char *names, size_t size)
+struct fs_entry *simfs_walk(const struct fs_inode *top, const struct fs_entry *entry)
 {
-    size_t used = 0;
+    const struct fs_inode *const inode = entry != NULL ? entry->inodes[FS_CACHED] : top;
+    const bool descends = entry == NULL || (inode != NULL && inode->kind == FS_DIRECTORY);
+    const struct fs_inode *directory = descends ? inode : entry->directory;
 
-    for (const struct fs_entry *entry = directory->first; entry != NULL; entry = entry->next) {
-        if (entry->inodes[FS_CACHED] == NULL)
-            continue;
-        const size_t bytes = strlen(entry->path + entry->name_at) + 1;
-        if (used + bytes <= size)
-            memcpy(names + used, entry->path + entry->name_at, bytes);
-        used += bytes;
+    for (struct fs_entry *next = descends ? inode->first : entry->next;; next = next->next) {
+        for (; next == NULL && directory != top; directory = directory->entry->directory)
+            next = directory->entry->next;
+        if (next == NULL || next->inodes[FS_CACHED] != NULL)
+            return next;
     }
-    return (int64_t)used;
 }
 
-static int64_t read_link(const struct fs_inode *inode, const struct octo_fs_request *request)
+void simfs_repair(struct fs *fs)
 {
-    if (inode->kind != FS_SYMLINK)
-        return -EINVAL;
-    const size_t size = octo_min_u64(strlen(inode->text), request->size);
-    if (size > 0)
-        memcpy(request->buffer, inode->text, size);
-    return (int64_t)size;
-}
+    struct fs_entry *unused = NULL;
 
-int64_t simfs_on_path(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
-{
-    const enum octo_fs_op op = request->op;
-    const bool follow = op == OCTO_FS_STAT || op == OCTO_FS_LIST || op == OCTO_FS_SYNC_DIRECTORY;
-    struct place place;
-
-    if (op == OCTO_FS_MKDIR || op == OCTO_FS_SYMLINK)
-        return make(fs, request);
-    const int error = resolve_existing(fs, request->path, follow, &place);
-    if (error != 0)
-        return error;
-    if (op == OCTO_FS_RENAME)
-        return rename_path(fs, &place, request->target);
-    if (op == OCTO_FS_LINK)
-        return link_path(fs, place.inode, request->target);
-    if (op == OCTO_FS_READLINK)
-        return read_link(place.inode, request);
-    const bool for_file = op == OCTO_FS_UNLINK || op == OCTO_FS_STAT;
-    if ((place.inode->kind == FS_DIRECTORY) == for_file)
-        return for_file ? -EISDIR : -ENOTDIR;
-    if (op == OCTO_FS_STAT)
-        return (int64_t)place.inode->content.size[FS_CACHED];
-    if (op == OCTO_FS_LIST)
-        return list(place.inode, request->buffer, request->size);
-    if (op == OCTO_FS_SYNC_DIRECTORY) {
-        simfs_sync(fs, place.inode, &(struct octo_fs_request){.op = op}, horizon);
-        return 0;
+    octo_assert(fs->oldest == NULL);
+    for (struct fs_inode *inode = &fs->root; inode != NULL; inode = inode->next)
+        inode->entry = NULL;
+    for (struct fs_entry *entry = NULL; (entry = simfs_walk(&fs->root, entry)) != NULL;) {
+        struct fs_inode *const inode = entry->inodes[FS_CACHED];
+        simfs_entry_release(fs, unused);
+        unused = inode->kind == FS_DIRECTORY && inode->entry != NULL ? entry : NULL;
+        if (unused != NULL) {
+            simfs_entry_set(fs, entry, FS_CACHED, NULL);
+            simfs_entry_set(fs, entry, FS_DURABLE, NULL);
+        } else {
+            inode->entry = entry;
+            inode->parent = entry->directory;
+        }
     }
-    if (place.directory == NULL)
-        return -EINVAL;
-    if (op == OCTO_FS_RMDIR && list(place.inode, NULL, 0) > 0)
-        return -ENOTEMPTY;
-    return name_change(fs, op, place.inode, &place, NULL);
+    simfs_entry_release(fs, unused);
+    simfs_collect(fs);
 }

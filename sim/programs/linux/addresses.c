@@ -207,7 +207,7 @@ static int unix_bind(struct thread *thread, struct endpoint *socket, const struc
     if (path_of(address)[0] == '\0')
         error =
             address->size > PATH_AT && endpoint_named(thread, address, &other) == 0 ? -EEXIST : 0;
-    else if ((error = path_resolve(thread, HERE, path_of(address), 0, &place)) == 0)
+    else if ((error = path_resolve(thread, HERE, path_of(address), RESOLVE_NAME, &place)) == 0)
         error = place_create(thread, &place, S_IFSOCK | 0777, NULL);
     if (error != 0)
         return error == -EEXIST ? -EADDRINUSE : error;

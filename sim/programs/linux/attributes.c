@@ -3,206 +3,430 @@
 
 #include <linux/magic.h>
 #include <sys/statfs.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
+#include <sys/time.h>
 #include <unistd.h>
+#include <utime.h>
 
 #define TERMINAL_MAJOR 136u /* of pseudo-terminals, by which the C library knows a terminal */
 #define DISK_BLOCKS    (1u << 24)
+#define FLAGS_VALID    0x20 /* in f_flags */
+#define LOOKUP_FLAGS   ((uint32_t)(AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH))
+#define STATUS_FLAGS   (LOOKUP_FLAGS | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE)
+/* ext4 has this range of times. */
+#define SECONDS_LEAST  ((time_t)INT32_MIN)
+#define SECONDS_MOST   ((time_t)15032385535)
 
-static struct timespec timespec_of(uint64_t ns)
+/* Makes the place of a descriptor. `opened` excludes those of O_PATH. */
+static int descriptor_place(const struct thread *thread, int descriptor, bool opened,
+                            struct place *place)
 {
-    return (struct timespec){(time_t)(ns / OCTO_SECOND), (long)(ns % OCTO_SECOND)};
+    struct file *const file = descriptor_file(thread->process, (uint32_t)descriptor);
+
+    if (file == NULL || (opened && file->kind == &path_kind))
+        return -EBADF;
+    *place = (struct place){.inode = file->inode, .file = file};
+    return 0;
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+/* A count of 1 tells programs that they cannot infer the subdirectories from it. */
+static nlink_t links_count(const struct inode *inode)
+{
+    if (!inode->writable)
+        return 1;
+    if (!S_ISDIR(inode->mode))
+        return inode_links(inode);
+    return directory_is_removed(inode) ? 0 : 2 + inode->node->subdirectories;
+}
+
+static dev_t device_number(const struct file_kind *kind)
+{
+    if (kind == &terminal_kind)
+        return makedev(TERMINAL_MAJOR, 0);
+    if (kind == &null_kind)
+        return makedev(1, 3);
+    return makedev(1, kind == &zero_kind ? 5 : 9);
 }
 
 static void place_status(const struct place *place, struct stat *status)
 {
-    static const struct inode nameless = {.links = 1,
-                                          .owner = TRACER_USER,
-                                          .number = 1,
-                                          .modified_ns = WALL_START_NS,
-                                          .changed_ns = WALL_START_NS};
+    const struct timespec start = timespec_of(WALL_START_NS);
+    const struct inode nameless = {
+        .owner = TRACER_USER, .number = 1, .accessed = start, .modified = start, .changed = start};
     const struct inode *const inode = place->inode != NULL ? place->inode : &nameless;
     const struct file_kind *const kind = place->inode != NULL ? inode->device : place->file->kind;
-    const bool link =
-        place->inode == NULL && place->directory != NULL && place->file->inode != NULL;
 
     memset(status, 0, sizeof *status);
-    status->st_dev = place->inode == NULL ? 1 : inode->writable ? 3u + inode->mount : 2;
+    status->st_dev = inode->writable ? 3u + inode->mount : 2;
+    status->st_mode = inode->mode;
+    if (place->inode == NULL) {
+        const bool link = place->directory != NULL && place->file->inode != NULL;
+        status->st_dev = 1;
+        status->st_mode = link ? S_IFLNK | 0700 : kind->type | 0600;
+    }
     status->st_ino = inode->number;
-    status->st_mode = place->inode != NULL ? inode->mode
-                      : link               ? S_IFLNK | 0700
-                                           : kind->type | 0600;
-    status->st_nlink = inode->links;
+    status->st_nlink = links_count(inode);
     status->st_uid = status->st_gid = inode->owner;
     if (S_ISCHR(status->st_mode))
-        status->st_rdev = kind == &terminal_kind ? makedev(TERMINAL_MAJOR, 0)
-                                                 : makedev(1, kind == &null_kind   ? 3
-                                                              : kind == &zero_kind ? 5
-                                                                                   : 9);
+        status->st_rdev = device_number(kind);
     status->st_size = (off_t)(S_ISDIR(inode->mode) ? PAGE_BYTES : inode->size);
     status->st_blksize = PAGE_BYTES;
     status->st_blocks = (blkcnt_t)(octo_align_up((uint64_t)status->st_size, PAGE_BYTES) / 512);
-    status->st_atim = status->st_mtim = timespec_of(inode->modified_ns);
-    status->st_ctim = timespec_of(inode->changed_ns);
+    status->st_atim = inode->accessed;
+    status->st_mtim = inode->modified;
+    status->st_ctim = inode->changed;
 }
 
-int64_t call_newfstatat(struct thread *thread, const uint64_t *arg)
+static int status_write(struct thread *thread, const struct place *place, guest_ptr buffer)
+{
+    struct stat status;
+
+    place_status(place, &status);
+    return guest_write(thread, buffer, &status, sizeof status);
+}
+
+int64_t call_newfstatat(struct thread *thread, int base, guest_ptr path, guest_ptr buffer,
+                        uint32_t flags)
+{
+    struct place place;
+
+    if ((flags & ~STATUS_FLAGS) != 0)
+        return -EINVAL;
+    const int error = path_existing(thread, base, path, resolve_how(flags), &place);
+    return error != 0 ? error : status_write(thread, &place, buffer);
+}
+
+int64_t call_fstat(struct thread *thread, int descriptor, guest_ptr buffer)
+{
+    struct place place;
+    const int error = descriptor_place(thread, descriptor, false, &place);
+
+    return error != 0 ? error : status_write(thread, &place, buffer);
+}
+
+static struct statx_timestamp timestamp_of(struct timespec time)
+{
+    return (struct statx_timestamp){.tv_sec = time.tv_sec, .tv_nsec = (uint32_t)time.tv_nsec};
+}
+
+int64_t call_statx(struct thread *thread, int base, guest_ptr path, uint32_t flags, uint32_t mask,
+                   guest_ptr buffer)
 {
     struct place place;
     struct stat status;
-    const int error = path_existing(thread, arg[0], arg[1], resolve_how(arg[3]), &place);
 
+    if ((flags & ~STATUS_FLAGS) != 0 || (flags & AT_STATX_SYNC_TYPE) == AT_STATX_SYNC_TYPE ||
+        (mask & STATX__RESERVED) != 0)
+        return -EINVAL;
+    const int error = path_existing(thread, base, path, resolve_how(flags), &place);
     if (error != 0)
         return error;
     place_status(&place, &status);
-    return guest_write(thread, arg[2], &status, sizeof status);
+    const struct statx extended = {.stx_mask = STATX_BASIC_STATS,
+                                   .stx_blksize = PAGE_BYTES,
+                                   .stx_nlink = (uint32_t)status.st_nlink,
+                                   .stx_uid = status.st_uid,
+                                   .stx_gid = status.st_gid,
+                                   .stx_mode = (uint16_t)status.st_mode,
+                                   .stx_ino = status.st_ino,
+                                   .stx_size = (uint64_t)status.st_size,
+                                   .stx_blocks = (uint64_t)status.st_blocks,
+                                   .stx_atime = timestamp_of(status.st_atim),
+                                   .stx_mtime = timestamp_of(status.st_mtim),
+                                   .stx_ctime = timestamp_of(status.st_ctim),
+                                   .stx_rdev_major = major(status.st_rdev),
+                                   .stx_rdev_minor = minor(status.st_rdev),
+                                   .stx_dev_minor = minor(status.st_dev)};
+    return guest_write(thread, buffer, &extended, sizeof extended);
 }
 
-int64_t call_statx(struct thread *thread, const uint64_t *arg)
+int64_t call_faccessat2(struct thread *thread, int base, guest_ptr path, uint32_t wanted,
+                        uint32_t flags)
 {
     struct place place;
-    struct stat status;
-    const int error = path_existing(thread, arg[0], arg[1], resolve_how(arg[2]), &place);
 
+    if (wanted > (R_OK | W_OK | X_OK) || (flags & ~(LOOKUP_FLAGS | AT_EACCESS)) != 0)
+        return -EINVAL;
+    const int error = path_existing(thread, base, path, resolve_how(flags), &place);
     if (error != 0)
         return error;
-    place_status(&place, &status);
-    const struct statx_timestamp modified = {.tv_sec = status.st_mtim.tv_sec,
-                                             .tv_nsec = (uint32_t)status.st_mtim.tv_nsec};
-    const struct statx extended = {
-        .stx_mask = STATX_BASIC_STATS,
-        .stx_blksize = PAGE_BYTES,
-        .stx_nlink = (uint32_t)status.st_nlink,
-        .stx_uid = status.st_uid,
-        .stx_gid = status.st_gid,
-        .stx_mode = (uint16_t)status.st_mode,
-        .stx_ino = status.st_ino,
-        .stx_size = (uint64_t)status.st_size,
-        .stx_blocks = (uint64_t)status.st_blocks,
-        .stx_atime = modified,
-        .stx_mtime = modified,
-        .stx_ctime = {.tv_sec = status.st_ctim.tv_sec, .tv_nsec = (uint32_t)status.st_ctim.tv_nsec},
-        .stx_rdev_major = major(status.st_rdev),
-        .stx_rdev_minor = minor(status.st_rdev),
-        .stx_dev_minor = minor(status.st_dev)};
-    return guest_write(thread, arg[4], &extended, sizeof extended);
-}
-
-int64_t call_faccessat2(struct thread *thread, const uint64_t *arg)
-{
-    const uint32_t wanted = (uint32_t)arg[2];
-    struct place place;
-    const int error = wanted > (R_OK | W_OK | X_OK)
-                          ? -EINVAL
-                          : path_existing(thread, arg[0], arg[1], resolve_how(arg[3]), &place);
-
-    if (error != 0 || place.inode == NULL)
-        return error;
+    if (place.inode == NULL)
+        return (wanted & X_OK) != 0 ? -EACCES : 0;
     if ((wanted & W_OK) != 0 && !place.inode->writable && place.inode->device == NULL)
         return -EROFS;
-    return (wanted & ~(place.inode->mode >> 6)) != 0 ? -EACCES : 0;
+    return inode_permits(place.inode, wanted) ? 0 : -EACCES;
 }
 
-static int64_t file_system_write(struct thread *thread, uint64_t address)
+/* ---- File systems ---------------------------------------------------------------------------- */
+
+static long file_system_type(const struct linux_model *model, const struct place *place)
 {
-    const struct statfs facts = {.f_type = EXT4_SUPER_MAGIC,
+    if (place->inode == NULL && place->file->kind->type == S_IFIFO)
+        return PIPEFS_MAGIC;
+    if (place->inode == NULL)
+        return place->file->kind->type == S_IFSOCK ? SOCKFS_MAGIC : ANON_INODE_FS_MAGIC;
+    if (place->inode->writable && place->inode->mount == MOUNT_SHM)
+        return TMPFS_MAGIC;
+    if (place->inode->disk != NULL && model->settings.file_system == OCTO_FS_XFS)
+        return XFS_SUPER_MAGIC;
+    if (place->inode->disk != NULL && model->settings.file_system == OCTO_FS_BTRFS)
+        return BTRFS_SUPER_MAGIC;
+    return EXT4_SUPER_MAGIC;
+}
+
+/* A program that finds its disk full may give up, as after an error. */
+static int file_system_write(struct thread *thread, const struct place *place, guest_ptr buffer)
+{
+    const struct inode *const top = place->inode != NULL ? place->inode->top : NULL;
+    const bool full = top != NULL && top->disk != NULL && disk_is_full(thread->computer);
+    const uint64_t used = DISK_BLOCKS / 16 + (top != NULL ? top->stored / PAGE_BYTES : 0);
+    const bool read_only = place->inode != NULL && top == NULL;
+    const struct statfs facts = {.f_type = file_system_type(model_of(thread), place),
                                  .f_bsize = PAGE_BYTES,
                                  .f_blocks = DISK_BLOCKS,
-                                 .f_bfree = DISK_BLOCKS - DISK_BLOCKS / 16,
-                                 .f_bavail = DISK_BLOCKS - DISK_BLOCKS / 16,
+                                 .f_bfree = full ? 0 : DISK_BLOCKS - used,
+                                 .f_bavail = full ? 0 : DISK_BLOCKS - used,
                                  .f_files = DISK_BLOCKS / 4,
                                  .f_ffree = DISK_BLOCKS / 8,
                                  .f_namelen = 255,
                                  .f_frsize = PAGE_BYTES,
-                                 .f_flags = 0x20 /* These flags are valid. */};
+                                 .f_flags = FLAGS_VALID | (read_only ? ST_RDONLY : ST_RELATIME)};
 
-    return guest_write(thread, address, &facts, sizeof facts);
+    octo_assert(used < DISK_BLOCKS);
+    thread->computer->disk_failed |= full;
+    return guest_write(thread, buffer, &facts, sizeof facts);
 }
 
-int64_t call_statfs(struct thread *thread, const uint64_t *arg)
+int64_t call_statfs(struct thread *thread, guest_ptr path, guest_ptr buffer)
 {
     struct place place;
-    const int error = path_existing(thread, HERE, arg[0], RESOLVE_FOLLOW, &place);
+    const int error = path_existing(thread, AT_FDCWD, path, RESOLVE_FOLLOW, &place);
 
-    return error != 0 ? error : file_system_write(thread, arg[1]);
+    return error != 0 ? error : file_system_write(thread, &place, buffer);
 }
 
-int64_t call_fstatfs(struct thread *thread, const uint64_t *arg)
-{
-    return descriptor_file(thread->process, arg[0]) == NULL ? -EBADF
-                                                            : file_system_write(thread, arg[1]);
-}
-
-/* ---- Changes --------------------------------------------------------------------------------- */
-
-/* It returns 0 and an inode that may be changed, or NULL for a file that has none. */
-static int inode_changing(struct thread *thread, const uint64_t *arg, uint64_t flags,
-                          struct inode **inode)
+int64_t call_fstatfs(struct thread *thread, int descriptor, guest_ptr buffer)
 {
     struct place place;
-    const int error = path_existing(thread, arg[0], arg[1],
-                                    resolve_how(flags) | (arg[1] == 0 ? RESOLVE_EMPTY : 0), &place);
+    const int error = descriptor_place(thread, descriptor, false, &place);
 
-    *inode = error == 0 && place.inode != NULL && place.inode->writable ? place.inode : NULL;
-    if (*inode != NULL)
-        (*inode)->changed_ns = computer_wall(thread->computer);
-    return error == 0 && place.inode != NULL && *inode == NULL ? -EROFS : error;
+    return error != 0 ? error : file_system_write(thread, &place, buffer);
 }
 
-int64_t call_fchmodat(struct thread *thread, const uint64_t *arg)
+/* ---- Modes and owners ------------------------------------------------------------------------ */
+
+/* Returns 0, or the negative errno of a change that only the owner may make. A pipe or a socket has
+ * no inode, and forgets such changes. */
+static int owner_check(const struct inode *inode)
 {
-    struct inode *inode;
-    const int error = inode_changing(thread, arg, 0, &inode);
-
-    if (inode != NULL)
-        inode->mode = (inode->mode & S_IFMT) | (uint32_t)(arg[2] & 07777);
-    return error;
+    if (inode == NULL)
+        return 0;
+    if (!inode->writable && inode->device == NULL)
+        return -EROFS;
+    return inode->owner == TRACER_USER ? 0 : -EPERM;
 }
 
-int64_t call_fchownat(struct thread *thread, const uint64_t *arg)
+static int mode_set(struct thread *thread, struct inode *inode, uint32_t mode)
 {
-    struct inode *inode;
-    const int error = inode_changing(thread, arg, arg[4], &inode);
+    const int error = owner_check(inode);
 
-    for (uint32_t i = 2; error == 0 && i <= 3; i++) {
-        if ((int)arg[i] != -1 && (uint32_t)arg[i] != TRACER_USER)
-            return -EPERM;
-    }
-    return error;
+    if (error != 0 || inode == NULL)
+        return error;
+    inode->mode = (inode->mode & S_IFMT) | (mode & 07777);
+    inode->changed = timespec_of(computer_wall(thread->computer));
+    return 0;
 }
 
-/* The time of the last access is not kept. */
-int64_t call_utimensat(struct thread *thread, const uint64_t *arg)
+int64_t call_fchmodat(struct thread *thread, int base, guest_ptr path, uint32_t mode)
 {
-    struct timespec times[2] = {[1].tv_nsec = UTIME_NOW};
-    struct inode *inode;
+    struct place place;
+    const int error = path_existing(thread, base, path, RESOLVE_FOLLOW, &place);
 
-    if (arg[2] != 0 && guest_read(thread, arg[2], times, sizeof times) != 0)
-        return -EFAULT;
-    const int error = inode_changing(thread, arg, arg[3], &inode);
-    if (inode != NULL && times[1].tv_nsec != UTIME_OMIT)
-        inode->modified_ns =
-            times[1].tv_nsec == UTIME_NOW
-                ? inode->changed_ns
-                : (uint64_t)times[1].tv_sec * OCTO_SECOND + (uint64_t)times[1].tv_nsec;
-    return error;
+    if (error != 0)
+        return error;
+    if (place.inode != NULL && S_ISLNK(place.inode->mode)) /* by a descriptor of O_PATH */
+        return -EOPNOTSUPP;
+    return mode_set(thread, place.inode, mode);
 }
 
-int64_t call_umask(struct thread *thread, const uint64_t *arg)
+int64_t call_fchmod(struct thread *thread, int descriptor, uint32_t mode)
+{
+    struct place place;
+    const int error = descriptor_place(thread, descriptor, true, &place);
+
+    return error != 0 ? error : mode_set(thread, place.inode, mode);
+}
+
+/* There is one user with one group, so this can only take away the privileges of a program. */
+static int owner_set(struct thread *thread, struct inode *inode, int user, int group)
+{
+    const int error = owner_check(inode);
+
+    if (error == -EPERM && user == -1 && group == -1)
+        return 0;
+    if (error != 0)
+        return error;
+    if ((user != -1 && user != TRACER_USER) || (group != -1 && group != TRACER_USER))
+        return -EPERM;
+    if (inode == NULL)
+        return 0;
+    return mode_set(thread, inode,
+                    S_ISDIR(inode->mode) ? inode->mode : mode_unprivileged(inode->mode));
+}
+
+int64_t call_fchownat(struct thread *thread, int base, guest_ptr path, int user, int group,
+                      uint32_t flags)
+{
+    struct place place;
+
+    if ((flags & ~LOOKUP_FLAGS) != 0)
+        return -EINVAL;
+    const int error = path_existing(thread, base, path, resolve_how(flags), &place);
+    return error != 0 ? error : owner_set(thread, place.inode, user, group);
+}
+
+int64_t call_fchown(struct thread *thread, int descriptor, int user, int group)
+{
+    struct place place;
+    const int error = descriptor_place(thread, descriptor, true, &place);
+
+    return error != 0 ? error : owner_set(thread, place.inode, user, group);
+}
+
+int64_t call_umask(struct thread *thread, uint32_t mask)
 {
     const uint32_t old = thread->process->umask;
 
-    thread->process->umask = arg[0] & 0777;
+    thread->process->umask = mask & 0777;
     return old;
 }
 
-CALL_AS(stat, newfstatat, HERE, arg[0], arg[1], 0)
-CALL_AS(lstat, newfstatat, HERE, arg[0], arg[1], AT_SYMLINK_NOFOLLOW)
-CALL_AS(fstat, newfstatat, arg[0], 0, arg[1], AT_EMPTY_PATH)
-CALL_AS(access, faccessat2, HERE, arg[0], arg[1], 0)
-CALL_AS(faccessat, faccessat2, arg[0], arg[1], arg[2], 0)
-CALL_AS(chmod, fchmodat, HERE, arg[0], arg[1])
-CALL_AS(fchmod, fchmodat, arg[0], 0, arg[1])
-CALL_AS(chown, fchownat, HERE, arg[0], arg[1], arg[2], 0)
-CALL_AS(lchown, fchownat, HERE, arg[0], arg[1], arg[2], AT_SYMLINK_NOFOLLOW)
-CALL_AS(fchown, fchownat, arg[0], 0, arg[1], arg[2], 0)
+/* ---- Times ----------------------------------------------------------------------------------- */
+
+static bool time_is_valid(struct timespec time)
+{
+    return time.tv_nsec == UTIME_NOW || time.tv_nsec == UTIME_OMIT ||
+           (time.tv_nsec >= 0 && time.tv_nsec < (long)OCTO_SECOND);
+}
+
+static void time_set(struct timespec *time, struct timespec wanted, struct timespec now)
+{
+    if (wanted.tv_nsec == UTIME_OMIT)
+        return;
+    *time = wanted.tv_nsec == UTIME_NOW ? now : wanted;
+    if (time->tv_sec <= SECONDS_LEAST || time->tv_sec >= SECONDS_MOST)
+        *time = (struct timespec){time->tv_sec < 0 ? SECONDS_LEAST : SECONDS_MOST, 0};
+}
+
+/* Without a path, `base` is the file itself. Whoever may write a file may give it the present time.
+ */
+static int times_set(struct thread *thread, int base, guest_ptr path, uint32_t flags,
+                     const struct timespec times[2])
+{
+    const bool by_descriptor = path == 0 && base != AT_FDCWD;
+    struct place place;
+
+    if ((flags & ~(by_descriptor ? 0 : LOOKUP_FLAGS)) != 0)
+        return -EINVAL;
+    int error = by_descriptor ? descriptor_place(thread, base, true, &place)
+                              : path_existing(thread, base, path, resolve_how(flags), &place);
+    if (error != 0)
+        return error;
+    if (!time_is_valid(times[0]) || !time_is_valid(times[1]))
+        return -EINVAL;
+    error = owner_check(place.inode);
+    if (error == -EPERM && times[0].tv_nsec == UTIME_NOW && times[1].tv_nsec == UTIME_NOW)
+        error = inode_permits(place.inode, W_OK) ? 0 : -EACCES;
+    if (error != 0 || place.inode == NULL || !place.inode->writable)
+        return error;
+    place.inode->changed = timespec_of(computer_wall(thread->computer));
+    time_set(&place.inode->accessed, times[0], place.inode->changed);
+    time_set(&place.inode->modified, times[1], place.inode->changed);
+    return 0;
+}
+
+int64_t call_utimensat(struct thread *thread, int base, guest_ptr path, guest_ptr times,
+                       uint32_t flags)
+{
+    struct timespec given[2] = {{.tv_nsec = UTIME_NOW}, {.tv_nsec = UTIME_NOW}};
+
+    if (times != 0 && guest_read(thread, times, given, sizeof given) != 0)
+        return -EFAULT;
+    if (given[0].tv_nsec == UTIME_OMIT && given[1].tv_nsec == UTIME_OMIT)
+        return 0;
+    return times_set(thread, base, path, flags, given);
+}
+
+int64_t call_futimesat(struct thread *thread, int base, guest_ptr path, guest_ptr times)
+{
+    struct timeval given[2];
+    struct timespec exact[2];
+
+    if (times == 0)
+        return call_utimensat(thread, base, path, 0, 0);
+    if (guest_read(thread, times, given, sizeof given) != 0)
+        return -EFAULT;
+    for (size_t i = 0; i < 2; i++) {
+        if ((uint64_t)given[i].tv_usec >= OCTO_SECOND / US)
+            return -EINVAL;
+        exact[i] = (struct timespec){given[i].tv_sec, given[i].tv_usec * (long)US};
+    }
+    return times_set(thread, base, path, 0, exact);
+}
+
+int64_t call_utime(struct thread *thread, guest_ptr path, guest_ptr times)
+{
+    struct utimbuf given;
+
+    if (times == 0)
+        return call_utimensat(thread, AT_FDCWD, path, 0, 0);
+    if (guest_read(thread, times, &given, sizeof given) != 0)
+        return -EFAULT;
+    return times_set(thread, AT_FDCWD, path, 0,
+                     (const struct timespec[]){{given.actime, 0}, {given.modtime, 0}});
+}
+
+/* ---- The older forms ------------------------------------------------------------------------- */
+
+int64_t call_utimes(struct thread *thread, guest_ptr path, guest_ptr times)
+{
+    return call_futimesat(thread, AT_FDCWD, path, times);
+}
+
+int64_t call_stat(struct thread *thread, guest_ptr path, guest_ptr buffer)
+{
+    return call_newfstatat(thread, AT_FDCWD, path, buffer, 0);
+}
+
+int64_t call_lstat(struct thread *thread, guest_ptr path, guest_ptr buffer)
+{
+    return call_newfstatat(thread, AT_FDCWD, path, buffer, AT_SYMLINK_NOFOLLOW);
+}
+
+int64_t call_access(struct thread *thread, guest_ptr path, uint32_t wanted)
+{
+    return call_faccessat2(thread, AT_FDCWD, path, wanted, 0);
+}
+
+int64_t call_faccessat(struct thread *thread, int base, guest_ptr path, uint32_t wanted)
+{
+    return call_faccessat2(thread, base, path, wanted, 0);
+}
+
+int64_t call_chmod(struct thread *thread, guest_ptr path, uint32_t mode)
+{
+    return call_fchmodat(thread, AT_FDCWD, path, mode);
+}
+
+int64_t call_chown(struct thread *thread, guest_ptr path, int user, int group)
+{
+    return call_fchownat(thread, AT_FDCWD, path, user, group, 0);
+}
+
+int64_t call_lchown(struct thread *thread, guest_ptr path, int user, int group)
+{
+    return call_fchownat(thread, AT_FDCWD, path, user, group, AT_SYMLINK_NOFOLLOW);
+}

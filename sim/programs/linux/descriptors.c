@@ -25,8 +25,7 @@ void file_release(struct file *file)
     if (--file->references > 0)
         return;
     epoll_forget(file);
-    if (file->inode != NULL)
-        locks_drop(model, file->inode, file);
+    locks_drop(file, file);
     if (file->kind->release != NULL)
         file->kind->release(file);
     model_free(model, file);
@@ -81,8 +80,7 @@ static void descriptor_close(struct process *process, uint32_t descriptor)
     if (file == NULL)
         return;
     process->descriptors[descriptor].file = NULL;
-    if (file->inode != NULL)
-        locks_drop(process->computer->model, file->inode, process);
+    locks_drop(file, process);
     file_release(file);
 }
 

@@ -1,309 +1,288 @@
-/* The disk under a node's working directory. The tree and its contents are what programs see, like
- * a page cache. Each change is made in the simulated file system first, which may fail it or cut
- * the power, and which knows what is durable. After a power loss the tree is rebuilt from there.
+/* The disk under a node's working directory. Its file system has the names, and knows what is
+ * durable. It may fail any change, or cut the power at it.
  *
- * Stores to a shared map pass unseen. They become writes when the file is synced or the power
- * fails. */
+ * The handle of an inode is the page cache, which programs read and map. A change of contents is
+ * made there after the file system has taken it. Stores to a shared map go the other way, and pass
+ * unseen: they become writes when the file is synced, loses a name, or the power fails. */
 #include "sim/faults/claim.h"
 #include "sim/files/volume.h"
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/world/disk.h"
 
-#define WORK_PATH  "/octo/work"
-#define DESCRIPTOR 1 /* One descriptor of the file system stands for each file in turn. */
 #define SLOW_TIMES 20u
 
 struct disk {
     struct fs_volume volume;
-    struct inode **inodes; /* by the number that the file system has given them */
-    uint64_t capacity;
+    struct computer *computer;
+    uint64_t failed_syncs;
     bool rotten; /* Some sector may be unreadable. */
 };
-
-static struct disk *disk_under(const struct computer *computer, const struct inode *inode)
-{
-    return inode->top == computer->mounts[MOUNT_WORK] && inode->links > 0 ? computer->disk : NULL;
-}
-
-static void inode_bind(struct computer *computer, struct inode *inode, struct fs_inode *stored)
-{
-    struct disk *const disk = computer->disk;
-
-    if (stored->number >= disk->capacity) {
-        struct inode **const more = model_alloc(computer->model, 2 * stored->number * sizeof *more);
-        if (disk->inodes != NULL)
-            memcpy(more, disk->inodes, disk->capacity * sizeof *more);
-        model_free(computer->model, disk->inodes);
-        disk->inodes = more;
-        disk->capacity = 2 * stored->number;
-    }
-    disk->inodes[stored->number] = inode;
-    inode->on_disk = stored;
-}
 
 void disk_create(struct computer *computer)
 {
     struct linux_model *const model = computer->model;
+    struct inode *const top = computer->mounts[MOUNT_WORK];
 
     if (computer->node == 0 || model->settings.pool == NULL)
         return;
-    computer->disk = model_alloc(model, sizeof *computer->disk);
-    simfs_volume_init(&computer->disk->volume, &model->world->hosts[computer->node],
-                      model->settings.pool, model->settings.file_system);
-    inode_bind(computer, computer->mounts[MOUNT_WORK], &computer->disk->volume.fs.root);
+    struct disk *const disk = model_alloc(model, sizeof *disk);
+    simfs_volume_init(&disk->volume, &model->world->hosts[computer->node], model->settings.pool,
+                      model->settings.file_system);
+    octo_assert(top->node == NULL);
+    disk->computer = computer;
+    disk->volume.fs.root.holder = &top->node;
+    top->node = &disk->volume.fs.root;
+    top->disk = computer->disk = disk;
 }
 
-/* ---- Requests -------------------------------------------------------------------------------- */
-
-static int limit_reached(const struct computer *computer, const char *limit)
+struct fs *disk_fs(struct disk *disk)
 {
-    struct octo_world *const world = computer->model->world;
+    return &disk->volume.fs;
+}
+
+bool disk_is_full(const struct computer *computer)
+{
+    return computer->disk != NULL && !computer->spared &&
+           host_disk_is_full(computer->model->world, computer->node);
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+static int limit_reached(const struct disk *disk, const char *limit)
+{
+    struct octo_world *const world = disk->volume.world;
     char why[OCTO_WHY_BYTES];
 
-    (void)snprintf(why, sizeof why, "the disk of %s exceeds the limit of %s", computer->name,
+    (void)snprintf(why, sizeof why, "the disk of %s exceeds the limit of %s", disk->computer->name,
                    limit);
     world->engine->checks->undecided(world, why);
     return -EIO;
 }
 
-static int64_t limits_check(const struct computer *computer, int64_t result)
+int disk_exhausted(const struct disk *disk)
 {
-    if (result == -ENAMETOOLONG)
-        return limit_reached(computer, "191 bytes in a path or a symbolic link");
-    if (result == -ENOMEM || computer->disk->volume.fs.written_back != 0)
-        return limit_reached(computer, "the simulator's memory for files or for unsynced changes");
-    return result;
+    return limit_reached(disk, "the simulator's memory for files or for unsynced changes");
 }
 
-/* No thread of the computer runs again, so none sees the error. */
-static int power_cut(struct computer *computer, const struct fs_crash *crash)
+static int64_t limits_check(const struct disk *disk, int64_t result)
+{
+    return result == -ENOMEM || disk->volume.fs.written_back != 0 ? disk_exhausted(disk) : result;
+}
+
+/* No thread of the computer runs again, so none sees the result of its call. */
+static void power_cut(struct computer *computer, const struct fs_crash *crash)
 {
     computer->powerless = true;
     computer->model->settings.observer->power_fails(computer->model->world, computer->node,
                                                     crash->down);
-    return -ESHUTDOWN;
 }
 
-static int crash_maybe(struct computer *computer, const struct octo_fs_request *request)
+/* Returns true if the power fails at an operation, or has failed. *result is then -ESHUTDOWN, or
+ * that of the operation if it came first. */
+static bool power_fails(struct disk *disk, const struct fs_operation *operation, int64_t *result)
 {
     struct fs_crash crash;
 
-    if (computer->powerless)
-        return -ESHUTDOWN;
-    return simfs_crashes_at(&computer->disk->volume, request, &crash) ? power_cut(computer, &crash)
-                                                                      : 0;
+    *result = -ESHUTDOWN;
+    if (disk->computer->powerless)
+        return true;
+    if (!simfs_crashes_at(&disk->volume, operation, &crash))
+        return false;
+    if (crash.after)
+        *result = limits_check(disk, crash.result);
+    power_cut(disk->computer, &crash);
+    return true;
 }
 
-static int64_t request_finish(struct computer *computer, const struct octo_fs_request *request,
-                              uint64_t horizon)
+static int64_t operation_finish(struct disk *disk, const struct fs_operation *operation,
+                                uint64_t horizon)
 {
-    struct fs_volume *const volume = &computer->disk->volume;
-    const int64_t result = computer->spared ? simfs_execute(&volume->fs, request, horizon)
-                                            : simfs_perform(volume, request, horizon);
+    const struct octo_fs_request *const request = &operation->request;
+    const int64_t result = disk->computer->spared
+                               ? simfs_apply(&disk->volume.fs, operation, horizon)
+                               : simfs_perform(&disk->volume, operation, horizon);
 
-    computer->disk_failed |= result == -EIO || result == -ENOSPC ||
-                             (request->op == OCTO_FS_WRITE && result < (int64_t)request->size);
-    return limits_check(computer, result);
+    disk->computer->disk_failed |=
+        result == -EIO || result == -ENOSPC ||
+        (request->op == OCTO_FS_WRITE && result >= 0 && result < (int64_t)request->size);
+    return limits_check(disk, result);
 }
 
-static int64_t request_make(struct computer *computer, const struct octo_fs_request *request)
+static int64_t operation_make(struct disk *disk, const struct fs_operation *operation)
 {
-    const int error = crash_maybe(computer, request);
+    int64_t result;
 
-    return error != 0 ? error : request_finish(computer, request, UINT64_MAX);
+    return power_fails(disk, operation, &result) ? result
+                                                 : operation_finish(disk, operation, UINT64_MAX);
 }
 
-/* A file that has a name needs no descriptor to keep it. */
-static struct fs_descriptor *descriptor_lend(struct disk *disk, const struct inode *inode)
+/* A socket, a named pipe or a symbolic link is an empty file on the disk. */
+int disk_name(struct inode *inode, enum octo_fs_op op, const struct fs_name *from,
+              const struct fs_name *to)
 {
-    struct fs_descriptor *const descriptor = &disk->volume.fs.open[DESCRIPTOR - 1];
+    char texts[3][OCTO_FS_PATH_BYTES];
+    struct fs_name names[2];
+    struct fs_operation operation = {
+        .request = {.op = op, .flags = OCTO_FS_O_CREATE | OCTO_FS_O_EXCLUSIVE},
+        .inode = inode->node};
 
-    octo_assert(inode->on_disk != NULL);
-    *descriptor = (struct fs_descriptor){inode->on_disk, 0, inode->on_disk->errors_reported};
-    return descriptor;
+    if (to != NULL) {
+        names[1] = *to;
+        names[1].path = simfs_path_text(to->directory, to->name, texts[1]);
+        operation.to = &names[1];
+        operation.request.path = operation.request.target = names[1].path;
+    }
+    if (from != NULL) {
+        names[0] = *from;
+        names[0].path = simfs_path_text(from->directory, from->name, texts[0]);
+        operation.from = &names[0];
+        operation.request.path = names[0].path;
+    }
+    if (op == OCTO_FS_LINK)
+        operation.request.path = memcpy(texts[0], inode->node->path, sizeof texts[0]);
+    if (op == OCTO_FS_SYMLINK)
+        operation.request.target =
+            simfs_path_text(&inode->disk->volume.fs.root, inode->target, texts[2]);
+    return (int)operation_make(inode->disk, &operation);
 }
 
 /* ---- Contents -------------------------------------------------------------------------------- */
 
-/* Writes what the disk lacks of one page. */
-static void page_store(struct computer *computer, const struct inode *inode, uint64_t at)
+/* Reads a page of the cache, and returns how many bytes at *from the file system lacks of it. */
+static size_t page_compare(const struct inode *inode, uint64_t at, uint8_t seen[FS_BLOCK],
+                           size_t *from)
 {
-    const struct fs_content *const content = &inode->on_disk->content;
-    uint8_t seen[FS_BLOCK], stored[FS_BLOCK] = {0};
-    size_t from = 0, to = octo_min_u64(FS_BLOCK, inode->size - at);
+    const struct fs_content *const content = &inode->node->content;
+    uint8_t stored[FS_BLOCK] = {0};
+    size_t to = octo_min_u64(FS_BLOCK, inode->size - at);
 
+    octo_assert(at % FS_BLOCK == 0 && at < inode->size);
+    *from = 0;
     if (storage_read(inode->handle, at, seen, to) != (int64_t)to)
-        return;
+        return 0;
     if (at < content->size[FS_CACHED])
         simfs_get(content, at, stored, octo_min_u64(to, content->size[FS_CACHED] - at));
     if (memcmp(seen, stored, to) == 0)
-        return;
-    while (seen[from] == stored[from])
-        from++;
+        return 0;
+    while (seen[*from] == stored[*from])
+        ++*from;
     while (seen[to - 1] == stored[to - 1])
         to--;
-    const struct octo_fs_request write = {.op = OCTO_FS_WRITE,
-                                          .fd = DESCRIPTOR,
-                                          .data = seen + from,
-                                          .size = to - from,
-                                          .offset = at + from};
-    (void)limits_check(computer, simfs_execute(&computer->disk->volume.fs, &write, 0));
+    return to - *from;
 }
 
-static void contents_store(struct computer *computer, const struct inode *inode)
+void disk_store(struct inode *inode)
 {
-    struct fs_descriptor *const descriptor = descriptor_lend(computer->disk, inode);
+    struct disk *const disk = inode->disk;
+    uint8_t seen[FS_BLOCK];
 
-    computer->disk->volume.fs.now = computer->model->world->now;
-    for (uint64_t at = 0;
-         inode->handle != NO_HANDLE && (at = storage_data(inode->handle, at)) < inode->size;
-         at += FS_BLOCK)
-        page_store(computer, inode, at);
-    descriptor->inode = NULL;
-}
-
-/* Returns the next file that may hold unseen stores, from *number on, or NULL. */
-static const struct inode *mapped_next(const struct disk *disk, uint64_t *number)
-{
-    while (*number < disk->capacity) {
-        const struct inode *const inode = disk->inodes[(*number)++];
-        if (inode != NULL && inode->mapped && inode->links > 0)
-            return inode;
+    if (disk == NULL || !inode->mapped || inode->node == NULL)
+        return;
+    octo_assert(inode->handle != NO_HANDLE);
+    struct fs_descriptor descriptor = {.inode = inode->node};
+    inode->mapped = inode->storing_maps > 0;
+    disk->volume.fs.now = disk->volume.world->now;
+    for (uint64_t at = 0; (at = storage_data(inode->handle, at)) < inode->size; at += FS_BLOCK) {
+        size_t from;
+        const size_t size = page_compare(inode, at, seen, &from);
+        const struct fs_operation write = {.request = {.op = OCTO_FS_WRITE,
+                                                       .data = seen + from,
+                                                       .size = size,
+                                                       .offset = at + from},
+                                           .descriptor = &descriptor};
+        if (size > 0)
+            (void)limits_check(disk, simfs_apply(&disk->volume.fs, &write, 0));
     }
-    return NULL;
 }
 
-static void maps_store(struct computer *computer)
+/* Calls `visit` for each inode of a disk. That may free any of the others. */
+static void inodes_visit(struct disk *disk, void (*visit)(struct inode *inode, uint64_t horizon),
+                         uint64_t horizon)
 {
-    const struct inode *inode;
+    struct fs *const fs = &disk->volume.fs;
 
-    for (uint64_t number = 0; (inode = mapped_next(computer->disk, &number)) != NULL;)
-        contents_store(computer, inode);
+    for (struct fs_inode *node = &fs->root; node != NULL; node = node->next) {
+        node->descriptors++;
+        visit(inode_of(node), horizon);
+        simfs_close(fs, node);
+    }
+    simfs_collect(fs);
 }
 
-static void contents_load(struct computer *computer, struct inode *inode)
+static void stores_take(struct inode *inode, uint64_t horizon)
 {
-    const struct fs_content *const content = &inode->on_disk->content;
+    (void)horizon;
+    disk_store(inode);
+}
+
+/* Fills the page cache from the file system. */
+static void contents_load(struct inode *inode)
+{
+    const struct fs_content *const content = &inode->node->content;
     const struct fs_page *page;
+    uint64_t bytes = 0;
 
     inode->size = content->size[FS_CACHED];
     if (inode->handle == NO_HANDLE && inode->size == 0)
         return;
     const int handle = inode->handle != NO_HANDLE ? inode->handle : storage_create();
-    bool done = handle >= 0 && storage_resize(handle, 0) == 0;
+    bool done = handle >= 0 && (inode->size == 0 || storage_clear(handle, 0, inode->size) == 0);
     inode->handle = handle >= 0 ? handle : NO_HANDLE;
-    for (uint64_t number = 0; done && (page = simfs_page_next(content, &number)) != NULL; number++)
-        done = !page->used[FS_CACHED] ||
-               storage_write(handle, number * FS_BLOCK, page->bytes[FS_CACHED], FS_BLOCK) ==
-                   (int64_t)FS_BLOCK;
+    for (uint64_t number = 0; done && (page = simfs_page_next(content, &number)) != NULL;
+         number++) {
+        if (!page->used[FS_CACHED])
+            continue;
+        bytes += FS_BLOCK;
+        done = storage_write(handle, number * FS_BLOCK, page->bytes[FS_CACHED], FS_BLOCK) ==
+               (int64_t)FS_BLOCK;
+    }
+    inode_stored_set(inode->disk->computer->model, inode, octo_min_u64(bytes, inode->size));
     if (!done || storage_resize(handle, inode->size) != 0)
-        (void)limit_reached(computer, "the host's memory or open files");
+        (void)limit_reached(inode->disk, "the host's memory or open files");
 }
 
 /* An error may leave a part of a write, and pages that a sync has failed to write may be evicted.
  */
-int64_t disk_change(struct computer *computer, struct inode *inode, struct octo_fs_request request)
+int64_t disk_change(struct inode *inode, struct octo_fs_request request)
 {
-    struct disk *const disk = disk_under(computer, inode);
-
-    if (disk == NULL)
+    if (inode->disk == NULL)
         return request.op == OCTO_FS_WRITE ? (int64_t)request.size : 0;
-    const bool evicts = inode->on_disk->content.failed_pages > 0;
-    if (inode->mapped && (evicts || computer->model->settings.disks_fail))
-        contents_store(computer, inode);
-    struct fs_descriptor *const descriptor = descriptor_lend(disk, inode);
-    request.fd = DESCRIPTOR;
-    const int64_t result = request_make(computer, &request);
-    descriptor->inode = NULL;
+    octo_assert(inode->node != NULL);
+    const bool evicts = inode->node->content.failed_pages > 0;
+    if (evicts || inode->disk->computer->model->settings.disks_fail)
+        disk_store(inode);
+    const int64_t result = operation_make(
+        inode->disk,
+        &(struct fs_operation){.request = request,
+                               .descriptor = &(struct fs_descriptor){.inode = inode->node}});
     if (evicts || result == -EIO)
-        contents_load(computer, inode);
+        contents_load(inode);
     return result;
 }
 
-/* ---- Names ----------------------------------------------------------------------------------- */
-
-/* Returns a path within the working directory, or NULL if it is too long. */
-static const char *path_of(const struct inode *directory, const char *name, char path[PATH_BYTES])
+void disk_evict(struct inode *inode)
 {
-    if (!inode_path(directory, path) || strlen(path) + strlen(name) + 2 > PATH_BYTES)
-        return NULL;
-    (void)snprintf(path + strlen(path), PATH_BYTES - strlen(path), "/%s", name);
-    return path + sizeof WORK_PATH;
+    if (inode->disk == NULL || inode->node->content.failed_pages == 0)
+        return;
+    disk_store(inode);
+    simfs_evict(&inode->disk->volume.fs, inode->node);
+    contents_load(inode);
 }
 
-int disk_name(struct computer *computer, enum octo_fs_op op, const struct place *from,
-              const struct place *to)
+bool disk_page_needs_space(struct inode *inode, uint64_t offset)
 {
-    char paths[2][PATH_BYTES];
-    struct octo_fs_request request = {.op = op};
+    uint8_t seen[FS_BLOCK];
+    uint64_t fits;
+    size_t from;
 
-    if (disk_under(computer, from->directory) == NULL)
-        return 0;
-    if ((request.path = path_of(from->directory, from->name, paths[0])) == NULL ||
-        (to != NULL && (request.target = path_of(to->directory, to->name, paths[1])) == NULL))
-        return (int)limits_check(computer, -ENAMETOOLONG);
-    /* The file may come back after a power loss. */
-    const struct inode *const loser = to != NULL ? to->inode : from->inode;
-    if (loser != NULL && loser->mapped)
-        contents_store(computer, loser);
-    return (int)request_make(computer, &request);
-}
-
-/* A socket or a named pipe is an empty file on the disk. */
-int disk_add(struct computer *computer, const struct place *place, struct inode *inode)
-{
-    struct disk *const disk = disk_under(computer, place->directory);
-    char path[PATH_BYTES];
-    struct fs_inode *stored;
-
-    if (disk == NULL)
-        return 0;
-    const struct octo_fs_request request = {.op = S_ISDIR(inode->mode)   ? OCTO_FS_MKDIR
-                                                  : S_ISLNK(inode->mode) ? OCTO_FS_SYMLINK
-                                                                         : OCTO_FS_OPEN,
-                                            .path = path_of(place->directory, place->name, path),
-                                            .target = inode->target,
-                                            .flags = OCTO_FS_O_CREATE | OCTO_FS_O_EXCLUSIVE};
-    if (request.path == NULL)
-        return (int)limits_check(computer, -ENAMETOOLONG);
-    const int64_t result = request_make(computer, &request);
-    simfs_kill(&disk->volume.fs);
-    if (simfs_look_up(&disk->volume.fs, request.path, false, &stored) == 0)
-        inode_bind(computer, inode, stored); /* even if the power has failed just after it */
-    return result < 0 ? (int)result : 0;
-}
-
-/* A file of O_TMPFILE gets to the disk with its first name. */
-int disk_link(struct computer *computer, const struct place *from, const struct place *to)
-{
-    struct inode *const inode = from->inode;
-    char paths[2][PATH_BYTES];
-
-    if (disk_under(computer, to->directory) == NULL)
-        return 0;
-    if (inode->links > 0) {
-        const struct octo_fs_request link = {.op = OCTO_FS_LINK,
-                                             .path = paths[0] + sizeof WORK_PATH,
-                                             .target = path_of(to->directory, to->name, paths[1])};
-        return link.target != NULL && inode_path(inode, paths[0])
-                   ? (int)request_make(computer, &link)
-                   : limit_reached(computer, "linking a file after its latest name was removed");
-    }
-    const int error = inode->on_disk == NULL ? disk_add(computer, to, inode) : -ENOENT;
-    if (error != 0)
-        return error;
-    struct fs *const fs = &computer->disk->volume.fs;
-    contents_store(computer, inode);
-    struct fs_descriptor *const descriptor = descriptor_lend(computer->disk, inode);
-    (void)simfs_execute(
-        fs,
-        &(struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .fd = DESCRIPTOR, .offset = inode->size},
-        0);
-    if (inode->synced)
-        (void)simfs_execute(fs, &(struct octo_fs_request){.op = OCTO_FS_DATASYNC, .fd = DESCRIPTOR},
-                            UINT64_MAX);
-    descriptor->inode = NULL;
-    return 0;
+    if (inode->disk == NULL || offset >= inode->size)
+        return false;
+    const struct fs_operation write = {
+        .request = {.op = OCTO_FS_WRITE, .offset = offset, .size = 1},
+        .descriptor = &(struct fs_descriptor){.inode = inode->node}};
+    return simfs_needs_space(&inode->disk->volume.fs, &write, &fits) &&
+           page_compare(inode, offset, seen, &from) == 0;
 }
 
 /* ---- Syncs ----------------------------------------------------------------------------------- */
@@ -332,93 +311,122 @@ uint64_t disk_latency(const struct thread *thread)
            permanent_disk_delay(world, node, bits) + hung_ns(world, node);
 }
 
-static void all_sync(struct fs *fs, uint64_t horizon)
+/* Performs a sync, or only lets the power fail at it if `horizon` is 0. */
+static int sync_perform(const struct sync *sync, struct fs_descriptor *descriptor, uint64_t horizon)
 {
-    for (struct fs_inode *stored = &fs->root; stored != NULL; stored = stored->next)
-        simfs_sync(fs, stored,
-                   &(struct octo_fs_request){
-                       .op = stored->kind == FS_DIRECTORY ? OCTO_FS_SYNC_DIRECTORY : OCTO_FS_SYNC},
-                   horizon);
-    simfs_collect(fs);
+    struct inode *const inode = sync->inode;
+    struct disk *const disk = inode->disk;
+    char path[OCTO_FS_PATH_BYTES];
+    struct fs_operation operation = {.request = {.op = sync->data ? OCTO_FS_DATASYNC : OCTO_FS_SYNC,
+                                                 .flags = sync->size != 0 ? FS_SYNC_RANGE : 0,
+                                                 .offset = sync->offset,
+                                                 .size = sync->size},
+                                     .descriptor = descriptor};
+    int64_t result;
+
+    if (S_ISDIR(inode->mode))
+        operation =
+            (struct fs_operation){.request = {.op = OCTO_FS_SYNC_DIRECTORY,
+                                              .path = simfs_path_text(inode->node, NULL, path)},
+                                  .inode = inode->node};
+    if (horizon == 0 || disk->computer->model->settings.disks_fail)
+        disk_store(inode);
+    if (horizon == 0)
+        return power_fails(disk, &operation, &result) ? -ESHUTDOWN : 0;
+    result = operation_finish(disk, &operation, horizon);
+    disk->failed_syncs += result == -EIO;
+    if (result == -EIO && S_ISREG(inode->mode) && inode->handle != NO_HANDLE)
+        contents_load(inode);
+    return (int)result;
+}
+
+/* A directory that has been removed may have no inode on the disk any more. */
+static int file_sync(const struct sync *sync, uint64_t horizon)
+{
+    struct fs_inode *const node = sync->inode->node;
+
+    if (sync->inode->disk == NULL || node == NULL)
+        return 0;
+    struct fs_descriptor descriptor = {.inode = node,
+                                       .errors_seen = sync->file != NULL ? sync->file->errors_seen
+                                                                         : node->errors_reported};
+    const int error = sync_perform(sync, &descriptor, horizon);
+    if (sync->file != NULL)
+        sync->file->errors_seen = descriptor.errors_seen;
+    return error;
+}
+
+/* A sync of the whole disk may fail for each file, and leaves the error to the file's next sync. */
+static void changes_sync(struct inode *inode, uint64_t horizon)
+{
+    struct fs_inode *const node = inode->node;
+    const uint64_t reported = node->errors_reported;
+
+    if (node->inside.count == 0)
+        return;
+    (void)sync_perform(&(struct sync){.inode = inode},
+                       &(struct fs_descriptor){.inode = node, .errors_seen = node->errors},
+                       horizon);
+    node->errors_reported = reported;
 }
 
 void linux_sync(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
 
-    computer->spared = false;
-    if (computer->disk == NULL)
-        return;
-    maps_store(computer);
-    all_sync(&computer->disk->volume.fs, UINT64_MAX);
-}
-
-/* Makes the request of a sync, or only lets the power fail at it if `horizon` is 0. */
-static int sync_request(struct computer *computer, const struct sync *sync, uint64_t horizon)
-{
-    struct inode *const inode = sync->inode;
-    char path[PATH_BYTES];
-    struct octo_fs_request request = {.op = sync->data ? OCTO_FS_DATASYNC : OCTO_FS_SYNC,
-                                      .fd = DESCRIPTOR,
-                                      .flags = sync->size != 0 ? FS_SYNC_RANGE : 0,
-                                      .offset = sync->offset,
-                                      .size = sync->size};
-
-    if (S_ISDIR(inode->mode)) {
-        if (!inode_path(inode, path))
-            return (int)limits_check(computer, -ENAMETOOLONG);
-        request =
-            (struct octo_fs_request){.op = OCTO_FS_SYNC_DIRECTORY,
-                                     .path = inode == inode->top ? "." : path + sizeof WORK_PATH};
-        return horizon == 0 ? crash_maybe(computer, &request)
-                            : (int)request_finish(computer, &request, horizon);
+    octo_assert(computer->spared);
+    if (computer->disk != NULL) {
+        inodes_visit(computer->disk, stores_take, 0);
+        inodes_visit(computer->disk, changes_sync, UINT64_MAX);
+        octo_assert(computer->disk->volume.fs.oldest == NULL);
     }
-    if (inode->mapped && (horizon == 0 || computer->model->settings.disks_fail))
-        contents_store(computer, inode);
-    struct fs_descriptor *const descriptor = descriptor_lend(computer->disk, inode);
-    if (sync->file != NULL)
-        descriptor->errors_seen = sync->file->errors_seen;
-    const int error = horizon == 0 ? crash_maybe(computer, &request)
-                                   : (int)request_finish(computer, &request, horizon);
-    if (sync->file != NULL)
-        sync->file->errors_seen = descriptor->errors_seen;
-    descriptor->inode = NULL;
-    if (error == -EIO)
-        contents_load(computer, inode);
-    return error;
+    computer->spared = false;
 }
 
 int disk_sync_begin(struct computer *computer, const struct sync *sync, uint64_t *horizon)
 {
-    int error = 0;
-
-    if (sync->inode != NULL)
-        sync->inode->synced = true;
     if (computer->disk == NULL)
         return 0;
-    if (sync->inode == NULL) {
-        maps_store(computer);
-        error = sync_request(computer, &(struct sync){.inode = computer->mounts[MOUNT_WORK]}, 0);
-    } else if (disk_under(computer, sync->inode) != NULL) {
-        error = sync_request(computer, sync, 0);
-    }
+    if (sync->inode == NULL)
+        inodes_visit(computer->disk, stores_take, 0);
+    const int error = file_sync(
+        sync->inode != NULL ? sync : &(struct sync){.inode = computer->mounts[MOUNT_WORK]}, 0);
     *horizon = computer->disk->volume.fs.sequence;
     return error;
 }
 
 int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t horizon)
 {
-    if (computer->disk != NULL && sync->inode == NULL)
-        all_sync(&computer->disk->volume.fs, horizon);
-    return sync->inode != NULL && disk_under(computer, sync->inode) != NULL
-               ? sync_request(computer, sync, horizon)
-               : 0;
+    if (computer->disk == NULL)
+        return 0;
+    if (sync->inode != NULL)
+        return file_sync(sync, horizon);
+    inodes_visit(computer->disk, changes_sync, horizon);
+    if (sync->file == NULL || sync->file->disk_errors_seen == computer->disk->failed_syncs)
+        return 0;
+    sync->file->disk_errors_seen = computer->disk->failed_syncs;
+    return -EIO;
 }
 
 void disk_open(struct file *file)
 {
-    if (disk_under(file->computer, file->inode) != NULL)
-        file->errors_seen = file->inode->on_disk->errors_reported;
+    const struct inode *const inode = file->inode;
+
+    if (inode->disk == NULL || inode->node == NULL)
+        return;
+    file->errors_seen = inode->node->errors_reported;
+    file->disk_errors_seen = inode->disk->failed_syncs;
+}
+
+int disk_error_take(struct file *file)
+{
+    if (file->inode->disk == NULL || file->inode->node == NULL)
+        return 0;
+    struct fs_descriptor descriptor = {.inode = file->inode->node,
+                                       .errors_seen = file->errors_seen};
+    const int error = simfs_error_take(&descriptor);
+    file->errors_seen = descriptor.errors_seen;
+    return error;
 }
 
 /* ---- Rot ------------------------------------------------------------------------------------- */
@@ -433,37 +441,43 @@ bool linux_rot(struct linux_model *model, const struct octo_plan_line *line)
 {
     struct computer *const computer = model->computers[line->key.actor];
     struct disk *const disk = computer->disk;
-    const struct fs_inode *const stored = simfs_rot_victim(&disk->volume, line);
+    const struct fs_inode *const node = simfs_rot_victim(&disk->volume, line);
     uint8_t seen[FS_SECTOR], cached[FS_SECTOR];
 
-    if (stored == NULL || computer->spared)
+    if (node == NULL || computer->spared)
         return false;
-    const int handle = disk->inodes[stored->number]->handle;
+    const int handle = inode_of(node)->handle;
     const uint64_t at = line->key.identity[1] * FS_SECTOR;
-    const size_t size = octo_min_u64(FS_SECTOR, stored->content.size[FS_CACHED] - at);
-    simfs_get(&stored->content, at, cached, size);
+    const size_t size = octo_min_u64(FS_SECTOR, node->content.size[FS_CACHED] - at);
+    simfs_get(&node->content, at, cached, size);
     const bool clean =
         storage_read(handle, at, seen, size) == (int64_t)size && memcmp(seen, cached, size) == 0;
     simfs_rot_inject(&disk->volume, line);
-    simfs_get(&stored->content, at, cached, size);
+    simfs_get(&node->content, at, cached, size);
     if (clean && storage_write(handle, at, cached, size) != (int64_t)size)
-        (void)limit_reached(computer, "the host's memory or open files");
+        (void)limit_reached(disk, "the host's memory or open files");
     disk->rotten = true;
     return true;
 }
 
-uint64_t disk_readable(const struct computer *computer, const struct inode *inode, uint64_t at,
-                       uint64_t size)
+uint64_t disk_readable(const struct inode *inode, uint64_t at, uint64_t size)
 {
-    const struct disk *const disk = disk_under(computer, inode);
-
-    if (disk == NULL || !disk->rotten || at >= inode->size)
+    if (inode->disk == NULL || !inode->disk->rotten || at >= inode->size)
         return size;
     const uint64_t end = at + octo_min_u64(size, inode->size - at);
-    return simfs_readable(&inode->on_disk->content, at, end) - at;
+    return simfs_readable(&inode->node->content, at, end) - at;
 }
 
 /* ---- Power losses ---------------------------------------------------------------------------- */
+
+static bool has_maps(const struct disk *disk)
+{
+    const struct fs_inode *node = &disk->volume.fs.root;
+
+    while (node != NULL && !inode_of(node)->mapped)
+        node = node->next;
+    return node != NULL;
+}
 
 void disk_acknowledge(const struct file *file)
 {
@@ -474,48 +488,31 @@ void disk_acknowledge(const struct file *file)
     if (computer->disk == NULL || computer->powerless ||
         (!promises && file->kind->type != S_IFSOCK))
         return;
-    const bool maps = promises && mapped_next(computer->disk, &(uint64_t){0}) != NULL;
+    const bool maps = promises && has_maps(computer->disk);
     if (simfs_acknowledge(&computer->disk->volume, promises ? FS_PROMISE : FS_REPLY, maps, &crash))
-        (void)power_cut(computer, &crash);
+        power_cut(computer, &crash);
 }
 
-static void directory_empty(struct linux_model *model, struct inode *directory)
+static void cache_refill(struct inode *inode, uint64_t horizon)
 {
-    while (directory->entry_count > 0) {
-        const struct named_inode last = directory->entries[directory->entry_count - 1];
-        directory_empty(model, last.inode);
-        directory_remove(model, directory, last.name);
-    }
-}
-
-/* A directory that a torn move has left with two names keeps the first, as fsck would see to. */
-static void directory_load(struct computer *computer, struct inode *directory)
-{
-    for (const struct fs_entry *entry = directory->on_disk->first; entry != NULL;
-         entry = entry->next) {
-        const struct fs_inode *const stored = entry->inodes[FS_CACHED];
-        struct inode *const inode = stored != NULL ? computer->disk->inodes[stored->number] : NULL;
-        if (inode == NULL || (S_ISDIR(inode->mode) && inode->links > 0))
-            continue;
-        directory_add(computer->model, directory, entry->path + entry->name_at, inode);
-        inode->mapped = false;
-        if (S_ISDIR(inode->mode))
-            directory_load(computer, inode);
-        else if (S_ISREG(inode->mode) && inode->links == 1)
-            contents_load(computer, inode);
-    }
+    (void)horizon;
+    if (S_ISREG(inode->mode))
+        contents_load(inode);
 }
 
 void linux_power_off(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
+    struct disk *const disk = computer->disk;
 
-    octo_assert(computer->processes == NULL && computer->disk != NULL);
-    maps_store(computer);
-    simfs_files_lose(&computer->disk->volume);
-    for (enum mount mount = 0; mount < MOUNT_HOST_NAME; mount++)
+    octo_assert(computer->processes == NULL && disk != NULL);
+    inodes_visit(disk, stores_take, 0);
+    simfs_files_lose(&disk->volume);
+    simfs_repair(&disk->volume.fs);
+    for (enum mount mount = MOUNT_TMP; mount <= MOUNT_SHM; mount++)
         directory_empty(model, computer->mounts[mount]);
-    directory_load(computer, computer->mounts[MOUNT_WORK]);
+    inodes_release(model);
+    inodes_visit(disk, cache_refill, 0);
     segments_drop(computer);
     computer->powerless = false;
 }

@@ -3,6 +3,7 @@
 #include "sim/programs/tracer/storage.h"
 
 #include <elf.h>
+#include <unistd.h>
 
 #define HEAD_BYTES        256u /* of a script's first line */
 #define SCRIPTS_MAX       4u   /* The interpreter of a script may be a script. */
@@ -46,7 +47,7 @@ static int64_t program_find(struct thread *thread, struct place *place, struct c
             return -ENOENT;
         if (S_ISLNK(inode->mode))
             return -ELOOP;
-        if (!S_ISREG(inode->mode) || (inode->mode & 0111) == 0)
+        if (!S_ISREG(inode->mode) || !inode_permits(inode, X_OK))
             return -EACCES;
         int64_t error = inode_open(thread, inode);
         if (error != 0)

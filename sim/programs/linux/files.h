@@ -70,9 +70,11 @@ struct file {
     uint64_t receive_timeout_ns, send_timeout_ns; /* 0: none */
     struct inode *inode;                          /* NULL: it has no name */
     uint64_t position;
-    uint64_t errors_seen;    /* failed syncs of its file */
-    struct listing *listing; /* of a directory that is being read */
-    bool errors;             /* This terminal is a standard error of its own. */
+    uint64_t errors_seen;      /* failed syncs of its file */
+    uint64_t disk_errors_seen; /* and of its whole disk */
+    struct lock *locks;        /* if it has no inode */
+    struct listing *listing;   /* of a directory that is being read */
+    bool errors;               /* This terminal is a standard error of its own. */
 };
 
 /* ---- descriptors.c ---- */
@@ -97,6 +99,11 @@ void descriptors_copy(struct process *to, const struct process *from);
 void descriptors_close(struct process *process, bool exec);
 
 /* ---- transfers.c ---- */
+
+/* file_allows says whether a file was opened for writing, or else for reading. */
+bool file_allows(const struct file *file, bool writes);
+/* descriptor_usable is descriptor_file, but returns NULL for a descriptor of O_PATH too. */
+struct file *descriptor_usable(const struct process *process, int descriptor);
 
 /* These read or write a buffer of the program, or the `count` struct iovec at `vector`. They wait
  * as the file and the flags say. */
@@ -155,8 +162,8 @@ int64_t terminal_control(struct thread *thread, uint32_t request, uint64_t addre
 
 /* locks_control is fcntl for the commands of locks. locks_drop releases those of a process or of an
  * open file. */
-int64_t locks_control(struct thread *thread, struct file *file, int command, uint64_t address);
-void locks_drop(struct linux_model *model, struct inode *inode, const void *owner);
+int64_t locks_control(struct thread *thread, struct file *file, int command, guest_ptr address);
+void locks_drop(struct file *file, const void *owner);
 
 /* ---- tree.c ---- */
 
@@ -172,40 +179,72 @@ enum inode_magic {
     MAGIC_DESCRIPTORS
 };
 
-struct named_inode {
-    char *name;
-    struct inode *inode;
-};
-
+/* This is what Linux knows of a file. Its names, and on a disk its durable state, belong to `node`.
+ * An inode lasts as long as the model. */
 struct inode {
-    struct inode *next; /* of all */
-    uint32_t mode, links, owner;
-    uint64_t number, size, modified_ns, changed_ns;
+    struct fs_inode *node; /* NULL: it has no name, and no power loss can give it one */
+    struct inode *next;    /* of all */
+    uint32_t mode, owner;
+    uint64_t number, size;
+    struct timespec accessed, modified, changed;
     bool writable; /* It belongs to a computer's own directories. */
+    bool linkable; /* O_TMPFILE has made it, and it may get its first name. */
     uint8_t mount; /* An enum mount: what MAGIC_MOUNT stands for, or where a writable inode is. */
     enum inode_magic magic;
     struct inode *top;    /* the root of the mount of a writable inode */
-    struct inode *parent; /* the directory of its latest name */
+    struct disk *disk;    /* of that mount, or NULL */
+    struct inode *covers; /* The root of a mount takes the name of this. */
+    struct inode *above;  /* This is ".." for the root, and for a directory that was removed. */
+    uint64_t additions;   /* A directory has got this many names. */
     char *target;         /* of a symbolic link */
 
     char *host_path; /* NULL: the host does not have it */
     bool listed;     /* All of the host's entries have been looked up. */
     bool users;      /* It is in a folder of the user's, not of the system. */
+    bool hidden;     /* It is an output of Octo there, so listings leave it out. */
     bool reported;   /* to the observer */
 
-    struct named_inode *entries; /* by name */
-    uint32_t entry_count, entry_capacity;
-
-    int handle;      /* of its contents */
-    uint64_t stored; /* It takes at most so many bytes of the host's memory. */
+    int handle; /* of its contents */
+    /* It takes at most so many bytes of the host's memory. The root of a mount has the sum. */
+    uint64_t stored;
     uint32_t opened, storing_maps;
-    struct fs_inode *on_disk; /* This is valid while it has a name on a disk. */
-    bool mapped;              /* Programs may have stored to it through a shared map. */
-    bool synced;              /* A program has ever synced it. */
+    bool mapped; /* It may hold stores through a shared map that its disk has not seen. */
     const struct file_kind *device;
     struct pipe *pipe; /* of a named pipe that is open */
     struct lock *locks;
 };
+
+static inline struct inode *inode_of(const struct fs_inode *node)
+{
+    _Static_assert(offsetof(struct inode, node) == 0, "the holder is the inode");
+    return (struct inode *)node->holder;
+}
+
+static inline uint32_t inode_links(const struct inode *inode)
+{
+    return inode->node != NULL ? inode->node->links[FS_CACHED] : 0;
+}
+
+static inline bool directory_is_removed(const struct inode *directory)
+{
+    return directory->writable && directory != directory->top && inode_links(directory) == 0;
+}
+
+static inline bool name_is_dots(const char *name)
+{
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+static inline struct timespec timespec_of(uint64_t ns)
+{
+    return (struct timespec){(time_t)(ns / OCTO_SECOND), (long)(ns % OCTO_SECOND)};
+}
+
+/* A write or a change of the owner takes away the privileges of a program. */
+static inline uint32_t mode_unprivileged(uint32_t mode)
+{
+    return mode & ~(uint32_t)((mode & S_IXGRP) != 0 ? S_ISUID | S_ISGID : S_ISUID);
+}
 
 /* A path that has been resolved. */
 struct place {
@@ -215,12 +254,22 @@ struct place {
     bool slash; /* follows the last name */
 };
 
-enum { RESOLVE_FOLLOW = 1, RESOLVE_EMPTY = 2 /* An empty path names the descriptor. */ };
-
 struct inode *inode_create(struct linux_model *model, uint32_t mode);
 /* inode_own makes an inode of a computer, for the writable directory `beside`. */
 struct inode *inode_own(struct computer *computer, const struct inode *beside, uint32_t mode);
+/* inode_attach gives an inode its node, which it loses again unless it gets a name or is opened. It
+ * returns 0, or a negative errno if the run is undecided. */
+int inode_attach(struct linux_model *model, struct inode *inode);
+/* These note a change of the contents, and a read as the mount option relatime does. */
 void inode_touch(struct computer *computer, struct inode *inode);
+void inode_accessed(struct computer *computer, struct inode *inode);
+/* inode_permits says whether the mode allows all of R_OK, W_OK and X_OK that are wanted. */
+bool inode_permits(const struct inode *inode, uint32_t wanted);
+void inode_stored_set(struct linux_model *model, struct inode *inode, uint64_t bytes);
+/* inodes_release frees the contents of all files that are neither open nor have a name. */
+void inodes_release(struct linux_model *model);
+/* inode_parent returns the directory of an inode's latest name. */
+struct inode *inode_parent(const struct inode *inode);
 /* inode_open gives a regular file its handle. It returns 0, a negative errno or CALL_SETTLED. */
 int64_t inode_open(const struct thread *thread, struct inode *inode);
 void inode_close(struct linux_model *model, struct inode *inode);
@@ -233,14 +282,32 @@ void inode_report(struct linux_model *model, struct inode *inode);
 /* inode_path writes an absolute path. False: it has none, or that is too long. */
 bool inode_path(const struct inode *inode, char path[PATH_BYTES]);
 
+/* name_change takes the name `from` from an inode, gives it the name `to`, or does both. The other
+ * place is NULL. name_create gives a new inode its first name. The caller has checked that Linux
+ * allows it. They return 0, or the negative errno of a disk. */
+int name_change(struct linux_model *model, enum octo_fs_op op, struct inode *inode,
+                const struct place *from, const struct place *to);
+int name_create(struct linux_model *model, struct inode *inode, const struct place *place);
+
 struct inode *directory_find(struct linux_model *model, struct inode *directory, const char *name);
+/* directory_complete looks up all entries that the host has, and returns 0 or a negative errno. */
+int directory_complete(struct linux_model *model, struct inode *directory);
+/* directory_keep makes a directory a root, which needs no name. */
+void directory_keep(struct linux_model *model, struct inode *directory);
+/* These are for directories that are on no disk, and cannot fail. */
 void directory_add(struct linux_model *model, struct inode *directory, const char *name,
                    struct inode *inode);
 void directory_remove(struct linux_model *model, struct inode *directory, const char *name);
-/* directory_changeable returns 0, or the negative errno of an attempt to add or remove a name. */
-int directory_changeable(const struct inode *directory);
-/* directory_complete looks up all entries that the host has. */
-void directory_complete(struct linux_model *model, struct inode *directory);
+void directory_empty(struct linux_model *model, struct inode *directory);
+
+/* ---- paths.c ---- */
+
+enum {
+    RESOLVE_FOLLOW = 1, /* A link at the end is followed, as it also is before a slash. */
+    RESOLVE_EMPTY = 2,  /* An empty path names the descriptor. */
+    RESOLVE_CREATE = 4, /* A slash at the end gives EISDIR. */
+    RESOLVE_NAME = 8,   /* The last name itself is wanted, and the caller judges a slash. */
+};
 
 #define HERE ((uint64_t)AT_FDCWD)
 
@@ -255,10 +322,17 @@ static inline int resolve_how(uint64_t flags)
  * path_existing also fails if the file does not exist. `base` is a descriptor or AT_FDCWD. */
 int path_resolve(const struct thread *thread, uint64_t base, const char *path, int how,
                  struct place *place);
-int path_read(const struct thread *thread, uint64_t base, uint64_t address, int how,
+int path_read(const struct thread *thread, int base, guest_ptr address, int how,
               struct place *place);
-int path_existing(const struct thread *thread, uint64_t base, uint64_t address, int how,
+int path_existing(const struct thread *thread, int base, guest_ptr address, int how,
                   struct place *place);
+
+/* ---- names.c, open.c ---- */
+
+/* directory_changeable returns 0, or the negative errno of an attempt to add or remove a name.
+ * open_check does so for one to open a file that exists. */
+int directory_changeable(const struct inode *directory);
+int open_check(const struct thread *thread, const struct inode *inode, int flags);
 /* place_create gives a new inode the name of a place. `target` is NULL but for a symbolic link. It
  * returns 0 or a negative errno. */
 int place_create(struct thread *thread, struct place *place, uint32_t mode, const char *target);
@@ -273,30 +347,48 @@ void root_mount(struct computer *computer);
 /* ---- regular.c ---- */
 
 extern const struct file_kind regular_kind, path_kind;
-/* inode_resize returns 0, a negative errno or CALL_SETTLED. */
-int64_t inode_resize(const struct thread *thread, struct inode *inode, uint64_t size);
+/* These return 0, a negative errno or CALL_SETTLED. inode_punch makes a hole in an open file. */
+int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size);
+int inode_punch(struct thread *thread, struct inode *inode, uint64_t offset, uint64_t size);
+
+/* regular_is_aligned says whether O_DIRECT allows a transfer. `bits` are those that are set in any
+ * of its addresses and sizes. */
+#define DIRECT_ALIGNMENT 512u
+bool regular_is_aligned(const struct file *file, const struct transfer *transfer, bool writes,
+                        uint64_t bits);
 
 /* ---- disk.c ---- */
 
 /* disk_create puts an empty disk under the working directory of a node, if the run has disks. */
 void disk_create(struct computer *computer);
-void disk_open(struct file *file);
+struct fs *disk_fs(struct disk *disk);
+/* disk_exhausted makes the run undecided for lack of memory, and returns -EIO. */
+int disk_exhausted(const struct disk *disk);
+bool disk_is_full(const struct computer *computer);
+/* disk_name is the part of name_change for an inode on a disk. It fills in the paths. */
+int disk_name(struct inode *inode, enum octo_fs_op op, const struct fs_name *from,
+              const struct fs_name *to);
 
-/* These precede a change of the tree or of a file, which must not be made if they return a negative
- * errno. They succeed where there is no disk. disk_change returns how much of a write is to be
- * made. disk_name is for a removal, where `to` is NULL, and for a rename. */
-int64_t disk_change(struct computer *computer, struct inode *inode, struct octo_fs_request request);
-int disk_add(struct computer *computer, const struct place *place, struct inode *inode);
-int disk_link(struct computer *computer, const struct place *from, const struct place *to);
-int disk_name(struct computer *computer, enum octo_fs_op op, const struct place *from,
-              const struct place *to);
+/* The following also take files that are on no disk, for which nothing fails. */
 
+/* disk_change precedes a change of the contents, which must not be made if it returns a negative
+ * errno. It returns how much of a write is to be made. */
+int64_t disk_change(struct inode *inode, struct octo_fs_request request);
+/* disk_store turns the stores through shared maps into unsynced writes. */
+void disk_store(struct inode *inode);
+/* disk_evict drops the pages that a sync has failed to write from the cache of an open file. */
+void disk_evict(struct inode *inode);
 /* disk_readable returns how many of `size` bytes at `at` precede the first unreadable sector. */
-uint64_t disk_readable(const struct computer *computer, const struct inode *inode, uint64_t at,
-                       uint64_t size);
+uint64_t disk_readable(const struct inode *inode, uint64_t at, uint64_t size);
+/* disk_page_needs_space says whether a store to this page of an open file fails on a full disk. */
+bool disk_page_needs_space(struct inode *inode, uint64_t offset);
+/* disk_open follows the opening of a file. disk_error_take returns -EIO once after each failed sync
+ * since then, and otherwise 0. */
+void disk_open(struct file *file);
+int disk_error_take(struct file *file);
 
 struct sync {
-    struct inode *inode;   /* NULL: all */
+    struct inode *inode;   /* NULL: the whole disk */
     struct file *file;     /* It is told of each failed sync once. May be NULL. */
     bool data;             /* as fdatasync */
     uint64_t offset, size; /* A size of 0 is the whole file. */

@@ -1,17 +1,19 @@
-/* An image holds a working directory in one run of bytes, for other runs of the same process.
+/* Copies of a working directory: an image for other runs of the same process, or one for the user.
  *
- * Each entry of a directory is a record, which is followed by its name and then by the target of a
- * link, the pages of a file or the entries of a directory. A record without a mode ends a
- * directory, and the offset NO_PAGE ends a file. */
+ * An image is one run of bytes. Each name is a record, after that of its directory. It is followed
+ * by the name itself, and for a new inode by the target of a link or the pages of a file. The
+ * offset NO_PAGE ends a file, and a record without a mode ends the image. */
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
+
+#include <stdlib.h>
 
 #define NO_PAGE UINT64_MAX
 
 struct record {
     uint32_t mode, name_size;
     uint64_t size;
-    uint64_t number; /* Names of one file have the same. */
+    uint64_t number, directory; /* Names of one file have the same number. The top has 0. */
 };
 
 struct image {
@@ -19,7 +21,7 @@ struct image {
     int handle;
     uint64_t at;
     bool failed;
-    struct inode **loaded; /* by the number in the image */
+    struct inode **seen; /* by the number in the image */
 };
 
 /* ---- Saving ---------------------------------------------------------------------------------- */
@@ -43,31 +45,35 @@ static void pages_put(struct image *image, const struct inode *inode)
     put(image, &(uint64_t){NO_PAGE}, sizeof(uint64_t));
 }
 
-static void directory_put(struct image *image, const struct inode *directory)
+static void entry_put(struct image *image, const struct fs_entry *entry)
 {
-    for (uint32_t i = 0; i < directory->entry_count; i++) {
-        const struct named_inode *const entry = &directory->entries[i];
-        const struct inode *const inode = entry->inode;
-        const struct record record = {inode->mode, (uint32_t)strlen(entry->name), inode->size,
-                                      inode->number};
-        put(image, &record, sizeof record);
-        put(image, entry->name, record.name_size);
-        if (S_ISLNK(inode->mode))
-            put(image, inode->target, inode->size);
-        else if (S_ISREG(inode->mode))
-            pages_put(image, inode);
-        else if (S_ISDIR(inode->mode))
-            directory_put(image, inode);
-    }
-    put(image, &(struct record){.mode = 0}, sizeof(struct record));
+    struct inode *const inode = inode_of(entry->inodes[FS_CACHED]);
+    const struct inode *const directory = inode_of(entry->directory);
+    const struct record record = {inode->mode, (uint32_t)strlen(entry->name), inode->size,
+                                  inode->number, directory == inode->top ? 0 : directory->number};
+
+    put(image, &record, sizeof record);
+    put(image, entry->name, record.name_size);
+    if (image->seen[inode->number] != NULL)
+        return;
+    image->seen[inode->number] = inode;
+    if (S_ISLNK(inode->mode))
+        put(image, inode->target, inode->size);
+    else if (S_ISREG(inode->mode))
+        pages_put(image, inode);
 }
 
 bool linux_image_save(struct linux_model *model, uint32_t node, int handle, uint64_t at)
 {
+    const struct fs_inode *const top = model->computers[node]->mounts[MOUNT_WORK]->node;
     struct image image = {.handle = handle, .at = at};
 
+    image.seen = model_alloc(model, (model->own_inodes + 1) * sizeof *image.seen);
     put(&image, &model->own_inodes, sizeof model->own_inodes);
-    directory_put(&image, model->computers[node]->mounts[MOUNT_WORK]);
+    for (const struct fs_entry *entry = NULL; (entry = simfs_walk(top, entry)) != NULL;)
+        entry_put(&image, entry);
+    put(&image, &(struct record){.mode = 0}, sizeof(struct record));
+    model_free(model, image.seen);
     return !image.failed;
 }
 
@@ -80,86 +86,103 @@ static bool get(struct image *image, void *bytes, size_t size)
     return !image->failed;
 }
 
-/* The pages are skipped for a file that has been loaded under another name. */
 static void pages_get(struct image *image, struct inode *inode, uint64_t size)
 {
-    struct computer *const computer = image->computer;
-    const bool fills = inode->links == 1 && size > 0;
     uint8_t page[PAGE_BYTES];
     uint64_t at;
 
-    if (fills) {
+    if (size > 0) {
         const int handle = storage_create();
         inode->handle = handle >= 0 ? handle : NO_HANDLE;
         inode->size = size;
-        image->failed |=
-            handle < 0 || storage_resize(handle, size) != 0 ||
-            disk_change(computer, inode,
-                        (struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .offset = size}) != 0;
+        image->failed |= handle < 0 || storage_resize(handle, size) != 0 ||
+                         disk_change(inode, (struct octo_fs_request){.op = OCTO_FS_TRUNCATE,
+                                                                     .offset = size}) != 0;
     }
     while (get(image, &at, sizeof at) && at != NO_PAGE && get(image, page, sizeof page)) {
         const struct octo_fs_request write = {.op = OCTO_FS_WRITE,
                                               .data = page,
                                               .size = octo_min_u64(sizeof page, size - at),
                                               .offset = at};
-        if (!fills)
-            continue;
-        inode->stored += write.size;
-        computer->model->stored_bytes += write.size;
-        image->failed |= disk_change(computer, inode, write) != (int64_t)write.size ||
+        inode_stored_set(image->computer->model, inode, inode->stored + write.size);
+        image->failed |= disk_change(inode, write) != (int64_t)write.size ||
                          storage_write(inode->handle, at, page, write.size) != (int64_t)write.size;
     }
 }
 
-static void entry_add(struct image *image, const struct record *record, struct place *place)
+static void entry_get(struct image *image, const struct record *record)
 {
-    struct computer *const computer = image->computer;
-    struct inode **const loaded = &image->loaded[record->number];
-    char target[PATH_BYTES] = "";
+    struct linux_model *const model = image->computer->model;
+    struct place place = {.directory = image->seen[record->directory]};
+    struct inode *inode = image->seen[record->number];
 
-    if (S_ISLNK(record->mode))
-        (void)get(image, target, record->size);
-    if (*loaded != NULL) {
-        image->failed |= disk_link(computer, &(struct place){.inode = *loaded}, place) != 0;
-    } else {
-        *loaded = inode_own(computer, place->directory, record->mode);
-        if (S_ISLNK(record->mode)) {
-            (*loaded)->target = model_string(computer->model, target);
-            (*loaded)->size = record->size;
-        }
-        image->failed |= disk_add(computer, place, *loaded) != 0;
+    if (!get(image, place.name, record->name_size))
+        return;
+    if (inode != NULL) {
+        image->failed |= name_change(model, OCTO_FS_LINK, inode, NULL, &place) != 0;
+        return;
     }
-    place->inode = *loaded;
-    if (!image->failed)
-        directory_add(computer->model, place->directory, place->name, place->inode);
-}
-
-static void directory_get(struct image *image, struct inode *directory)
-{
-    struct record record;
-
-    while (get(image, &record, sizeof record) && record.mode != 0) {
-        struct place place = {.directory = directory};
-        if (get(image, place.name, record.name_size))
-            entry_add(image, &record, &place);
-        if (image->failed)
-            return;
-        if (S_ISREG(record.mode))
-            pages_get(image, place.inode, record.size);
-        else if (S_ISDIR(record.mode))
-            directory_get(image, place.inode);
+    inode = image->seen[record->number] = inode_own(image->computer, place.directory, record->mode);
+    if (S_ISLNK(record->mode)) {
+        inode->target = model_alloc(model, record->size + 1);
+        inode->size = record->size;
+        (void)get(image, inode->target, record->size);
     }
+    image->failed |= name_create(model, inode, &place) != 0;
+    if (S_ISREG(record->mode) && !image->failed)
+        pages_get(image, inode, record->size);
 }
 
 bool linux_image_load(struct linux_model *model, uint32_t node, int handle, uint64_t at)
 {
     struct image image = {.computer = model->computers[node], .handle = handle, .at = at};
+    struct record record;
     uint64_t numbers;
 
     if (!get(&image, &numbers, sizeof numbers))
         return false;
-    image.loaded = model_alloc(model, (numbers + 1) * sizeof *image.loaded);
-    directory_get(&image, image.computer->mounts[MOUNT_WORK]);
-    model_free(model, image.loaded);
+    image.seen = model_alloc(model, (numbers + 1) * sizeof *image.seen);
+    image.seen[0] = image.computer->mounts[MOUNT_WORK];
+    while (get(&image, &record, sizeof record) && record.mode != 0)
+        entry_get(&image, &record);
+    model_free(model, image.seen);
     return !image.failed;
+}
+
+/* ---- A copy for the user --------------------------------------------------------------------- */
+
+/* The path on the host may have any length. */
+static int entry_save(const char *folder, const struct fs_entry *entry)
+{
+    const struct inode *const inode = inode_of(entry->inodes[FS_CACHED]);
+    size_t size = strlen(folder) + 1;
+
+    if (S_ISSOCK(inode->mode) || S_ISFIFO(inode->mode))
+        return 0;
+    for (const struct fs_entry *name = entry; name != NULL; name = name->directory->entry)
+        size += 1 + strlen(name->name);
+    char *const path = malloc(size);
+    if (path == NULL)
+        return ENOMEM;
+    path[--size] = '\0';
+    for (const struct fs_entry *name = entry; name != NULL; name = name->directory->entry) {
+        size -= strlen(name->name);
+        memcpy(path + size, name->name, strlen(name->name));
+        path[--size] = '/';
+    }
+    memcpy(path, folder, size);
+    const int error = -storage_save(path, inode->mode, inode->handle, inode->target);
+    free(path);
+    return error;
+}
+
+int linux_save(const struct linux_model *model, uint32_t computer, const char *path)
+{
+    const struct inode *const top = model->computers[computer]->mounts[MOUNT_WORK];
+    int error = -storage_save(path, top->mode, NO_HANDLE, NULL);
+
+    for (const struct fs_entry *entry = NULL;
+         error == 0 && (entry = simfs_walk(top->node, entry)) != NULL;)
+        error = entry_save(path, entry);
+    return error;
 }

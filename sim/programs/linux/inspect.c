@@ -1,6 +1,5 @@
 /* What the user can see of a computer: its processes, its files and its memory. */
 #include "sim/programs/linux/sockets.h"
-#include "sim/programs/tracer/storage.h"
 
 #include <inttypes.h>
 
@@ -86,30 +85,6 @@ void linux_dump(const struct linux_model *model, uint32_t computer, const struct
             text_dump(model->world, watch, &line);
         }
     }
-}
-
-static int inode_save(const struct inode *inode, char path[PATH_BYTES])
-{
-    const size_t size = strlen(path);
-    int error = S_ISSOCK(inode->mode) || S_ISFIFO(inode->mode)
-                    ? 0
-                    : -storage_save(path, inode->mode, inode->handle, inode->target);
-
-    for (uint32_t i = 0; i < inode->entry_count && error == 0; i++) {
-        if ((size_t)snprintf(path + size, PATH_BYTES - size, "/%s", inode->entries[i].name) >=
-            PATH_BYTES - size)
-            return ENAMETOOLONG;
-        error = inode_save(inode->entries[i].inode, path);
-    }
-    return error;
-}
-
-int linux_save(const struct linux_model *model, uint32_t computer, const char *path)
-{
-    char copy[PATH_BYTES];
-
-    (void)snprintf(copy, sizeof copy, "%s", path);
-    return inode_save(model->computers[computer]->mounts[MOUNT_WORK], copy);
 }
 
 int linux_save_cores(const struct linux_model *model, uint32_t computer, const char *prefix)

@@ -18,6 +18,9 @@
 #define LINUX_FILES       "/octo/files" /* Programs see the scenario's folder here. */
 #define LINUX_TOOLS       "/octo/bin" /* They see the folder of the simulator's own program here. */
 #define LINUX_OUTPUT      "/octo/output" /* A node finds the lines of linux_output_add here. */
+/* Programs never see this name in a folder of the user's. Python would find its cache stale or not,
+ * depending on what the user has run before. */
+#define LINUX_CACHE       "__pycache__"
 
 struct linux_model;
 
@@ -47,6 +50,8 @@ struct linux_observer {
     void (*power_fails)(struct octo_world *world, octo_node_id id, octo_time_ns down);
     /* Bytes from another computer have reached a socket. */
     void (*received)(struct octo_world *world, uint32_t computer, uint32_t sender);
+    /* This says whether Octo has written a file of the host, which listings then leave out. */
+    bool (*is_output)(const char *path);
 };
 
 struct linux_settings {
@@ -95,9 +100,9 @@ void linux_output_add(struct linux_model *model, uint32_t computer, const char *
 bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *name,
                    const char *text);
 
-/* linux_sync makes all files of a node durable. linux_power_off applies a power loss to a node that
- * has a disk and no processes. linux_disk_failed says whether a file operation has got an injected
- * error since linux_start. */
+/* linux_sync follows linux_wipe, and makes all files of a node durable. linux_power_off applies a
+ * power loss to a node that has a disk and no processes. linux_disk_failed says whether a file
+ * operation has got an injected error since linux_start. */
 void linux_sync(struct linux_model *model, uint32_t number);
 void linux_power_off(struct linux_model *model, uint32_t number);
 bool linux_disk_failed(const struct linux_model *model, uint32_t computer);
@@ -112,10 +117,6 @@ bool linux_rot(struct linux_model *model, const struct octo_plan_line *line);
  * returns "". */
 const char *linux_name(const struct linux_model *model, uint32_t computer);
 const char *linux_refused(const struct linux_model *model, uint32_t computer, octo_time_ns since);
-
-/* linux_lists says whether programs find a name when they list a folder of the user's: the
- * scenario's own if `top` is set, or else one below it. */
-bool linux_lists(const char *name, bool top);
 
 /* ---- Inspection (inspect.c) ------------------------------------------------------------------ */
 

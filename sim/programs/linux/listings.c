@@ -1,30 +1,22 @@
-/* Reading directories. A listing is taken when the first entry is read, in the order of names. */
+/* Reading directories. As on ext4, the entries come in the order of a hash of their names, and a
+ * position is such a hash. So a reader sees each name that stays exactly once, and may or may not
+ * see one that comes or goes meanwhile. The hash differs between seeds and between nodes. */
 #include "sim/programs/linux/calls.h"
 
 #include <dirent.h>
+#include <stdlib.h>
+
+#define POSITION_END ((uint64_t)INT64_MAX)
 
 struct listing {
-    uint32_t count;
+    uint64_t additions; /* of its directory, when it was taken */
+    uint64_t position;  /* of the file, when it is to get the entry `next` */
+    uint32_t count, next;
     struct listed {
-        uint64_t number;
-        uint8_t type;
+        uint64_t position;
         char *name;
     } entries[];
 };
-
-/* Python lists the folder of its script, so a new plan or trace there would change the run. */
-bool linux_lists(const char *name, bool top)
-{
-    static const char *const outputs[] = {".plan",   ".trace", ".html", ".edn", ".db", ".db-wal",
-                                          ".db-shm", ".log",   ".yaml", ".new", ".out"};
-    const char *const dot = strrchr(name, '.');
-
-    for (size_t i = 0; top && dot != NULL && i < sizeof outputs / sizeof outputs[0]; i++) {
-        if (dot == name || strcmp(dot, outputs[i]) == 0)
-            return false;
-    }
-    return strcmp(name, "__pycache__") != 0;
-}
 
 static void listing_free(struct file *file)
 {
@@ -37,70 +29,134 @@ static void listing_free(struct file *file)
 const struct file_kind directory_kind = {
     .name = "directory", .type = S_IFDIR, .release = listing_free};
 
-static void listing_add(struct file *file, const char *name, uint64_t number, uint32_t mode)
+static void listing_add(struct file *file, const char *name)
 {
-    file->listing->entries[file->listing->count++] =
-        (struct listed){number, (uint8_t)IFTODT(mode), model_string(file->computer->model, name)};
+    struct linux_model *const model = file->computer->model;
+    const uint64_t seed = octo_mix(octo_mix(model->world->options.seed) + file->computer->node);
+    uint64_t position = octo_hash(name, strlen(name), seed) >> 2;
+
+    if (file->inode->magic == MAGIC_DESCRIPTORS)
+        position = name_is_dots(name) ? strlen(name) : 3 + strtoul(name, NULL, 10);
+    if (position >= file->position)
+        file->listing->entries[file->listing->count++] =
+            (struct listed){position, model_string(model, name)};
 }
 
-static void listing_take(const struct process *process, struct file *file)
+static int listed_compare(const void *left, const void *right)
+{
+    const struct listed *const a = left, *const b = right;
+
+    if (a->position != b->position)
+        return a->position < b->position ? -1 : 1;
+    return strcmp(a->name, b->name);
+}
+
+/* Takes the names from the file's position on. */
+static int listing_take(const struct process *process, struct file *file)
 {
     struct linux_model *const model = file->computer->model;
     struct inode *const directory = file->inode;
     const uint32_t descriptors =
         directory->magic == MAGIC_DESCRIPTORS ? process->descriptor_count : 0;
-    const bool scenario = directory->users && !directory->parent->users;
+    const int error = directory_complete(model, directory);
     char name[16];
 
-    listing_free(file);
-    directory_complete(model, directory);
+    if (error != 0)
+        return error;
     if (directory->users)
         inode_report(model, directory);
-    file->listing =
-        model_alloc(model, sizeof *file->listing +
-                               (2 + directory->entry_count + descriptors) * sizeof(struct listed));
-    listing_add(file, ".", directory->number, S_IFDIR);
-    listing_add(file, "..", directory->parent->number, S_IFDIR);
-    for (const struct named_inode *entry = directory->entries;
-         entry != NULL && entry < directory->entries + directory->entry_count; entry++) {
-        if (!directory->users || linux_lists(entry->name, scenario))
-            listing_add(file, entry->name, entry->inode->number, entry->inode->mode);
+    listing_free(file);
+    file->listing = model_alloc(model, sizeof *file->listing +
+                                           (2 + (size_t)directory->node->children + descriptors) *
+                                               sizeof(struct listed));
+    file->listing->additions = directory->additions;
+    listing_add(file, ".");
+    listing_add(file, "..");
+    for (const struct fs_entry *entry = directory->node->first; entry != NULL;
+         entry = entry->next) {
+        if (entry->inodes[FS_CACHED] != NULL && !inode_of(entry->inodes[FS_CACHED])->hidden)
+            listing_add(file, entry->name);
     }
     for (uint32_t i = 0; i < descriptors; i++) {
         (void)snprintf(name, sizeof name, "%u", i);
         if (process->descriptors[i].file != NULL)
-            listing_add(file, name, 1 + i, S_IFLNK);
+            listing_add(file, name);
     }
+    qsort(file->listing->entries, file->listing->count, sizeof(struct listed), listed_compare);
+    return 0;
 }
 
-int64_t call_getdents64(struct thread *thread, const uint64_t *arg)
+/* Fills in the inode and the type of a name. False: it has been removed. */
+static bool record_fill(const struct file *file, const char *name, struct dirent64 *record)
 {
-    struct file *const file = descriptor_file(thread->process, arg[0]);
-    uint8_t *const bytes = model_of(thread)->scratch;
-    const size_t capacity = octo_min_u64((uint32_t)arg[2], SCRATCH_BYTES);
+    struct inode *const directory = file->inode;
+    const struct inode *inode = NULL;
+
+    if (name_is_dots(name)) {
+        inode = name[1] == '.' ? inode_parent(directory) : directory;
+    } else if (directory->magic == MAGIC_DESCRIPTORS) {
+        record->d_ino = 1 + strtoul(name, NULL, 10);
+        record->d_type = DT_LNK;
+        return true;
+    } else if ((inode = directory_find(file->computer->model, directory, name)) == NULL) {
+        return false;
+    }
+    record->d_ino = inode->number;
+    record->d_type = (uint8_t)IFTODT(inode->mode);
+    return true;
+}
+
+/* Writes records from the file's position on, and returns their size. */
+static size_t records_write(struct file *file, uint8_t *bytes, size_t capacity)
+{
+    struct listing *const listing = file->listing;
     size_t size = 0;
 
-    if (file == NULL || file->kind != &directory_kind)
-        return file == NULL || file->kind == &path_kind ? -EBADF : -ENOTDIR;
-    if (file->position == 0 || file->listing == NULL)
-        listing_take(thread->process, file);
-    for (; file->position < file->listing->count; file->position++) {
-        const struct listed *const entry = &file->listing->entries[file->position];
-        struct dirent64 record;
+    for (; listing->next < listing->count; listing->next++) {
+        const struct listed *const entry = &listing->entries[listing->next];
+        const uint64_t next = listing->next + 1 < listing->count ? entry[1].position : POSITION_END;
         const size_t length =
             octo_align_up(offsetof(struct dirent64, d_name) + strlen(entry->name) + 1, 8);
-        if (size + length > capacity)
-            break;
+        struct dirent64 record;
         memset(&record, 0, sizeof record);
-        record.d_ino = entry->number;
-        record.d_off = (off64_t)file->position + 1;
-        record.d_reclen = (unsigned short)length;
-        record.d_type = entry->type;
-        memcpy(record.d_name, entry->name, strlen(entry->name));
-        memcpy(bytes + size, &record, length);
-        size += length;
+        if (record_fill(file, entry->name, &record)) {
+            if (size + length > capacity)
+                break;
+            record.d_off = (off64_t)next;
+            record.d_reclen = (unsigned short)length;
+            memcpy(record.d_name, entry->name, strlen(entry->name));
+            memcpy(bytes + size, &record, length);
+            size += length;
+        }
+        file->position = next;
     }
-    if (size == 0 && file->position < file->listing->count)
+    listing->position = file->position;
+    return size;
+}
+
+int64_t call_getdents64(struct thread *thread, int descriptor, guest_ptr buffer, uint32_t capacity)
+{
+    struct file *const file = descriptor_usable(thread->process, descriptor);
+    uint8_t *const bytes = model_of(thread)->scratch;
+
+    if (file == NULL)
+        return -EBADF;
+    if (file->kind != &directory_kind)
+        return -ENOTDIR;
+    if (directory_is_removed(file->inode))
+        return -ENOENT;
+    if (file->position == POSITION_END)
+        return 0;
+    if (file->listing == NULL || file->listing->position != file->position ||
+        file->listing->additions != file->inode->additions) {
+        const int error = listing_take(thread->process, file);
+        if (error != 0)
+            return error;
+    }
+    const size_t size = records_write(file, bytes, octo_min_u64(capacity, SCRATCH_BYTES));
+    if (size == 0 && file->listing->next < file->listing->count)
         return -EINVAL;
-    return guest_write(thread, arg[1], bytes, size) != 0 ? -EFAULT : (int64_t)size;
+    if ((file->flags & O_NOATIME) == 0)
+        inode_accessed(thread->computer, file->inode);
+    return guest_write(thread, buffer, bytes, size) != 0 ? -EFAULT : (int64_t)size;
 }

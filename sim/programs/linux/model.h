@@ -111,6 +111,15 @@ struct futex_waiter {
     bool woken;
 };
 
+struct lock {
+    struct lock *next;
+    const void *owner;               /* a process or an open file */
+    const struct computer *computer; /* It counts only there. NULL: everywhere */
+    int process;                     /* the ID of an owner that is a process */
+    uint64_t from, to;
+    bool exclusive, whole_file;
+};
+
 struct pending_signal {
     struct pending_signal *next;
     siginfo_t info;
@@ -184,6 +193,7 @@ struct thread {
     uint64_t progress; /* The call may count here. It begins at 0. */
     struct futex_waiter futex;
     struct map_syncs *map_syncs; /* of msync, or NULL */
+    struct lock lock;            /* It waits for this on `file`, if there is an owner. */
 };
 
 struct linux_model {
@@ -195,6 +205,7 @@ struct linux_model {
     struct computer *computers[LINUX_COMPUTERS]; /* NULL: there is none */
     struct thread *threads[THREADS_MAX];
     uint64_t serial; /* This orders waiters, and identifies items. */
+    struct tree *tree;
     struct inode *root, *inodes, *mount_points[MOUNTS];
     uint64_t own_inodes, stored_bytes;
     struct connection *connections;

@@ -1,148 +1,242 @@
-/* The calls that make, move and remove names, and the working directory. */
+/* The calls that make, move and remove names, and the working directory. They check their arguments
+ * in the order of Linux, which decides between several errors. */
 #include "sim/programs/linux/calls.h"
 
-static bool is_dots(const char *name)
+#include <unistd.h>
+
+int directory_changeable(const struct inode *directory)
 {
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
-}
-
-int64_t call_mkdirat(struct thread *thread, const uint64_t *arg)
-{
-    struct place place;
-    const int error = path_read(thread, arg[0], arg[1], 0, &place);
-
-    return error != 0 ? error
-                      : place_create(thread, &place, S_IFDIR | (uint32_t)(arg[2] & 01777), NULL);
-}
-
-int64_t call_mknodat(struct thread *thread, const uint64_t *arg)
-{
-    const uint32_t type = (arg[2] & S_IFMT) != 0 ? arg[2] & S_IFMT : S_IFREG;
-    struct place place;
-    const int error = type != S_IFREG && type != S_IFIFO && type != S_IFSOCK
-                          ? -EPERM
-                          : path_read(thread, arg[0], arg[1], 0, &place);
-
-    return error != 0 ? error
-                      : place_create(thread, &place, type | (uint32_t)(arg[2] & 0777), NULL);
-}
-
-int64_t call_symlinkat(struct thread *thread, const uint64_t *arg)
-{
-    char target[PATH_BYTES];
-    struct place place;
-    int error = guest_string(thread, arg[0], target, sizeof target);
-
-    if (error == 0 && target[0] == '\0')
+    if (!directory->writable)
+        return -EROFS;
+    if (directory_is_removed(directory))
         return -ENOENT;
-    if (error != 0 || (error = path_read(thread, arg[1], arg[2], 0, &place)) != 0)
-        return error;
-    return place_create(thread, &place, S_IFLNK | 0777, target);
+    return inode_permits(directory, W_OK | X_OK) ? 0 : -EACCES;
 }
 
-int64_t call_linkat(struct thread *thread, const uint64_t *arg)
+/* Returns 0, or the negative errno of an attempt to give something the name of a place. */
+static int addition_check(const struct place *place, bool directory)
 {
-    const int how = ((arg[4] & AT_SYMLINK_FOLLOW) != 0 ? RESOLVE_FOLLOW : 0) |
-                    (resolve_how(arg[4]) & RESOLVE_EMPTY);
-    struct place from, to;
-    int error = path_existing(thread, arg[0], arg[1], how, &from);
+    if (place->inode != NULL || place->file != NULL)
+        return -EEXIST;
+    if (place->slash && !directory)
+        return -ENOENT;
+    return directory_changeable(place->directory);
+}
 
-    if (error != 0 || (error = path_read(thread, arg[2], arg[3], 0, &to)) != 0)
+/* Returns 0, or the negative errno of an attempt to remove a name that is expected to be that of a
+ * directory, or not. */
+static int removal_check(const struct place *place, bool directory)
+{
+    const int error = directory_changeable(place->directory);
+
+    if (error != 0)
         return error;
-    if (to.inode != NULL || (error = directory_changeable(to.directory)) != 0)
-        return to.inode != NULL ? -EEXIST : error;
+    if ((place->directory->mode & S_ISVTX) != 0 && place->directory->owner != TRACER_USER &&
+        place->inode->owner != TRACER_USER)
+        return -EPERM;
+    octo_assert(place->inode->top == place->directory->top);
+    if (directory != S_ISDIR(place->inode->mode))
+        return directory ? -ENOTDIR : -EISDIR;
+    return 0;
+}
+
+/* This is name_change with its effect on the times. */
+static int names_change(struct thread *thread, enum octo_fs_op op, struct inode *inode,
+                        const struct place *from, const struct place *to)
+{
+    const int error = name_change(model_of(thread), op, inode, from, to);
+
+    if (error != 0)
+        return error;
+    inode->changed = timespec_of(computer_wall(thread->computer));
+    if (from != NULL)
+        inode_touch(thread->computer, from->directory);
+    if (to != NULL)
+        inode_touch(thread->computer, to->directory);
+    if (to != NULL && to->inode != NULL)
+        to->inode->changed = inode->changed;
+    return 0;
+}
+
+/* ---- New names ------------------------------------------------------------------------------- */
+
+int place_create(struct thread *thread, struct place *place, uint32_t mode, const char *target)
+{
+    int error = addition_check(place, S_ISDIR(mode));
+
+    octo_assert(S_ISLNK(mode) == (target != NULL));
+    if (error != 0)
+        return error;
+    struct inode *const inode = inode_own(thread->computer, place->directory,
+                                          S_ISLNK(mode) ? mode : mode & ~thread->process->umask);
+    if (S_ISDIR(mode))
+        inode->mode |= place->directory->mode & S_ISGID;
+    if (target != NULL) {
+        inode->target = model_string(model_of(thread), target);
+        inode->size = strlen(target);
+    }
+    if ((error = name_create(model_of(thread), inode, place)) != 0)
+        return error;
+    inode_touch(thread->computer, place->directory);
+    place->inode = inode;
+    return 0;
+}
+
+static int path_create(struct thread *thread, int base, guest_ptr path, uint32_t mode,
+                       const char *target)
+{
+    struct place place;
+    const int error = path_read(thread, base, path, RESOLVE_NAME, &place);
+
+    return error != 0 ? error : place_create(thread, &place, mode, target);
+}
+
+int64_t call_mkdirat(struct thread *thread, int base, guest_ptr path, uint32_t mode)
+{
+    return path_create(thread, base, path, S_IFDIR | (mode & 01777), NULL);
+}
+
+int64_t call_mknodat(struct thread *thread, int base, guest_ptr path, uint32_t mode)
+{
+    const uint32_t type = (mode & S_IFMT) != 0 ? mode & S_IFMT : S_IFREG;
+
+    if (type == S_IFCHR || type == S_IFBLK || type == S_IFDIR)
+        return -EPERM;
+    if (type != S_IFREG && type != S_IFIFO && type != S_IFSOCK)
+        return -EINVAL;
+    return path_create(thread, base, path, type | (mode & 07777), NULL);
+}
+
+int64_t call_symlinkat(struct thread *thread, guest_ptr target, int base, guest_ptr path)
+{
+    char text[PATH_BYTES];
+    const int error = guest_string(thread, target, text, sizeof text);
+
+    if (error != 0)
+        return error;
+    return text[0] == '\0' ? -ENOENT : path_create(thread, base, path, S_IFLNK | 0777, text);
+}
+
+int64_t call_linkat(struct thread *thread, int old_base, guest_ptr old_path, int new_base,
+                    guest_ptr new_path, uint32_t flags)
+{
+    const int how = ((flags & AT_SYMLINK_FOLLOW) != 0 ? RESOLVE_FOLLOW : 0) |
+                    ((flags & AT_EMPTY_PATH) != 0 ? RESOLVE_EMPTY : 0);
+    struct place from, to;
+
+    if ((flags & ~(uint32_t)(AT_SYMLINK_FOLLOW | AT_EMPTY_PATH)) != 0)
+        return -EINVAL;
+    int error = path_existing(thread, old_base, old_path, how, &from);
+    if (error == 0)
+        error = path_read(thread, new_base, new_path, RESOLVE_NAME, &to);
+    if (error != 0 || (error = addition_check(&to, false)) != 0)
+        return error;
     if (from.inode == NULL || from.inode->top != to.directory->top)
         return -EXDEV;
     if (S_ISDIR(from.inode->mode))
         return -EPERM;
-    if ((error = disk_link(thread->computer, &from, &to)) != 0)
-        return error;
-    directory_add(model_of(thread), to.directory, to.name, from.inode);
-    inode_touch(thread->computer, to.directory);
-    return 0;
+    if (inode_links(from.inode) == 0 && !from.inode->linkable)
+        return -ENOENT;
+    error = names_change(thread, OCTO_FS_LINK, from.inode, NULL, &to);
+    from.inode->linkable &= error != 0;
+    return error;
 }
 
-int64_t call_unlinkat(struct thread *thread, const uint64_t *arg)
-{
-    const bool directory = (arg[2] & AT_REMOVEDIR) != 0;
-    struct place place;
-    int error = path_read(thread, arg[0], arg[1], 0, &place);
+/* ---- Removals and renames -------------------------------------------------------------------- */
 
-    if (error != 0 || place.inode == NULL)
-        return error != 0 ? error : -ENOENT;
-    if (is_dots(place.name))
-        return !directory ? -EISDIR : place.name[1] == '.' ? -ENOTEMPTY : -EINVAL;
-    if ((error = directory_changeable(place.directory)) != 0)
-        return error;
-    if (directory != S_ISDIR(place.inode->mode))
-        return directory ? -ENOTDIR : -EISDIR;
-    if (place.inode->entry_count > 0)
-        return -ENOTEMPTY;
-    error = disk_name(thread->computer, directory ? OCTO_FS_RMDIR : OCTO_FS_UNLINK, &place, NULL);
+int64_t call_unlinkat(struct thread *thread, int base, guest_ptr path, uint32_t flags)
+{
+    const bool directory = flags == AT_REMOVEDIR;
+    struct place place;
+
+    if (flags != 0 && !directory)
+        return -EINVAL;
+    int error = path_read(thread, base, path, RESOLVE_NAME, &place);
     if (error != 0)
         return error;
-    directory_remove(model_of(thread), place.directory, place.name);
-    inode_touch(thread->computer, place.directory);
-    return 0;
+    if (name_is_dots(place.name) && !directory)
+        return -EISDIR;
+    if (strcmp(place.name, "..") == 0)
+        return -ENOTEMPTY;
+    if (strcmp(place.name, ".") == 0)
+        return place.inode == model_of(thread)->root ? -EBUSY : -EINVAL;
+    if (place.inode == NULL)
+        return -ENOENT;
+    if (place.slash && !directory)
+        return S_ISDIR(place.inode->mode) ? -EISDIR : -ENOTDIR;
+    if ((error = removal_check(&place, directory)) != 0)
+        return error;
+    if (place.inode->node->children > 0)
+        return -ENOTEMPTY;
+    return names_change(thread, directory ? OCTO_FS_RMDIR : OCTO_FS_UNLINK, place.inode, &place,
+                        NULL);
 }
 
 static bool contains(const struct inode *ancestor, const struct inode *directory)
 {
     while (directory != ancestor && directory != directory->top)
-        directory = directory->parent;
+        directory = inode_parent(directory);
     return directory == ancestor;
 }
 
-static int rename_check(const struct place *from, const struct place *to, uint32_t flags)
+/* These are the errors of a rename that come before one of a file to itself succeeds. */
+static int rename_paths_check(const struct place *from, const struct place *to, bool replaces)
 {
-    const bool directory = S_ISDIR(from->inode->mode);
-    int error = 0;
-
     if (from->directory->top != to->directory->top)
         return -EXDEV;
-    if (is_dots(from->name) || is_dots(to->name))
+    if (name_is_dots(from->name))
         return -EBUSY;
-    if ((error = directory_changeable(from->directory)) != 0 ||
-        (error = directory_changeable(to->directory)) != 0)
-        return error;
-    if ((flags & ~(uint32_t)RENAME_NOREPLACE) != 0 || contains(from->inode, to->directory))
-        return -EINVAL;
-    if (to->inode == NULL)
-        return to->slash && !directory ? -ENOTDIR : 0;
-    if (flags != 0)
+    if (name_is_dots(to->name))
+        return replaces ? -EBUSY : -EEXIST;
+    if (!from->directory->writable)
+        return -EROFS;
+    if (from->inode == NULL)
+        return -ENOENT;
+    if (to->inode != NULL && !replaces)
         return -EEXIST;
-    if (directory != S_ISDIR(to->inode->mode))
-        return directory ? -ENOTDIR : -EISDIR;
-    return to->inode != from->inode && to->inode->entry_count > 0 ? -ENOTEMPTY : 0;
+    if (!S_ISDIR(from->inode->mode) && (from->slash || to->slash))
+        return -ENOTDIR;
+    if (S_ISDIR(from->inode->mode) && contains(from->inode, to->directory))
+        return -EINVAL;
+    return to->inode != NULL && contains(to->inode, from->directory) ? -ENOTEMPTY : 0;
 }
 
-int64_t call_renameat2(struct thread *thread, const uint64_t *arg)
+static int rename_check(const struct place *from, const struct place *to)
 {
-    struct linux_model *const model = model_of(thread);
-    struct place from, to;
-    int error = path_read(thread, arg[0], arg[1], 0, &from);
+    const bool directory = S_ISDIR(from->inode->mode);
+    int error = removal_check(from, directory);
 
-    if (error != 0 || (error = path_read(thread, arg[2], arg[3], 0, &to)) != 0 ||
-        from.inode == NULL)
-        return error != 0 ? error : -ENOENT;
-    if ((error = rename_check(&from, &to, (uint32_t)arg[4])) != 0 || from.inode == to.inode)
+    if (error == 0)
+        error =
+            to->inode != NULL ? removal_check(to, directory) : directory_changeable(to->directory);
+    if (error != 0)
         return error;
-    if (to.inode != NULL && S_ISDIR(to.inode->mode)) { /* The disk replaces no directory. */
-        if ((error = disk_name(thread->computer, OCTO_FS_RMDIR, &to, NULL)) != 0)
-            return error;
-        directory_remove(model, to.directory, to.name);
-        to.inode = NULL;
-    }
-    if ((error = disk_name(thread->computer, OCTO_FS_RENAME, &from, &to)) != 0)
-        return error;
-    if (to.inode != NULL)
-        directory_remove(model, to.directory, to.name);
-    directory_add(model, to.directory, to.name, from.inode);
-    directory_remove(model, from.directory, from.name);
-    inode_touch(thread->computer, from.directory);
-    inode_touch(thread->computer, to.directory);
-    return 0;
+    if (directory && from->directory != to->directory && !inode_permits(from->inode, W_OK))
+        return -EACCES; /* Its ".." would change. */
+    return to->inode != NULL && to->inode->node->children > 0 ? -ENOTEMPTY : 0;
 }
+
+int64_t call_renameat2(struct thread *thread, int old_base, guest_ptr old_path, int new_base,
+                       guest_ptr new_path, uint32_t flags)
+{
+    struct place from, to;
+
+    if (flags == RENAME_EXCHANGE)
+        return model_refuse(thread, EINVAL, "RENAME_EXCHANGE");
+    if ((flags & ~(uint32_t)RENAME_NOREPLACE) != 0)
+        return -EINVAL;
+    int error = path_read(thread, old_base, old_path, RESOLVE_NAME, &from);
+    if (error == 0)
+        error = path_read(thread, new_base, new_path, RESOLVE_NAME, &to);
+    if (error == 0)
+        error = rename_paths_check(&from, &to, flags == 0);
+    if (error != 0 || from.inode == to.inode)
+        return error;
+    error = rename_check(&from, &to);
+    return error != 0 ? error : names_change(thread, OCTO_FS_RENAME, from.inode, &from, &to);
+}
+
+/* ---- Symbolic links -------------------------------------------------------------------------- */
 
 static int link_text(const struct thread *thread, const struct place *place, char text[PATH_BYTES])
 {
@@ -165,62 +259,115 @@ static int link_text(const struct thread *thread, const struct place *place, cha
     return named != NULL && inode_path(named, text) ? (int)strlen(text) : -ENOENT;
 }
 
-int64_t call_readlinkat(struct thread *thread, const uint64_t *arg)
+int64_t call_readlinkat(struct thread *thread, int base, guest_ptr path, guest_ptr buffer,
+                        int capacity)
 {
     char text[PATH_BYTES];
     struct place place;
-    int size =
-        (int)arg[3] <= 0 ? -EINVAL : path_existing(thread, arg[0], arg[1], RESOLVE_EMPTY, &place);
 
-    if (size != 0 || (size = link_text(thread, &place, text)) < 0)
+    if (capacity <= 0)
+        return -EINVAL;
+    const int error =
+        path == 0 ? -EFAULT : path_existing(thread, base, path, RESOLVE_EMPTY, &place);
+    if (error != 0)
+        return error;
+    if (place.directory == NULL && (place.inode == NULL || !S_ISLNK(place.inode->mode)))
+        return -ENOENT; /* The path is empty. */
+    int size = link_text(thread, &place, text);
+    if (size < 0)
         return size;
-    size = size < (int)arg[3] ? size : (int)arg[3];
-    return guest_write(thread, arg[2], text, (size_t)size) != 0 ? -EFAULT : size;
+    if (place.inode != NULL)
+        inode_accessed(thread->computer, place.inode);
+    size = size < capacity ? size : capacity;
+    return guest_write(thread, buffer, text, (size_t)size) != 0 ? -EFAULT : size;
 }
 
 /* ---- The working directory ------------------------------------------------------------------- */
 
-int64_t call_getcwd(struct thread *thread, const uint64_t *arg)
+/* After ENAMETOOLONG, the C library finds the path by itself. */
+int64_t call_getcwd(struct thread *thread, guest_ptr buffer, size_t capacity)
 {
     char path[PATH_BYTES];
 
-    if (!inode_path(thread->process->directory, path))
+    if (directory_is_removed(thread->process->directory))
         return -ENOENT;
+    if (!inode_path(thread->process->directory, path))
+        return -ENAMETOOLONG;
     const size_t size = strlen(path) + 1;
-    return size > arg[1]                                  ? -ERANGE
-           : guest_write(thread, arg[0], path, size) != 0 ? -EFAULT
-                                                          : (int64_t)size;
+    if (size > capacity)
+        return -ERANGE;
+    return guest_write(thread, buffer, path, size) != 0 ? -EFAULT : (int64_t)size;
 }
 
 static int directory_enter(struct thread *thread, struct inode *inode)
 {
     if (inode == NULL || !S_ISDIR(inode->mode))
         return -ENOTDIR;
+    if (!inode_permits(inode, X_OK))
+        return -EACCES;
     thread->process->directory = inode;
     return 0;
 }
 
-int64_t call_chdir(struct thread *thread, const uint64_t *arg)
+int64_t call_chdir(struct thread *thread, guest_ptr path)
 {
     struct place place;
-    const int error = path_existing(thread, HERE, arg[0], RESOLVE_FOLLOW, &place);
+    const int error = path_existing(thread, AT_FDCWD, path, RESOLVE_FOLLOW, &place);
 
     return error != 0 ? error : directory_enter(thread, place.inode);
 }
 
-int64_t call_fchdir(struct thread *thread, const uint64_t *arg)
+int64_t call_fchdir(struct thread *thread, int descriptor)
 {
-    const struct file *const file = descriptor_file(thread->process, arg[0]);
+    const struct file *const file = descriptor_file(thread->process, (uint32_t)descriptor);
 
     return file == NULL ? -EBADF : directory_enter(thread, file->inode);
 }
 
-CALL_AS(mkdir, mkdirat, HERE, arg[0], arg[1])
-CALL_AS(symlink, symlinkat, arg[0], HERE, arg[1])
-CALL_AS(link, linkat, HERE, arg[0], HERE, arg[1], 0)
-CALL_AS(unlink, unlinkat, HERE, arg[0], 0)
-CALL_AS(rmdir, unlinkat, HERE, arg[0], AT_REMOVEDIR)
-CALL_AS(rename, renameat2, HERE, arg[0], HERE, arg[1], 0)
-CALL_AS(renameat, renameat2, arg[0], arg[1], arg[2], arg[3], 0)
-CALL_AS(readlink, readlinkat, HERE, arg[0], arg[1], arg[2])
-CALL_AS(mknod, mknodat, HERE, arg[0], arg[1])
+/* ---- The older forms ------------------------------------------------------------------------- */
+
+int64_t call_mkdir(struct thread *thread, guest_ptr path, uint32_t mode)
+{
+    return call_mkdirat(thread, AT_FDCWD, path, mode);
+}
+
+int64_t call_mknod(struct thread *thread, guest_ptr path, uint32_t mode)
+{
+    return call_mknodat(thread, AT_FDCWD, path, mode);
+}
+
+int64_t call_symlink(struct thread *thread, guest_ptr target, guest_ptr path)
+{
+    return call_symlinkat(thread, target, AT_FDCWD, path);
+}
+
+int64_t call_link(struct thread *thread, guest_ptr old_path, guest_ptr new_path)
+{
+    return call_linkat(thread, AT_FDCWD, old_path, AT_FDCWD, new_path, 0);
+}
+
+int64_t call_unlink(struct thread *thread, guest_ptr path)
+{
+    return call_unlinkat(thread, AT_FDCWD, path, 0);
+}
+
+int64_t call_rmdir(struct thread *thread, guest_ptr path)
+{
+    return call_unlinkat(thread, AT_FDCWD, path, AT_REMOVEDIR);
+}
+
+int64_t call_rename(struct thread *thread, guest_ptr old_path, guest_ptr new_path)
+{
+    return call_renameat2(thread, AT_FDCWD, old_path, AT_FDCWD, new_path, 0);
+}
+
+int64_t call_renameat(struct thread *thread, int old_base, guest_ptr old_path, int new_base,
+                      guest_ptr new_path)
+{
+    return call_renameat2(thread, old_base, old_path, new_base, new_path, 0);
+}
+
+int64_t call_readlink(struct thread *thread, guest_ptr path, guest_ptr buffer, int capacity)
+{
+    return call_readlinkat(thread, AT_FDCWD, path, buffer, capacity);
+}

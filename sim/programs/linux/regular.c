@@ -1,35 +1,91 @@
-/* Opening files, and the contents of regular ones. disk.c knows what is durable. */
+/* The contents of regular files, and their syncs. disk.c knows what is durable. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/tracer/storage.h"
 
-#include <sys/mman.h>
-#include <sys/syscall.h>
+#include <unistd.h>
 
 #define FILE_BYTES_MAX   (1ull << 44)
 #define STORED_BYTES_MAX (4ull << 30) /* in all files of a run */
 
-static int64_t contents_resize(const struct thread *thread, struct inode *inode, uint64_t size)
+static void contents_changed(struct computer *computer, struct inode *inode)
 {
-    struct linux_model *const model = model_of(thread);
-    int64_t error = size > FILE_BYTES_MAX ? -EFBIG : inode_open(thread, inode);
+    inode->mode = mode_unprivileged(inode->mode);
+    inode_touch(computer, inode);
+}
+
+static int limit_exceeded(struct thread *thread)
+{
+    const siginfo_t info = signal_info(SIGXFSZ, SI_USER, thread->process->id);
+
+    signal_thread(thread, &info);
+    return -EFBIG;
+}
+
+/* Returns 0, or the negative errno of an attempt to give a file this size. */
+static int size_check(struct thread *thread, const struct inode *inode, uint64_t size)
+{
+    if (size > inode->size && size > thread->process->limits[RLIMIT_FSIZE].rlim_cur)
+        return limit_exceeded(thread);
+    return size > FILE_BYTES_MAX ? -EFBIG : 0;
+}
+
+/* The inode is open. */
+static int contents_resize(struct computer *computer, struct inode *inode, uint64_t size)
+{
+    const int error = storage_resize(inode->handle, size);
 
     if (error != 0)
         return error;
-    error = storage_resize(inode->handle, size);
-    inode->size = error == 0 ? size : inode->size;
-    model->stored_bytes -= inode->stored - octo_min_u64(inode->stored, size);
-    inode->stored = octo_min_u64(inode->stored, size);
-    inode_touch(thread->computer, inode);
-    inode_close(model, inode);
+    inode->size = size;
+    inode_stored_set(computer->model, inode, octo_min_u64(inode->stored, size));
+    contents_changed(computer, inode);
+    return 0;
+}
+
+int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size)
+{
+    int64_t error = size_check(thread, inode, size);
+
+    octo_assert(S_ISREG(inode->mode) && inode->writable);
+    if (error != 0 || (error = inode_open(thread, inode)) != 0)
+        return error;
+    if (size != inode->size)
+        error =
+            disk_change(inode, (struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .offset = size});
+    if (error == 0)
+        error = contents_resize(thread->computer, inode, size);
+    inode_close(model_of(thread), inode);
     return error;
 }
 
-int64_t inode_resize(const struct thread *thread, struct inode *inode, uint64_t size)
+int inode_punch(struct thread *thread, struct inode *inode, uint64_t offset, uint64_t size)
 {
-    const struct octo_fs_request request = {.op = OCTO_FS_TRUNCATE, .offset = size};
-    const int64_t error = size != inode->size ? disk_change(thread->computer, inode, request) : 0;
+    const int error = (int)disk_change(
+        inode, (struct octo_fs_request){.op = OCTO_FS_PUNCH, .offset = offset, .size = size});
 
-    return error != 0 ? error : contents_resize(thread, inode, size);
+    if (error != 0)
+        return error;
+    contents_changed(thread->computer, inode);
+    return storage_clear(inode->handle, offset, size);
+}
+
+/* ---- Reads and writes ------------------------------------------------------------------------ */
+
+static uint64_t transfer_offset(const struct file *file, const struct transfer *transfer,
+                                bool writes)
+{
+    if (writes && (file->flags & O_APPEND) != 0)
+        return file->inode->size;
+    return transfer->position == POSITION_CURRENT ? file->position : transfer->position;
+}
+
+bool regular_is_aligned(const struct file *file, const struct transfer *transfer, bool writes,
+                        uint64_t bits)
+{
+    if (file->kind != &regular_kind || (file->flags & O_DIRECT) == 0)
+        return true;
+    const uint64_t at = transfer_offset(file, transfer, writes);
+    return (at | bits) % DIRECT_ALIGNMENT == 0 || (!writes && at >= file->inode->size);
 }
 
 /* A write with O_SYNC or O_DSYNC is durable at once, and its thread then waits for the disk. */
@@ -39,7 +95,7 @@ static int write_sync(struct file *file, const struct transfer *transfer, uint64
                               transfer->size};
     uint64_t horizon = 0;
 
-    if ((file->flags & O_DSYNC) == 0 || file->computer->disk == NULL)
+    if ((file->flags & O_SYNC) == 0 || file->computer->disk == NULL)
         return 0;
     thread_sleep(transfer->thread, disk_latency(transfer->thread));
     const int error = disk_sync_begin(file->computer, &sync, &horizon);
@@ -48,49 +104,55 @@ static int write_sync(struct file *file, const struct transfer *transfer, uint64
 
 static int64_t regular_read(struct file *file, struct transfer *transfer)
 {
-    const bool moves = transfer->position == POSITION_CURRENT;
-    const uint64_t at = moves ? file->position : transfer->position;
-    const uint64_t readable = disk_readable(file->computer, file->inode, at, transfer->size);
+    const uint64_t at = transfer_offset(file, transfer, false);
 
-    if (readable == 0 && transfer->size > 0)
+    if (transfer->size == 0)
+        return 0;
+    if ((file->flags & O_DIRECT) != 0)
+        disk_evict(file->inode);
+    const uint64_t readable = disk_readable(file->inode, at, transfer->size);
+    if (readable == 0)
         return -EIO;
     const int64_t size = storage_read(file->inode->handle, at, transfer->bytes, readable);
-    file->position += moves && size > 0 ? (uint64_t)size : 0;
+    if (size > 0 && transfer->position == POSITION_CURRENT)
+        file->position += (uint64_t)size;
+    if ((file->flags & O_NOATIME) == 0)
+        inode_accessed(file->computer, file->inode);
     return size;
 }
 
 static int64_t regular_write(struct file *file, struct transfer *transfer)
 {
     struct linux_model *const model = file->computer->model;
+    struct thread *const thread = transfer->thread;
     struct inode *const inode = file->inode;
-    const bool moves = transfer->position == POSITION_CURRENT;
-    const uint64_t at = (file->flags & O_APPEND) != 0 ? inode->size
-                        : moves                       ? file->position
-                                                      : transfer->position;
+    const uint64_t at = transfer_offset(file, transfer, true);
+    const uint64_t limit = thread->process->limits[RLIMIT_FSIZE].rlim_cur;
 
-    if (transfer->size == 0 || at > FILE_BYTES_MAX)
-        return transfer->size == 0 ? 0 : -EFBIG;
+    if (transfer->size == 0)
+        return 0;
+    if (at >= limit && thread->progress == 0)
+        return limit_exceeded(thread);
+    if (at >= octo_min_u64(limit, FILE_BYTES_MAX))
+        return -EFBIG;
+    const size_t size = octo_min_u64(transfer->size, octo_min_u64(limit, FILE_BYTES_MAX) - at);
     const int64_t taken = disk_change(
-        file->computer, inode,
-        (struct octo_fs_request){
-            .op = OCTO_FS_WRITE, .data = transfer->bytes, .size = transfer->size, .offset = at});
+        inode, (struct octo_fs_request){
+                   .op = OCTO_FS_WRITE, .data = transfer->bytes, .size = size, .offset = at});
     if (taken < 0)
         return taken;
     transfer->size = (size_t)taken;
     inode->size = octo_max_u64(inode->size, at + transfer->size);
-    const uint64_t added = octo_min_u64(transfer->size, inode->size - inode->stored);
-    inode->stored += added;
-    model->stored_bytes += added;
+    inode_stored_set(model, inode, octo_min_u64(inode->stored + transfer->size, inode->size));
     if (model->stored_bytes > STORED_BYTES_MAX ||
-        storage_write(inode->handle, at, transfer->bytes, transfer->size) !=
-            (int64_t)transfer->size)
-        return model_undecided(transfer->thread,
+        storage_write(inode->handle, at, transfer->bytes, transfer->size) != taken)
+        return model_undecided(thread,
                                "exceeds the limit of %llu GiB in all files, or the host's memory",
                                STORED_BYTES_MAX >> 30);
-    if (moves)
-        file->position = at + transfer->size;
-    inode_touch(file->computer, inode);
+    contents_changed(file->computer, inode);
     const int error = write_sync(file, transfer, at);
+    if (error == 0 && transfer->position == POSITION_CURRENT)
+        file->position = at + transfer->size;
     return error != 0 ? error : taken;
 }
 
@@ -104,170 +166,145 @@ static void regular_release(struct file *file)
     inode_close(file->computer->model, file->inode);
 }
 
-const struct file_kind regular_kind = {"file", S_IFREG,        regular_read,   regular_write,
-                                       NULL,   regular_unread, regular_release};
-const struct file_kind path_kind = {.name = "path"};
-
-/* ---- Opening --------------------------------------------------------------------------------- */
-
-static int access_check(const struct inode *inode, int flags)
-{
-    const bool writes = (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC) != 0;
-
-    if ((flags & O_DIRECTORY) != 0 && !S_ISDIR(inode->mode))
-        return -ENOTDIR;
-    if ((flags & O_PATH) != 0 || inode->device != NULL)
-        return 0;
-    if (S_ISLNK(inode->mode) || S_ISSOCK(inode->mode))
-        return S_ISLNK(inode->mode) ? -ELOOP : -ENXIO;
-    if (S_ISDIR(inode->mode) && (writes || (flags & O_CREAT) != 0))
-        return -EISDIR;
-    if (!inode->writable)
-        return writes ? -EROFS : 0;
-    return (writes && (inode->mode & S_IWUSR) == 0) ||
-                   ((flags & O_ACCMODE) != O_WRONLY && (inode->mode & S_IRUSR) == 0)
-               ? -EACCES
-               : 0;
-}
-
-static int64_t descriptor_open(struct thread *thread, struct inode *inode, int flags)
-{
-    const struct file_kind *const kind = (flags & O_PATH) != 0   ? &path_kind
-                                         : inode->device != NULL ? inode->device
-                                         : S_ISDIR(inode->mode)  ? &directory_kind
-                                                                 : &regular_kind;
-    int64_t error = 0;
-
-    if (kind == &regular_kind && S_ISFIFO(inode->mode))
-        return pipe_open(thread, inode, flags);
-    if (kind == &regular_kind &&
-        (((flags & O_TRUNC) != 0 && (error = inode_resize(thread, inode, 0)) != 0) ||
-         (error = inode_open(thread, inode)) != 0))
-        return error;
-    struct file *const file = file_create(thread->computer, kind, sizeof *file, flags);
-    file->inode = inode;
-    disk_open(file);
-    return descriptor_add(thread->process, file, flags);
-}
-
-int64_t call_openat(struct thread *thread, const uint64_t *arg)
-{
-    const int flags = (int)arg[2];
-    const bool creates = (flags & (O_CREAT | O_PATH)) == O_CREAT,
-               exclusive = creates && (flags & O_EXCL) != 0;
-    const uint32_t mode = S_IFREG | (uint32_t)(arg[3] & 07777);
-    struct place place;
-
-    if (thread->retry)
-        return pipe_open(thread, NULL, flags);
-    int error = path_read(thread, arg[0], arg[1],
-                          (flags & O_NOFOLLOW) != 0 || exclusive ? 0 : RESOLVE_FOLLOW, &place);
-    if (error != 0)
-        return error;
-    if (place.inode == NULL && place.file != NULL) /* such as /dev/stdout */
-        return descriptor_add(thread->process, place.file, flags);
-    if (place.inode == NULL && (!creates || place.slash))
-        return creates ? -EISDIR : -ENOENT;
-    if (place.inode == NULL || exclusive)
-        error = place_create(thread, &place, mode, NULL);
-    else if ((flags & O_TMPFILE) != O_TMPFILE)
-        error = access_check(place.inode, flags);
-    else if ((error = S_ISDIR(place.inode->mode) ? directory_changeable(place.inode) : -ENOTDIR) ==
-             0)
-        place.inode = inode_own(thread->computer, place.inode, mode & ~thread->process->umask);
-    return error != 0 ? error : descriptor_open(thread, place.inode, flags);
-}
-
-int64_t call_open(struct thread *thread, const uint64_t *arg)
-{
-    return call_openat(thread, (const uint64_t[]){HERE, arg[0], arg[1], arg[2]});
-}
-
-int64_t call_creat(struct thread *thread, const uint64_t *arg)
-{
-    return call_openat(thread,
-                       (const uint64_t[]){HERE, arg[0], O_WRONLY | O_CREAT | O_TRUNC, arg[1]});
-}
-
-int64_t call_memfd_create(struct thread *thread, const uint64_t *arg)
-{
-    struct computer *const computer = thread->computer;
-
-    if ((arg[1] & MFD_HUGETLB) != 0)
-        return -EINVAL;
-    return descriptor_open(thread, inode_own(computer, computer->mounts[MOUNT_SHM], S_IFREG | 0777),
-                           O_RDWR | ((arg[1] & MFD_CLOEXEC) != 0 ? O_CLOEXEC : 0));
-}
+const struct file_kind regular_kind = {.name = "file",
+                                       .type = S_IFREG,
+                                       .read = regular_read,
+                                       .write = regular_write,
+                                       .unread = regular_unread,
+                                       .release = regular_release};
 
 /* ---- Positions and sizes --------------------------------------------------------------------- */
 
 /* A file has no holes that lseek would find. */
-int64_t call_lseek(struct thread *thread, const uint64_t *arg)
+int64_t call_lseek(struct thread *thread, int descriptor, int64_t offset, uint32_t whence)
 {
-    struct file *const file = descriptor_file(thread->process, arg[0]);
-    const uint32_t whence = (uint32_t)arg[2];
+    struct file *const file = descriptor_usable(thread->process, descriptor);
+    uint64_t position = (uint64_t)offset;
 
-    if (file == NULL || file->kind == &path_kind)
+    if (file == NULL)
         return -EBADF;
-    if (file->kind != &regular_kind && file->kind != &directory_kind)
-        return file->kind->ready != NULL ? -ESPIPE : 0;
-    const uint64_t size = file->inode->size;
-    if ((whence == SEEK_DATA || whence == SEEK_HOLE) && arg[1] >= size)
-        return -ENXIO;
-    const uint64_t position = whence == SEEK_HOLE ? size
-                                                  : arg[1] + (whence == SEEK_CUR   ? file->position
-                                                              : whence == SEEK_END ? size
-                                                                                   : 0);
-    if (whence > SEEK_HOLE || (int64_t)position < 0)
+    if (whence > SEEK_HOLE)
         return -EINVAL;
-    return (int64_t)(file->position = position);
+    if (file->kind->type == S_IFIFO || file->kind->type == S_IFSOCK || file->kind == &terminal_kind)
+        return -ESPIPE;
+    if (file->kind != &regular_kind && file->kind != &directory_kind)
+        return 0;
+    const uint64_t size = file->inode->size;
+    if ((whence == SEEK_DATA || whence == SEEK_HOLE) && position >= size)
+        return -ENXIO;
+    if (whence == SEEK_HOLE)
+        position = size;
+    else if (whence == SEEK_CUR || whence == SEEK_END)
+        position += whence == SEEK_CUR ? file->position : size;
+    if (position > (file->kind == &regular_kind ? FILE_BYTES_MAX : INT64_MAX))
+        return -EINVAL;
+    file->position = position;
+    return (int64_t)position;
 }
 
-int64_t call_ftruncate(struct thread *thread, const uint64_t *arg)
+int64_t call_ftruncate(struct thread *thread, int descriptor, int64_t size)
 {
-    const struct file *const file = descriptor_file(thread->process, arg[0]);
+    const struct file *const file = descriptor_usable(thread->process, descriptor);
 
-    if (file == NULL || file->kind != &regular_kind || (file->flags & O_ACCMODE) == O_RDONLY ||
-        (int64_t)arg[1] < 0)
-        return file == NULL ? -EBADF : -EINVAL;
-    return inode_resize(thread, file->inode, arg[1]);
+    if (size < 0)
+        return -EINVAL;
+    if (file == NULL)
+        return -EBADF;
+    if (file->kind != &regular_kind || !file_allows(file, true))
+        return -EINVAL;
+    return inode_resize(thread, file->inode, (uint64_t)size);
 }
 
-int64_t call_truncate(struct thread *thread, const uint64_t *arg)
+int64_t call_truncate(struct thread *thread, guest_ptr path, int64_t size)
 {
     struct place place;
-    int error = path_existing(thread, HERE, arg[0], RESOLVE_FOLLOW, &place);
 
-    if (error != 0 || place.inode == NULL || (error = access_check(place.inode, O_WRONLY)) != 0)
-        return error != 0 ? error : -EINVAL;
-    return !S_ISREG(place.inode->mode) || (int64_t)arg[1] < 0
-               ? -EINVAL
-               : inode_resize(thread, place.inode, arg[1]);
+    if (size < 0)
+        return -EINVAL;
+    int error = path_existing(thread, AT_FDCWD, path, RESOLVE_FOLLOW, &place);
+    if (error != 0)
+        return error;
+    if (place.inode == NULL || (!S_ISREG(place.inode->mode) && !S_ISDIR(place.inode->mode)))
+        return -EINVAL;
+    error = open_check(thread, place.inode, O_WRONLY);
+    return error != 0 ? error : inode_resize(thread, place.inode, (uint64_t)size);
 }
 
-int64_t call_fallocate(struct thread *thread, const uint64_t *arg)
+/* Returns 0, or the negative errno of fallocate for this file and mode. */
+static int allocation_check(const struct thread *thread, const struct file *file, uint32_t mode)
 {
-    const struct file *const file = descriptor_file(thread->process, arg[0]);
-    const int mode = (int)arg[1] & ~FALLOC_FL_KEEP_SIZE;
-    const bool keeps_size = (arg[1] & FALLOC_FL_KEEP_SIZE) != 0;
+    const uint32_t action = mode & ~(uint32_t)FALLOC_FL_KEEP_SIZE;
 
-    if (file == NULL || (file->flags & O_ACCMODE) == O_RDONLY)
-        return -EBADF;
-    if (file->kind != &regular_kind || (int64_t)arg[2] < 0 || (int64_t)arg[3] <= 0)
-        return file->kind != &regular_kind ? -ENODEV : -EINVAL;
-    if (mode != 0 && mode != FALLOC_FL_ZERO_RANGE && (mode != FALLOC_FL_PUNCH_HOLE || !keeps_size))
+    if (mode == FALLOC_FL_COLLAPSE_RANGE || mode == FALLOC_FL_INSERT_RANGE)
+        return (int)model_refuse(thread, EOPNOTSUPP, "fallocate that moves data");
+    if (action != 0 && action != FALLOC_FL_ZERO_RANGE &&
+        mode != (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE))
         return -EOPNOTSUPP;
-    struct octo_fs_request request = {.op = OCTO_FS_PUNCH, .offset = arg[2], .size = arg[3]};
-    int error = mode != 0 ? (int)disk_change(thread->computer, file->inode, request) : 0;
-    if (error == 0 && mode != 0)
-        error = storage_clear(file->inode->handle, arg[2], arg[3]);
-    request.op = OCTO_FS_ALLOCATE;
-    request.flags = keeps_size ? OCTO_FS_KEEP_SIZE : 0;
-    if (error == 0 && mode != FALLOC_FL_PUNCH_HOLE)
-        error = (int)disk_change(thread->computer, file->inode, request);
-    return error != 0 || keeps_size || arg[2] + arg[3] <= file->inode->size
-               ? error
-               : contents_resize(thread, file->inode, arg[2] + arg[3]);
+    if (!file_allows(file, true))
+        return -EBADF;
+    if (file->kind->type == S_IFIFO)
+        return -ESPIPE;
+    return file->kind == &regular_kind ? 0 : -ENODEV;
+}
+
+int64_t call_fallocate(struct thread *thread, int descriptor, uint32_t mode, int64_t offset,
+                       int64_t size)
+{
+    const struct file *const file = descriptor_usable(thread->process, descriptor);
+    const bool keeps_size = (mode & FALLOC_FL_KEEP_SIZE) != 0;
+    const uint64_t end = (uint64_t)offset + (uint64_t)size;
+    const struct octo_fs_request allocation = {.op = OCTO_FS_ALLOCATE,
+                                               .flags = keeps_size ? OCTO_FS_KEEP_SIZE : 0,
+                                               .offset = (uint64_t)offset,
+                                               .size = (size_t)size};
+
+    if (file == NULL)
+        return -EBADF;
+    if (offset < 0 || size <= 0)
+        return -EINVAL;
+    int error = allocation_check(thread, file, mode);
+    if (error != 0)
+        return error;
+    if (end > FILE_BYTES_MAX)
+        return -EFBIG;
+    if (!keeps_size && (error = size_check(thread, file->inode, end)) != 0)
+        return error;
+    if ((mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0)
+        error = inode_punch(thread, file->inode, allocation.offset, allocation.size);
+    if (error == 0 && (mode & FALLOC_FL_PUNCH_HOLE) == 0)
+        error = (int)disk_change(file->inode, allocation);
+    if (error == 0 && !keeps_size && end > file->inode->size)
+        error = contents_resize(thread->computer, file->inode, end);
+    return error;
+}
+
+/* ---- The cache ------------------------------------------------------------------------------- */
+
+/* Only pages that a sync has failed to write differ from the disk when they are read again. */
+int64_t call_fadvise64(struct thread *thread, int descriptor, int64_t offset, int64_t size,
+                       uint32_t advice)
+{
+    const struct file *const file = descriptor_usable(thread->process, descriptor);
+
+    (void)offset;
+    if (file == NULL)
+        return -EBADF;
+    if (file->kind->type == S_IFIFO)
+        return -ESPIPE;
+    if (size < 0 || advice > POSIX_FADV_NOREUSE)
+        return -EINVAL;
+    if (advice == POSIX_FADV_DONTNEED && file->kind == &regular_kind)
+        disk_evict(file->inode);
+    return 0;
+}
+
+int64_t call_readahead(struct thread *thread, int descriptor)
+{
+    const struct file *const file = descriptor_usable(thread->process, descriptor);
+
+    if (file == NULL || !file_allows(file, false))
+        return -EBADF;
+    return file->kind == &regular_kind ? 0 : -EINVAL;
 }
 
 /* ---- Syncs ----------------------------------------------------------------------------------- */
@@ -287,21 +324,58 @@ int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count)
     return result;
 }
 
-int64_t call_sync(struct thread *thread, const uint64_t *arg)
+int64_t call_sync(struct thread *thread)
 {
-    (void)arg;
     return sync_wait(thread, &(struct sync){.inode = NULL}, 1);
 }
 
-int64_t call_fsync(struct thread *thread, const uint64_t *arg)
+/* A pipe, a file in /tmp or one of the host is on another file system than the disk. */
+int64_t call_syncfs(struct thread *thread, int descriptor)
 {
-    struct file *const file = call_file(thread, arg[0]);
+    struct file *const file = call_file(thread, (uint32_t)descriptor);
 
-    if (file == NULL || (file->kind != &regular_kind && file->kind != &directory_kind))
-        return file == NULL || file->kind == &path_kind ? -EBADF : -EINVAL;
-    return sync_wait(thread,
-                     &(struct sync){.inode = file->inode,
-                                    .file = file,
-                                    .data = thread->call.number == SYS_fdatasync},
-                     1);
+    if (file == NULL || file->kind == &path_kind)
+        return -EBADF;
+    if (file->inode == NULL || file->inode->top != thread->computer->mounts[MOUNT_WORK])
+        return 0;
+    return sync_wait(thread, &(struct sync){.file = file}, 1);
+}
+
+static int64_t descriptor_sync(struct thread *thread, int descriptor, bool data)
+{
+    struct file *const file = call_file(thread, (uint32_t)descriptor);
+
+    if (file == NULL || file->kind == &path_kind)
+        return -EBADF;
+    if (file->kind != &regular_kind && file->kind != &directory_kind)
+        return -EINVAL;
+    return sync_wait(thread, &(struct sync){.inode = file->inode, .file = file, .data = data}, 1);
+}
+
+int64_t call_fsync(struct thread *thread, int descriptor)
+{
+    return descriptor_sync(thread, descriptor, false);
+}
+
+int64_t call_fdatasync(struct thread *thread, int descriptor)
+{
+    return descriptor_sync(thread, descriptor, true);
+}
+
+/* This flushes neither metadata nor the disk's cache, so it makes nothing durable. But a call that
+ * waits takes the error of an earlier sync away from the next fsync. */
+int64_t call_sync_file_range(struct thread *thread, int descriptor, int64_t offset, int64_t size,
+                             uint32_t flags)
+{
+    const uint32_t waits = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER;
+    struct file *const file = descriptor_usable(thread->process, descriptor);
+
+    if (file == NULL)
+        return -EBADF;
+    if ((flags & ~(waits | SYNC_FILE_RANGE_WRITE)) != 0 || offset < 0 || size < 0 ||
+        size > INT64_MAX - offset)
+        return -EINVAL;
+    if (file->kind != &regular_kind && file->kind != &directory_kind)
+        return -ESPIPE;
+    return (flags & waits) != 0 ? disk_error_take(file) : 0;
 }

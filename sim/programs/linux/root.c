@@ -130,17 +130,18 @@ void root_mount(struct computer *computer)
         struct inode *const top =
             inode_create(model, S_IFDIR | (mount == MOUNT_WORK ? 0700 : 01777));
         top->number = ++model->own_inodes;
-        top->owner = TRACER_USER;
-        top->links = 1;
+        top->owner = mount == MOUNT_WORK ? TRACER_USER : 0;
         top->writable = true;
         top->mount = (uint8_t)mount;
         top->top = top;
-        top->parent = model->mount_points[mount]->parent;
+        top->covers = model->mount_points[mount];
         computer->mounts[mount] = top;
     }
     if (computer->number > LINUX_CLIENT + 1)
         computer->mounts[MOUNT_WORK] = model->computers[LINUX_CLIENT + 1]->mounts[MOUNT_WORK];
     disk_create(computer);
+    for (enum mount mount = 0; mount <= MOUNT_SHM; mount++)
+        directory_keep(model, computer->mounts[mount]);
 }
 
 static bool text_mount(struct computer *computer, enum mount mount, const char *text)
@@ -174,10 +175,10 @@ bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *nam
 bool root_create(struct linux_model *model)
 {
     model->root = inode_create(model, S_IFDIR | 0755);
-    model->root->parent = model->root;
+    model->root->above = model->root;
     model->root->host_path = model_string(model, "");
     model->root->number = ++model->own_inodes;
-    model->root->links = 1;
+    directory_keep(model, model->root);
     specials_add(model);
     bool made = hosts_add(model);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)

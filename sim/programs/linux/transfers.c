@@ -16,6 +16,21 @@ struct spans {
     uint64_t count, size;
 };
 
+bool file_allows(const struct file *file, bool writes)
+{
+    const int access = file->flags & O_ACCMODE;
+
+    return file->kind != &path_kind &&
+           (access == O_RDWR || access == (writes ? O_WRONLY : O_RDONLY));
+}
+
+struct file *descriptor_usable(const struct process *process, int descriptor)
+{
+    struct file *const file = descriptor_file(process, (uint32_t)descriptor);
+
+    return file != NULL && file->kind != &path_kind ? file : NULL;
+}
+
 /* Copies the part of the spans from `offset` on, in either direction. */
 static int spans_copy(const struct transfer *transfer, const struct spans *spans, uint64_t offset,
                       bool from_program)
@@ -62,6 +77,34 @@ static int64_t piece_move(struct file *file, struct transfer *transfer, const st
     return moved;
 }
 
+/* Returns 0, or the negative errno of a transfer that cannot begin. */
+static int transfer_check(const struct file *file, const struct transfer *transfer,
+                          const struct spans *spans, bool writes)
+{
+    const bool placed = transfer->position != POSITION_CURRENT;
+    uint64_t bits = 0;
+
+    if (placed && file->kind->ready != NULL)
+        return -ESPIPE;
+    if (!file_allows(file, writes))
+        return -EBADF;
+    if ((writes ? file->kind->write : file->kind->read) == NULL)
+        return file->kind == &directory_kind ? -EISDIR : -EINVAL;
+    if (placed && spans->size > INT64_MAX - transfer->position)
+        return -EINVAL;
+    for (uint64_t i = 0; i < spans->count && (file->flags & O_DIRECT) != 0; i++)
+        bits |= spans->items[i].size > 0 ? spans->items[i].address | spans->items[i].size : 0;
+    return spans->size == 0 || regular_is_aligned(file, transfer, writes, bits) ? 0 : -EINVAL;
+}
+
+/* A write that a peer can no longer read gets SIGPIPE too. */
+static void pipe_signal(struct thread *thread)
+{
+    const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);
+
+    signal_thread(thread, &info);
+}
+
 static int64_t transfer_spans(struct file *file, struct transfer *transfer,
                               const struct spans *spans, bool writes)
 {
@@ -71,14 +114,10 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
         writes || regular || (transfer->flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
     const int64_t least = regular ? SCRATCH_BYTES : 1; /* A disk's short write ends the call. */
     const uint64_t timeout = writes ? file->send_timeout_ns : file->receive_timeout_ns;
-    int64_t result;
+    int64_t result = transfer_check(file, transfer, spans, writes);
 
-    if ((file->flags & O_ACCMODE) == (writes ? O_RDONLY : O_WRONLY) || file->kind == &path_kind)
-        return -EBADF;
-    if ((writes ? file->kind->write : file->kind->read) == NULL)
-        return file->kind == &directory_kind ? -EISDIR : -EINVAL;
-    if (transfer->position != POSITION_CURRENT && file->kind->ready != NULL)
-        return -ESPIPE;
+    if (result != 0)
+        return result;
     do {
         result = piece_move(file, transfer, spans, writes);
         thread->progress += result > 0 ? (uint64_t)result : 0;
@@ -89,10 +128,8 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
         thread_timeout(thread, timeout != 0 ? timeout : OCTO_NEVER);
         result = thread_wait(thread, WAIT_FILE, INTERRUPT_MAY_RESTART, -EAGAIN);
     }
-    if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0) {
-        const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);
-        signal_thread(thread, &info);
-    }
+    if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0)
+        pipe_signal(thread);
     return result == CALL_WAITS || result == CALL_SETTLED || thread->progress == 0
                ? result
                : (int64_t)thread->progress;
@@ -114,11 +151,15 @@ int64_t transfer_vector(struct file *file, struct transfer *transfer, bool write
     struct span items[VECTOR_MAX];
     struct spans spans = {items, count, 0};
 
-    if (file == NULL || count > VECTOR_MAX)
-        return file == NULL ? -EBADF : -EINVAL;
+    if (file == NULL)
+        return -EBADF;
+    if (count > VECTOR_MAX)
+        return -EINVAL;
     if (guest_read(transfer->thread, vector, items, count * sizeof *items) != 0)
         return -EFAULT;
     for (uint64_t i = 0; i < count; i++) {
+        if (items[i].size > INT64_MAX)
+            return -EINVAL;
         items[i].size = octo_min_u64(items[i].size, TRANSFER_MAX - spans.size);
         spans.size += items[i].size;
     }
@@ -127,52 +168,92 @@ int64_t transfer_vector(struct file *file, struct transfer *transfer, bool write
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-enum form { FORM_WRITES = 1, FORM_VECTOR = 2, FORM_POSITION = 4 };
-
-static int64_t transfer_call(struct thread *thread, const uint64_t *arg, int form)
+static int64_t buffer_call(struct thread *thread, int descriptor, bool writes, struct span buffer,
+                           uint64_t position)
 {
-    struct transfer transfer = {
-        .thread = thread, .position = (form & FORM_POSITION) != 0 ? arg[3] : POSITION_CURRENT};
-    struct file *const file = call_file(thread, arg[0]);
+    struct transfer transfer = {.thread = thread, .position = position};
 
-    if ((form & FORM_POSITION) != 0 && (int64_t)arg[3] < 0)
-        return -EINVAL;
-    return ((form & FORM_VECTOR) != 0 ? transfer_vector : transfer_buffer)(
-        file, &transfer, (form & FORM_WRITES) != 0, arg[1], arg[2]);
+    return transfer_buffer(call_file(thread, (uint32_t)descriptor), &transfer, writes,
+                           buffer.address, buffer.size);
 }
 
-#define TRANSFER_CALL(name, form)                                   \
-    int64_t call_##name(struct thread *thread, const uint64_t *arg) \
-    {                                                               \
-        return transfer_call(thread, arg, form);                    \
-    }
+static int64_t vector_call(struct thread *thread, int descriptor, bool writes, struct span vector,
+                           uint64_t position)
+{
+    struct transfer transfer = {.thread = thread, .position = position};
 
-TRANSFER_CALL(read, 0)
-TRANSFER_CALL(write, FORM_WRITES)
-TRANSFER_CALL(readv, FORM_VECTOR)
-TRANSFER_CALL(writev, FORM_VECTOR | FORM_WRITES)
-TRANSFER_CALL(pread64, FORM_POSITION)
-TRANSFER_CALL(pwrite64, FORM_POSITION | FORM_WRITES)
-TRANSFER_CALL(preadv, FORM_POSITION | FORM_VECTOR)
-TRANSFER_CALL(pwritev, FORM_POSITION | FORM_VECTOR | FORM_WRITES)
+    return transfer_vector(call_file(thread, (uint32_t)descriptor), &transfer, writes,
+                           vector.address, vector.size);
+}
+
+int64_t call_read(struct thread *thread, int descriptor, guest_ptr buffer, size_t size)
+{
+    return buffer_call(thread, descriptor, false, (struct span){buffer, size}, POSITION_CURRENT);
+}
+
+int64_t call_write(struct thread *thread, int descriptor, guest_ptr buffer, size_t size)
+{
+    return buffer_call(thread, descriptor, true, (struct span){buffer, size}, POSITION_CURRENT);
+}
+
+int64_t call_readv(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count)
+{
+    return vector_call(thread, descriptor, false, (struct span){vector, count}, POSITION_CURRENT);
+}
+
+int64_t call_writev(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count)
+{
+    return vector_call(thread, descriptor, true, (struct span){vector, count}, POSITION_CURRENT);
+}
+
+int64_t call_pread64(struct thread *thread, int descriptor, guest_ptr buffer, size_t size,
+                     int64_t offset)
+{
+    if (offset < 0)
+        return -EINVAL;
+    return buffer_call(thread, descriptor, false, (struct span){buffer, size}, (uint64_t)offset);
+}
+
+int64_t call_pwrite64(struct thread *thread, int descriptor, guest_ptr buffer, size_t size,
+                      int64_t offset)
+{
+    if (offset < 0)
+        return -EINVAL;
+    return buffer_call(thread, descriptor, true, (struct span){buffer, size}, (uint64_t)offset);
+}
+
+int64_t call_preadv(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count,
+                    int64_t offset)
+{
+    if (offset < 0)
+        return -EINVAL;
+    return vector_call(thread, descriptor, false, (struct span){vector, count}, (uint64_t)offset);
+}
+
+int64_t call_pwritev(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count,
+                     int64_t offset)
+{
+    if (offset < 0)
+        return -EINVAL;
+    return vector_call(thread, descriptor, true, (struct span){vector, count}, (uint64_t)offset);
+}
 
 /* It sends one piece; callers have to expect less than they ask for. */
-int64_t call_sendfile(struct thread *thread, const uint64_t *arg)
+int64_t call_sendfile(struct thread *thread, int output, int input, guest_ptr offset, size_t count)
 {
-    struct file *const to = call_file(thread, arg[0]), *const from =
-                                                           descriptor_file(thread->process, arg[1]);
+    struct file *const to = call_file(thread, (uint32_t)output);
+    struct file *const from = descriptor_file(thread->process, (uint32_t)input);
     struct transfer transfer = {.thread = thread,
                                 .bytes = model_of(thread)->scratch,
-                                .size = octo_min_u64(arg[3], SCRATCH_BYTES)};
+                                .size = octo_min_u64(count, SCRATCH_BYTES)};
 
-    if (to == NULL || from == NULL || (to->flags & O_ACCMODE) == O_RDONLY ||
-        (from->flags & O_ACCMODE) == O_WRONLY)
+    if (to == NULL || from == NULL || !file_allows(to, true) || !file_allows(from, false))
         return -EBADF;
-    if (from->kind != &regular_kind || to->kind->write == NULL)
-        return -EINVAL;
     uint64_t position = from->position;
-    if (arg[2] != 0 && guest_read(thread, arg[2], &position, sizeof position) != 0)
+    if (offset != 0 && guest_read(thread, offset, &position, sizeof position) != 0)
         return -EFAULT;
+    if (from->kind != &regular_kind || to->kind->write == NULL || position > INT64_MAX)
+        return -EINVAL;
     transfer.position = position;
     int64_t size = from->kind->read(from, &transfer);
     if (size <= 0)
@@ -185,7 +266,7 @@ int64_t call_sendfile(struct thread *thread, const uint64_t *arg)
     if (size < 0)
         return size;
     position += (uint64_t)size;
-    if (arg[2] == 0)
+    if (offset == 0)
         from->position = position;
-    return guest_write_if(thread, arg[2], &position, sizeof position) != 0 ? -EFAULT : size;
+    return guest_write_if(thread, offset, &position, sizeof position) != 0 ? -EFAULT : size;
 }

@@ -1,22 +1,55 @@
-/* The tree of names, which is in memory. A computer's own directories exist only here. The rest
- * shows the host's files, read-only, and gets an inode when a program first looks at a name. Inode
- * numbers, link counts and the times of directories never come from the host. */
+/* Inodes and directories. Their names are in the file systems of vfs/files/, and nowhere else: in
+ * that of a node's disk, or else in one without a durable state.
+ *
+ * Outside of a computer's own directories, the tree shows the host's files, read-only. Such a file
+ * gets an inode when a program first looks at its name. Inode numbers, link counts and the times of
+ * directories never come from the host. */
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
 
-#include <stdlib.h>
+#include <unistd.h>
 
-#define LINKS_MAX   40u
 #define HOST_NUMBER (1ull << 40) /* plus a hash of the name */
+#define ARENA_BYTES (64u << 10)
+#define SPARE_BYTES 4096u /* An inode and a change of names take less. */
+#define DAY_SECONDS 86400
+
+/* This holds the names that are on no disk. */
+struct tree {
+    struct fs fs;
+    struct block_pool pool;
+    struct octo_arena arena;
+};
+
+/* Returns the file system in memory, with space for one more operation. */
+static struct fs *memory_fs(struct linux_model *model)
+{
+    if (model->tree == NULL) {
+        model->tree = model_alloc(model, sizeof *model->tree);
+        model->tree->pool = pool_unlimited(&model->tree->arena);
+        simfs_init(&model->tree->fs, &model->tree->pool, OCTO_FS_POSIX);
+        model->tree->fs.in_memory = true;
+    }
+    struct tree *const tree = model->tree;
+    if (tree->arena.size - tree->arena.used < SPARE_BYTES) {
+        uint8_t *const bytes = model_alloc(model, ARENA_BYTES + 64);
+        octo_arena_init(&tree->arena, bytes + -(uintptr_t)bytes % 64, ARENA_BYTES);
+    }
+    return &tree->fs;
+}
+
+/* ---- Inodes ---------------------------------------------------------------------------------- */
 
 struct inode *inode_create(struct linux_model *model, uint32_t mode)
 {
     struct inode *const inode = model_alloc(model, sizeof *inode);
+    const struct timespec start = timespec_of(WALL_START_NS);
 
     *inode = (struct inode){.next = model->inodes,
                             .mode = mode,
-                            .modified_ns = WALL_START_NS,
-                            .changed_ns = WALL_START_NS,
+                            .accessed = start,
+                            .modified = start,
+                            .changed = start,
                             .handle = NO_HANDLE};
     return model->inodes = inode;
 }
@@ -25,52 +58,157 @@ struct inode *inode_own(struct computer *computer, const struct inode *beside, u
 {
     struct inode *const inode = inode_create(computer->model, mode);
 
+    octo_assert(beside->writable);
     inode->number = ++computer->model->own_inodes;
     inode->owner = TRACER_USER;
     inode->writable = true;
     inode->mount = beside->mount;
     inode->top = beside->top;
+    inode->disk = beside->disk;
     inode_touch(computer, inode);
+    inode->accessed = inode->modified;
     return inode;
+}
+
+int inode_attach(struct linux_model *model, struct inode *inode)
+{
+    if (inode->node != NULL)
+        return 0;
+    const enum fs_kind kind = S_ISDIR(inode->mode) ? FS_DIRECTORY : FS_FILE;
+    inode->node =
+        simfs_inode_create(inode->disk != NULL ? disk_fs(inode->disk) : memory_fs(model), kind);
+    if (inode->node == NULL)
+        return disk_exhausted(inode->disk);
+    inode->node->holder = &inode->node;
+    return 0;
+}
+
+void directory_keep(struct linux_model *model, struct inode *directory)
+{
+    const int error = inode_attach(model, directory);
+
+    octo_assert(error == 0);
+    directory->node->descriptors++;
 }
 
 void inode_touch(struct computer *computer, struct inode *inode)
 {
-    inode->modified_ns = inode->changed_ns = computer_wall(computer);
+    inode->modified = inode->changed = timespec_of(computer_wall(computer));
+}
+
+static bool is_later(struct timespec a, struct timespec b)
+{
+    return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
+}
+
+void inode_accessed(struct computer *computer, struct inode *inode)
+{
+    if (!inode->writable)
+        return;
+    const struct timespec now = timespec_of(computer_wall(computer));
+    if (!is_later(inode->accessed, inode->modified) || !is_later(inode->accessed, inode->changed) ||
+        now.tv_sec - inode->accessed.tv_sec >= DAY_SECONDS)
+        inode->accessed = now;
+}
+
+/* The host decides who may read its files, and it is asked when they are opened. */
+bool inode_permits(const struct inode *inode, uint32_t wanted)
+{
+    if (!inode->writable)
+        return (wanted & X_OK) == 0 || S_ISDIR(inode->mode) || (inode->mode & 0111) != 0;
+    return (wanted & ~(inode->mode >> (inode->owner == TRACER_USER ? 6 : 0))) == 0;
+}
+
+struct inode *inode_parent(const struct inode *inode)
+{
+    if (inode->covers != NULL)
+        inode = inode->covers;
+    return inode->node != NULL && inode->node->entry != NULL
+               ? inode_of(inode->node->entry->directory)
+               : inode->above;
+}
+
+bool inode_path(const struct inode *inode, char path[PATH_BYTES])
+{
+    size_t at = PATH_BYTES - 1;
+
+    path[at] = '\0';
+    for (; inode->above != inode; inode = inode_parent(inode)) {
+        const struct fs_inode *const node = (inode->covers != NULL ? inode->covers : inode)->node;
+        if (node == NULL || node->entry == NULL || strlen(node->entry->name) >= at)
+            return false;
+        at -= strlen(node->entry->name);
+        memcpy(path + at, node->entry->name, strlen(node->entry->name));
+        path[--at] = '/';
+    }
+    if (path[at] == '\0')
+        path[--at] = '/';
+    memmove(path, path + at, PATH_BYTES - at);
+    return true;
+}
+
+void inode_report(struct linux_model *model, struct inode *inode)
+{
+    char path[PATH_BYTES];
+
+    if (inode->host_path != NULL && !inode->reported && inode_path(inode, path))
+        model->settings.observer->input(model->world, path);
+    inode->reported = true;
+}
+
+/* ---- Contents -------------------------------------------------------------------------------- */
+
+void inode_stored_set(struct linux_model *model, struct inode *inode, uint64_t bytes)
+{
+    if (inode->top == NULL)
+        return;
+    octo_assert(inode->top->stored >= inode->stored);
+    model->stored_bytes += bytes - inode->stored;
+    inode->top->stored += bytes - inode->stored;
+    inode->stored = bytes;
+}
+
+static void contents_release(struct linux_model *model, struct inode *inode)
+{
+    if (inode->opened > 0 || inode->handle == NO_HANDLE ||
+        (inode->writable && inode_links(inode) > 0))
+        return;
+    disk_store(inode); /* The file may come back after a power loss. */
+    storage_close(inode->handle);
+    inode->handle = NO_HANDLE;
+    inode_stored_set(model, inode, 0);
 }
 
 int64_t inode_open(const struct thread *thread, struct inode *inode)
 {
-    const int handle = inode->handle != NO_HANDLE ? inode->handle
-                       : inode->writable          ? storage_create()
-                                                  : storage_open(inode->host_path);
+    int handle = inode->handle;
 
+    if (handle == NO_HANDLE && inode->writable && inode->size > 0) /* by /proc/self/exe */
+        return model_undecided(thread, "opens a program that was removed, which is not simulated");
+    if (inode->disk != NULL && inode_attach(model_of(thread), inode) != 0)
+        return CALL_SETTLED;
+    if (handle == NO_HANDLE)
+        handle = inode->writable ? storage_create() : storage_open(inode->host_path);
     if (handle == -EMFILE || handle == -ENFILE || handle == -ENOMEM)
         return model_undecided(
             thread, "needs more files than the host lets the simulator open (ulimit -Hn)");
     if (handle < 0)
         return handle;
     inode->handle = handle;
-    inode->opened++;
+    if (inode->opened++ == 0 && inode->disk != NULL)
+        inode->node->descriptors++;
     if (inode->users)
         inode_report(model_of(thread), inode);
     return 0;
 }
 
-static void contents_release(struct linux_model *model, struct inode *inode)
-{
-    if (inode->opened > 0 || inode->handle == NO_HANDLE || (inode->writable && inode->links > 0))
-        return;
-    storage_close(inode->handle);
-    inode->handle = NO_HANDLE;
-    model->stored_bytes -= inode->stored;
-    inode->stored = 0;
-}
-
 void inode_close(struct linux_model *model, struct inode *inode)
 {
+    octo_assert(inode->opened > 0);
     inode->opened--;
     contents_release(model, inode);
+    if (inode->opened == 0 && inode->disk != NULL)
+        simfs_close(disk_fs(inode->disk), inode->node);
 }
 
 void inode_map(struct inode *inode, bool stores)
@@ -88,77 +226,69 @@ void inode_unmap(struct computer *computer, struct inode *inode, bool stores)
     inode_close(computer->model, inode);
 }
 
-void inode_report(struct linux_model *model, struct inode *inode)
-{
-    char path[PATH_BYTES];
+/* ---- Names ----------------------------------------------------------------------------------- */
 
-    if (inode->host_path != NULL && !inode->reported && inode_path(inode, path))
-        model->settings.observer->input(model->world, path);
-    inode->reported = true;
+int name_change(struct linux_model *model, enum octo_fs_op op, struct inode *inode,
+                const struct place *from, const struct place *to)
+{
+    const struct place *const place = to != NULL ? to : from;
+    struct inode *const loser = to != NULL ? to->inode : inode;
+    struct fs_name names[2] = {{.path = ""}, {.path = ""}};
+    const struct fs_name *const old = from != NULL ? &names[0] : NULL;
+    const struct fs_name *const new = to != NULL ? &names[1] : NULL;
+
+    octo_assert(inode->disk == place->directory->disk);
+    octo_assert(to == NULL || to->inode != inode);
+    if (loser != NULL)
+        disk_store(loser);
+    int error = inode_attach(model, inode);
+    if (error != 0)
+        return error;
+    if (from != NULL)
+        names[0] = (struct fs_name){from->directory->node, from->name, ""};
+    if (to != NULL)
+        names[1] = (struct fs_name){to->directory->node, to->name, ""};
+    if (inode->disk != NULL) {
+        error = disk_name(inode, op, old, new);
+    } else {
+        error = simfs_name_change(memory_fs(model), op, inode->node, old, new);
+        octo_assert(error == 0);
+        simfs_collect(memory_fs(model));
+    }
+    if (error == 0 && to != NULL)
+        to->directory->additions++;
+    if (error == 0 && loser != NULL) {
+        loser->above = place->directory;
+        contents_release(model, loser);
+    }
+    return error;
 }
 
-bool inode_path(const struct inode *inode, char path[PATH_BYTES])
+int name_create(struct linux_model *model, struct inode *inode, const struct place *place)
 {
-    size_t at = PATH_BYTES - 1;
+    enum octo_fs_op op = S_ISDIR(inode->mode) ? OCTO_FS_MKDIR : OCTO_FS_OPEN;
 
-    path[at] = '\0';
-    for (; inode->parent != inode; inode = inode->parent) {
-        const struct inode *const parent = inode->parent;
-        const char *name = NULL;
-        for (uint32_t i = 0; parent != NULL && i < parent->entry_count && name == NULL; i++) {
-            const struct inode *const entry = parent->entries[i].inode;
-            if (entry == inode || (entry->magic == MAGIC_MOUNT && inode->top == inode &&
-                                   entry->mount == inode->mount))
-                name = parent->entries[i].name;
-        }
-        if (name == NULL || strlen(name) >= at)
-            return false;
-        at -= strlen(name);
-        memcpy(path + at, name, strlen(name));
-        path[--at] = '/';
-    }
-    if (path[at] == '\0')
-        path[--at] = '/';
-    memmove(path, path + at, PATH_BYTES - at);
-    return true;
+    octo_assert(place->inode == NULL);
+    if (S_ISLNK(inode->mode))
+        op = OCTO_FS_SYMLINK;
+    return name_change(model, op, inode, NULL, place);
 }
 
-/* ---- Directories ----------------------------------------------------------------------------- */
-
-/* Returns the index of the first entry that is not before the name. */
-static uint32_t entry_index(const struct inode *directory, const char *name)
+static struct place place_in(struct inode *directory, const char *name)
 {
-    uint32_t low = 0, high = directory->entry_count;
+    struct place place = {.directory = directory};
 
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (strcmp(directory->entries[middle].name, name) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    octo_assert(directory->disk == NULL && strlen(name) < sizeof place.name);
+    memcpy(place.name, name, strlen(name) + 1);
+    return place;
 }
 
 void directory_add(struct linux_model *model, struct inode *directory, const char *name,
                    struct inode *inode)
 {
-    const uint32_t at = entry_index(directory, name);
+    const struct place place = place_in(directory, name);
 
-    if (directory->entry_count == directory->entry_capacity) {
-        directory->entry_capacity = 2 * directory->entry_capacity + 8;
-        struct named_inode *const entries =
-            model_alloc(model, directory->entry_capacity * sizeof *entries);
-        if (directory->entries != NULL)
-            memcpy(entries, directory->entries, directory->entry_count * sizeof *entries);
-        model_free(model, directory->entries);
-        directory->entries = entries;
-    }
-    memmove(directory->entries + at + 1, directory->entries + at,
-            (directory->entry_count++ - at) * sizeof *directory->entries);
-    directory->entries[at] = (struct named_inode){model_string(model, name), inode};
-    inode->links++;
-    inode->parent = directory;
+    (void)name_create(model, inode, &place);
     if (inode->number == 0)
         inode->number =
             HOST_NUMBER | (octo_hash(name, strlen(name), directory->number) & (HOST_NUMBER - 1));
@@ -166,27 +296,37 @@ void directory_add(struct linux_model *model, struct inode *directory, const cha
 
 void directory_remove(struct linux_model *model, struct inode *directory, const char *name)
 {
-    struct named_inode *const entry = &directory->entries[entry_index(directory, name)];
-    struct inode *const inode = entry->inode;
+    const struct place place = place_in(directory, name);
 
-    model_free(model, entry->name);
-    directory->entry_count--;
-    memmove(entry, entry + 1,
-            (size_t)(directory->entries + directory->entry_count - entry) * sizeof *entry);
-    inode->links--;
-    contents_release(model, inode);
+    (void)name_change(model, OCTO_FS_UNLINK, directory_find(model, directory, name), &place, NULL);
 }
+
+/* What is below a removed name goes with it. */
+void directory_empty(struct linux_model *model, struct inode *directory)
+{
+    while (directory->node->first != NULL)
+        directory_remove(model, directory, directory->node->first->name);
+}
+
+void inodes_release(struct linux_model *model)
+{
+    for (struct inode *inode = model->inodes; inode != NULL; inode = inode->next) {
+        if (inode->writable)
+            contents_release(model, inode);
+    }
+}
+
+/* ---- The host's files ------------------------------------------------------------------------ */
 
 /* In a folder of the user's, a link that would lead elsewhere for programs is followed on the host.
  * Files there have the same owner and times on every host. */
 static struct inode *host_inode(struct linux_model *model, const struct inode *directory,
-                                const char *name)
+                                char *path)
 {
-    char path[PATH_BYTES], target[PATH_BYTES] = "";
+    char target[PATH_BYTES];
     struct storage_facts facts;
 
-    if ((size_t)snprintf(path, sizeof path, "%s/%s", directory->host_path, name) >= sizeof path ||
-        storage_examine(path, false, &facts) != 0 ||
+    if (storage_examine(path, false, &facts) != 0 ||
         (S_ISLNK(facts.mode) && storage_link(path, target, sizeof target) < 0))
         return NULL;
     if (directory->users && S_ISLNK(facts.mode) &&
@@ -198,28 +338,33 @@ static struct inode *host_inode(struct linux_model *model, const struct inode *d
     const uint32_t usual = (facts.mode & S_IFMT) | ((facts.mode & 0111) != 0 ? 0755 : 0644);
     struct inode *const inode =
         inode_create(model, directory->users ? usual : facts.mode & ~(uint32_t)(S_ISUID | S_ISGID));
-    inode->host_path = model_string(model, path);
+    inode->host_path = path;
     inode->target = S_ISLNK(facts.mode) ? model_string(model, target) : NULL;
     inode->users = directory->users;
     inode->owner = directory->users ? TRACER_USER : 0;
     inode->size = S_ISDIR(facts.mode) ? 0 : facts.size;
     if (S_ISREG(facts.mode) && !directory->users) /* Python compares it with that in its cache. */
-        inode->modified_ns = inode->changed_ns = facts.modified_ns;
+        inode->accessed = inode->modified = inode->changed = timespec_of(facts.modified_ns);
     return inode;
 }
 
 struct inode *directory_find(struct linux_model *model, struct inode *directory, const char *name)
 {
-    const uint32_t at = entry_index(directory, name);
+    struct fs_inode *const node =
+        directory->node != NULL ? simfs_find(directory->node, name) : NULL;
 
-    if (at < directory->entry_count && strcmp(directory->entries[at].name, name) == 0)
-        return directory->entries[at].inode;
-    /* Python would find its cache stale or not, depending on what the user has run before. */
-    if (directory->host_path == NULL || (directory->users && !linux_lists(name, false)))
+    if (node != NULL)
+        return inode_of(node);
+    if (directory->host_path == NULL || (directory->users && strcmp(name, LINUX_CACHE) == 0))
         return NULL;
-    struct inode *const inode = host_inode(model, directory, name);
+    const size_t size = strlen(directory->host_path) + strlen(name) + 2;
+    char *const path = model_alloc(model, size);
+    (void)snprintf(path, size, "%s/%s", directory->host_path, name);
+    struct inode *const inode = host_inode(model, directory, path);
     if (inode != NULL)
         directory_add(model, directory, name, inode);
+    else
+        model_free(model, path);
     return inode;
 }
 
@@ -231,161 +376,19 @@ struct completion {
 static void entry_visit(void *context, const char *name)
 {
     const struct completion *const completion = context;
+    struct inode *const inode = directory_find(completion->model, completion->directory, name);
 
-    (void)directory_find(completion->model, completion->directory, name);
+    if (inode != NULL && inode->users && inode->host_path != NULL && completion->directory->users)
+        inode->hidden = completion->model->settings.observer->is_output(inode->host_path);
 }
 
-void directory_complete(struct linux_model *model, struct inode *directory)
+int directory_complete(struct linux_model *model, struct inode *directory)
 {
+    int error = 0;
+
     if (directory->host_path != NULL && !directory->listed)
-        (void)storage_list(directory == model->root ? "/" : directory->host_path, entry_visit,
-                           &(struct completion){model, directory});
-    directory->listed = true;
-}
-
-/* ---- Paths ----------------------------------------------------------------------------------- */
-
-/* A computer's own /tmp hides the host's, but for some names. A listing does not have those. */
-static struct inode *shown_find(struct linux_model *model, const char *name)
-{
-    char enclosed[260];
-
-    (void)snprintf(enclosed, sizeof enclosed, "/%s/", name);
-    return strstr(model->settings.shown, enclosed) != NULL
-               ? directory_find(model, model->mount_points[MOUNT_TMP], name)
-               : NULL;
-}
-
-/* Looks up place->name in place->directory. The descriptors and the program of a process lead
- * straight to their files if they are followed. */
-static void place_look(const struct thread *thread, struct place *place, bool follow)
-{
-    const struct process *const process = thread->process;
-    struct inode *const directory = place->directory;
-    char *end;
-    const unsigned long number = strtoul(place->name, &end, 10);
-
-    place->file = NULL;
-    if (strcmp(place->name, ".") == 0 || strcmp(place->name, "..") == 0) {
-        place->inode = place->name[1] == '.' ? directory->parent : directory;
-    } else if (directory->magic == MAGIC_DESCRIPTORS) {
-        place->file =
-            *end == '\0' && number < DESCRIPTORS_MAX ? descriptor_file(process, number) : NULL;
-        place->inode = place->file != NULL && follow ? place->file->inode : NULL;
-    } else {
-        const bool self = directory->magic == MAGIC_PROCESSES && *end == '\0' &&
-                          number == (unsigned long)process->id;
-        place->inode = directory_find(model_of(thread), directory, self ? "self" : place->name);
-        if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
-            place->inode = shown_find(model_of(thread), place->name);
-    }
-    const enum inode_magic magic = place->inode != NULL ? place->inode->magic : MAGIC_NONE;
-    if (magic == MAGIC_MOUNT)
-        place->inode = thread->computer->mounts[place->inode->mount];
-    else if (follow && (magic == MAGIC_PROGRAM || magic == MAGIC_DIRECTORY))
-        place->inode = magic == MAGIC_PROGRAM ? process->program : process->directory;
-}
-
-/* This is one path that is being resolved, with the symbolic links that it has led through. */
-struct walk {
-    const struct thread *thread;
-    struct place *place;
-    uint32_t links;
-};
-
-static int walk(struct walk *state, struct inode *start, const char *path, bool follow_last)
-{
-    struct place *const place = state->place;
-
-    place->inode = place->directory = path[0] == '/' ? model_of(state->thread)->root : start;
-    memcpy(place->name, ".", sizeof ".");
-    for (path += strspn(path, "/"); *path != '\0'; path += strspn(path, "/")) {
-        const size_t size = strcspn(path, "/");
-        if (place->inode == NULL || !S_ISDIR(place->inode->mode))
-            return place->inode == NULL && place->file == NULL ? -ENOENT : -ENOTDIR;
-        if (size >= sizeof place->name)
-            return -ENAMETOOLONG;
-        place->directory = place->inode;
-        memcpy(place->name, path, size);
-        place->name[size] = '\0';
-        path += size;
-        const bool follow = follow_last || *path == '/';
-        place_look(state->thread, place, follow);
-        if (follow && place->inode != NULL && place->inode->target != NULL && place->file == NULL) {
-            const int error = ++state->links > LINKS_MAX
-                                  ? -ELOOP
-                                  : walk(state, place->directory, place->inode->target, true);
-            if (error != 0)
-                return error;
-        }
-        place->slash = *path == '/';
-    }
-    return place->slash && place->inode != NULL && !S_ISDIR(place->inode->mode) ? -ENOTDIR : 0;
-}
-
-int path_resolve(const struct thread *thread, uint64_t base, const char *path, int how,
-                 struct place *place)
-{
-    const bool relative = path[0] != '/' && (int)base != AT_FDCWD;
-    struct file *const file = relative ? descriptor_file(thread->process, base) : NULL;
-    struct inode *const start = file != NULL ? file->inode : thread->process->directory;
-
-    *place = (struct place){.inode = start, .file = path[0] == '\0' ? file : NULL};
-    if (path[0] == '\0' && (how & RESOLVE_EMPTY) == 0)
-        return -ENOENT;
-    if (relative && file == NULL)
-        return -EBADF;
-    if (path[0] == '\0')
-        return 0;
-    if (start == NULL)
-        return -ENOTDIR;
-    return walk(&(struct walk){thread, place, 0}, start, path, (how & RESOLVE_FOLLOW) != 0);
-}
-
-int path_read(const struct thread *thread, uint64_t base, uint64_t address, int how,
-              struct place *place)
-{
-    char *const path = model_of(thread)->path;
-    const int error = address == 0 && (how & RESOLVE_EMPTY) != 0
-                          ? *path = '\0'
-                          : guest_string(thread, address, path, PATH_BYTES);
-
-    return error != 0 ? error : path_resolve(thread, base, path, how, place);
-}
-
-int path_existing(const struct thread *thread, uint64_t base, uint64_t address, int how,
-                  struct place *place)
-{
-    const int error = path_read(thread, base, address, how, place);
-
-    return error == 0 && place->inode == NULL && place->file == NULL ? -ENOENT : error;
-}
-
-int place_create(struct thread *thread, struct place *place, uint32_t mode, const char *target)
-{
-    int error = place->inode != NULL || place->file != NULL
-                    ? -EEXIST
-                    : directory_changeable(place->directory);
-
-    if (error != 0)
-        return error;
-    place->inode = inode_own(thread->computer, place->directory,
-                             S_ISLNK(mode) ? mode : mode & ~thread->process->umask);
-    if (target != NULL) {
-        place->inode->target = model_string(model_of(thread), target);
-        place->inode->size = strlen(target);
-    }
-    if ((error = disk_add(thread->computer, place, place->inode)) != 0)
-        return error;
-    directory_add(model_of(thread), place->directory, place->name, place->inode);
-    inode_touch(thread->computer, place->directory);
-    return 0;
-}
-
-int directory_changeable(const struct inode *directory)
-{
-    return !directory->writable               ? -EROFS
-           : directory->links == 0            ? -ENOENT
-           : (directory->mode & S_IWUSR) == 0 ? -EACCES
-                                              : 0;
+        error = storage_list(directory == model->root ? "/" : directory->host_path, entry_visit,
+                             &(struct completion){model, directory});
+    directory->listed = error == 0;
+    return error;
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,32 +18,91 @@ static int64_t or_errno(int64_t result)
     return result < 0 ? -errno : result;
 }
 
+/* A path may be longer than a system call takes. This opens the directories at its beginning, and
+ * returns what the rest of *path is relative to. */
+static int base_open(const char **path)
+{
+    int base = AT_FDCWD;
+    char part[PATH_MAX];
+
+    while (strnlen(*path, PATH_MAX) == PATH_MAX) {
+        const char *const slash = memrchr(*path, '/', PATH_MAX);
+        (void)snprintf(part, sizeof part, "%.*s", slash != NULL ? (int)(slash - *path) : 0, *path);
+        const int next = openat(base, part, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        if (next < 0 || slash == NULL)
+            break;
+        if (base != AT_FDCWD)
+            (void)close(base);
+        base = next;
+        *path = slash + 1;
+    }
+    return base;
+}
+
+/* Returns the result of a call at `base`, or its negative errno. */
+static int base_close(int base, int64_t result)
+{
+    result = or_errno(result);
+    if (base != AT_FDCWD)
+        (void)close(base);
+    return (int)result;
+}
+
+static int path_open(const char *path, int flags, uint32_t mode)
+{
+    const int base = base_open(&path);
+
+    return base_close(base, openat(base, path, flags | O_CLOEXEC, mode));
+}
+
+static struct storage_facts facts_of(const struct stat *status)
+{
+    return (struct storage_facts){.mode = status->st_mode,
+                                  .size = (uint64_t)status->st_size,
+                                  .modified_ns = (uint64_t)status->st_mtim.tv_sec * OCTO_SECOND +
+                                                 (uint64_t)status->st_mtim.tv_nsec,
+                                  .device = status->st_dev,
+                                  .number = status->st_ino};
+}
+
 int storage_examine(const char *path, bool follow, struct storage_facts *facts)
 {
-    struct stat status;
+    struct stat status = {0};
+    const int base = base_open(&path);
+    const int error =
+        base_close(base, fstatat(base, path, &status, follow ? 0 : AT_SYMLINK_NOFOLLOW));
 
-    if (fstatat(AT_FDCWD, path, &status, follow ? 0 : AT_SYMLINK_NOFOLLOW) != 0)
-        return -errno;
-    *facts = (struct storage_facts){status.st_mode, (uint64_t)status.st_size,
-                                    (uint64_t)status.st_mtim.tv_sec * OCTO_SECOND +
-                                        (uint64_t)status.st_mtim.tv_nsec};
-    return 0;
+    *facts = facts_of(&status);
+    return error;
+}
+
+int storage_examine_open(int handle, struct storage_facts *facts)
+{
+    struct stat status = {0};
+    const int error = (int)or_errno(fstat(handle, &status));
+
+    *facts = facts_of(&status);
+    return error;
 }
 
 int storage_link(const char *path, char *target, size_t size)
 {
-    const ssize_t length = readlink(path, target, size - 1);
+    const int base = base_open(&path);
+    const int length = base_close(base, readlinkat(base, path, target, size - 1));
 
     target[length < 0 ? 0 : length] = '\0';
-    return (int)or_errno(length);
+    return length;
 }
 
 int storage_list(const char *path, void (*visit)(void *context, const char *name), void *context)
 {
-    DIR *const directory = opendir(path);
+    const int handle = path_open(path, O_RDONLY | O_DIRECTORY, 0);
 
+    if (handle < 0)
+        return handle;
+    DIR *const directory = fdopendir(handle);
     if (directory == NULL)
-        return -errno;
+        return base_close(handle, -1);
     for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
             visit(context, entry->d_name);
@@ -53,7 +113,7 @@ int storage_list(const char *path, void (*visit)(void *context, const char *name
 
 int storage_open(const char *path)
 {
-    return (int)or_errno(open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    return path_open(path, O_RDONLY | O_NONBLOCK, 0);
 }
 
 bool storage_digest(const char *path, uint64_t *digest)
@@ -135,13 +195,16 @@ static int contents_copy(int from, int to)
 
 int storage_save(const char *path, uint32_t mode, int handle, const char *target)
 {
-    if (S_ISDIR(mode))
-        return mkdir(path, (mode & 0777) | S_IRWXU) == 0 || errno == EEXIST ? 0 : -errno;
-    if (S_ISLNK(mode))
-        return (int)or_errno(symlink(target, path));
-    const int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, (mode & 0777) | S_IRUSR);
+    if (S_ISDIR(mode) || S_ISLNK(mode)) {
+        const int base = base_open(&path);
+        const int error =
+            base_close(base, S_ISDIR(mode) ? mkdirat(base, path, (mode & 0777) | S_IRWXU)
+                                           : symlinkat(target, base, path));
+        return S_ISDIR(mode) && error == -EEXIST ? 0 : error;
+    }
+    const int file = path_open(path, O_WRONLY | O_CREAT | O_EXCL, (mode & 0777) | S_IRUSR);
     if (file < 0)
-        return -errno;
+        return file;
     const int error = handle >= 0 ? contents_copy(handle, file) : 0;
     return close(file) == 0 ? error : -errno;
 }

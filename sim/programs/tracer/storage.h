@@ -1,7 +1,7 @@
 /* The real files behind the model of Linux: those of the host, which are only read, and anonymous
  * ones in memory, which hold what programs write and vanish with the simulator.
  *
- * A handle is a number from 0. A negative result is a negative errno.
+ * A handle is a number from 0. A negative result is a negative errno. A path may have any length.
  */
 #ifndef OCTO_SIM_PROGRAMS_TRACER_STORAGE_H
 #define OCTO_SIM_PROGRAMS_TRACER_STORAGE_H
@@ -13,11 +13,13 @@
 struct storage_facts {
     uint32_t mode; /* with the type, as in st_mode */
     uint64_t size, modified_ns;
+    uint64_t device, number; /* These identify it on the host. */
 };
 
 /* ---- The host's files ---- */
 
 int storage_examine(const char *path, bool follow, struct storage_facts *facts);
+int storage_examine_open(int handle, struct storage_facts *facts);
 /* storage_link reads a symbolic link into `size` bytes, with a terminator. */
 int storage_link(const char *path, char *target, size_t size);
 /* storage_list names the entries of a directory but . and .., in no particular order. */

@@ -41,6 +41,8 @@ void test_pipes(void);
 void test_polling(void);
 void test_files(void);
 void test_names(void);
+void test_paths(void);
+void test_permissions(void);
 void test_memory(void);
 void test_maps(void);
 void test_futexes(void);

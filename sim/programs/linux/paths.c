@@ -1,0 +1,147 @@
+/* This resolves paths, as path_resolution(7) describes. */
+#include "sim/programs/linux/files.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#define LINKS_MAX 40u
+
+/* A computer's own /tmp hides the host's, but for some names. A listing does not have those. */
+static struct inode *shown_find(struct linux_model *model, const char *name)
+{
+    char enclosed[260];
+
+    (void)snprintf(enclosed, sizeof enclosed, "/%s/", name);
+    return strstr(model->settings.shown, enclosed) != NULL
+               ? directory_find(model, model->mount_points[MOUNT_TMP], name)
+               : NULL;
+}
+
+/* Looks up place->name in place->directory. The descriptors and the program of a process lead
+ * straight to their files if they are followed. */
+static void place_look(const struct thread *thread, struct place *place, bool follow)
+{
+    const struct process *const process = thread->process;
+    struct inode *const directory = place->directory;
+    char *end;
+    const unsigned long number = strtoul(place->name, &end, 10);
+
+    place->file = NULL;
+    if (name_is_dots(place->name)) {
+        place->inode = place->name[1] == '.' ? inode_parent(directory) : directory;
+    } else if (directory->magic == MAGIC_DESCRIPTORS) {
+        place->file =
+            *end == '\0' && number < DESCRIPTORS_MAX ? descriptor_file(process, number) : NULL;
+        place->inode = place->file != NULL && follow ? place->file->inode : NULL;
+    } else {
+        const bool self = directory->magic == MAGIC_PROCESSES && *end == '\0' &&
+                          number == (unsigned long)process->id;
+        place->inode = directory_find(model_of(thread), directory, self ? "self" : place->name);
+        if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
+            place->inode = shown_find(model_of(thread), place->name);
+    }
+    const enum inode_magic magic = place->inode != NULL ? place->inode->magic : MAGIC_NONE;
+    if (magic == MAGIC_MOUNT)
+        place->inode = thread->computer->mounts[place->inode->mount];
+    else if (follow && (magic == MAGIC_PROGRAM || magic == MAGIC_DIRECTORY))
+        place->inode = magic == MAGIC_PROGRAM ? process->program : process->directory;
+}
+
+/* Moves a place on to the next name of a path, but does not look that up. */
+static int place_enter(struct place *place, const char *name, size_t size)
+{
+    if (place->inode == NULL && place->file == NULL)
+        return -ENOENT;
+    if (place->inode == NULL || !S_ISDIR(place->inode->mode))
+        return -ENOTDIR;
+    if (!inode_permits(place->inode, X_OK))
+        return -EACCES;
+    if (size >= sizeof place->name)
+        return -ENAMETOOLONG;
+    place->directory = place->inode;
+    memcpy(place->name, name, size);
+    place->name[size] = '\0';
+    return 0;
+}
+
+/* This is one path that is being resolved, with the symbolic links that it has led through. */
+struct walk {
+    const struct thread *thread;
+    struct place *place;
+    uint32_t links;
+};
+
+static int walk(struct walk *state, struct inode *start, const char *path, int how)
+{
+    struct place *const place = state->place;
+
+    place->inode = place->directory = path[0] == '/' ? model_of(state->thread)->root : start;
+    memcpy(place->name, ".", sizeof ".");
+    for (path += strspn(path, "/"); *path != '\0';) {
+        const size_t size = strcspn(path, "/");
+        const bool slash = path[size] == '/';
+        int error = place_enter(place, path, size);
+        if (error != 0)
+            return error;
+        path += size + strspn(path + size, "/");
+        const int own = *path == '\0' ? how : RESOLVE_FOLLOW;
+        if (slash && (own & RESOLVE_CREATE) != 0 && !name_is_dots(place->name))
+            return -EISDIR;
+        const bool follow = (own & RESOLVE_FOLLOW) != 0 || (slash && (own & RESOLVE_NAME) == 0);
+        place_look(state->thread, place, follow);
+        if (follow && place->inode != NULL && place->inode->target != NULL && place->file == NULL) {
+            if (++state->links > LINKS_MAX)
+                return -ELOOP;
+            error = walk(state, place->directory, place->inode->target, own | RESOLVE_FOLLOW);
+            if (error != 0)
+                return error;
+        }
+        place->slash = slash;
+    }
+    const bool other = place->inode != NULL ? !S_ISDIR(place->inode->mode) : place->file != NULL;
+    return place->slash && other && (how & RESOLVE_NAME) == 0 ? -ENOTDIR : 0;
+}
+
+int path_resolve(const struct thread *thread, uint64_t base, const char *path, int how,
+                 struct place *place)
+{
+    const bool relative = path[0] != '/' && (int)base != AT_FDCWD;
+    struct file *const file = relative ? descriptor_file(thread->process, base) : NULL;
+    struct inode *const start = file != NULL ? file->inode : thread->process->directory;
+
+    octo_assert((how & RESOLVE_NAME) == 0 || how == RESOLVE_NAME);
+    *place = (struct place){.inode = start, .file = path[0] == '\0' ? file : NULL};
+    if (path[0] == '\0' && (how & RESOLVE_EMPTY) == 0)
+        return -ENOENT;
+    if (relative && file == NULL)
+        return -EBADF;
+    if (path[0] == '\0')
+        return 0;
+    if (start == NULL)
+        return -ENOTDIR;
+    return walk(&(struct walk){thread, place, 0}, start, path, how);
+}
+
+int path_read(const struct thread *thread, int base, guest_ptr address, int how,
+              struct place *place)
+{
+    char *const path = model_of(thread)->path;
+
+    *path = '\0';
+    if (address != 0 || (how & RESOLVE_EMPTY) == 0) {
+        const int error = guest_string(thread, address, path, PATH_BYTES);
+        if (error != 0) {
+            *path = '\0';
+            return error;
+        }
+    }
+    return path_resolve(thread, (uint64_t)base, path, how, place);
+}
+
+int path_existing(const struct thread *thread, int base, guest_ptr address, int how,
+                  struct place *place)
+{
+    const int error = path_read(thread, base, address, how, place);
+
+    return error == 0 && place->inode == NULL && place->file == NULL ? -ENOENT : error;
+}
