@@ -130,6 +130,19 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     output_trace(world, computer, "leader", "is the leader");
 }
 
+static void sanitizer_judge(struct octo_world *world, uint32_t computer, const char *text)
+{
+    struct sanitizer_report *const report = &run_of(world)->computers[computer].sanitizer;
+    char cause[SANITIZER_CAUSE_BYTES];
+
+    if (!sanitizer_follow(report, text, cause))
+        return;
+    output_trace(world, computer, "cites", "output");
+    world_break(world, OCTO_PROPERTY_CRASH, "%s; on %s%s%s", cause,
+                linux_name(run_of(world)->model, computer), report->place[0] != '\0' ? ", at " : "",
+                report->place);
+}
+
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors)
 {
     struct programs_run *const run = run_of(world);
@@ -159,6 +172,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     exception_follow(&run->computers[computer].exception, text, world->now);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
+    sanitizer_judge(world, computer, text);
     const char *const probe = after(text, "octo: reached ");
     const char *const violated = after(text, "octo: violated ");
     if (probe != NULL)

@@ -4,6 +4,7 @@
 
 #include "sim/programs/driver.h"
 #include "sim/programs/exceptions.h"
+#include "sim/programs/sanitizers.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/scenario/programs.h"
 
@@ -42,6 +43,7 @@ struct computer_state {
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
     struct exception exception;
+    struct sanitizer_report sanitizer;
     bool operates;        /* It is a client that has been started to make operations. */
     bool served;          /* It has made or answered an operation that succeeded. */
     bool connected;       /* It has exchanged data with another computer. */
