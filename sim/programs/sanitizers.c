@@ -92,9 +92,8 @@ static bool undefined_read(struct sanitizer_report *report, const char *line,
 static bool is_runtime(const char *function)
 {
     static const char *const prefixes[] = {
-        "__",      "std::",    "operator new", "operator delete", "malloc ",
-        "calloc ", "realloc ",       "free ",    "memcpy ",      "memset ",         "strdup ",
-        "strlen ", "runtime.",       "internal/"};
+        "__",    "std::",   "operator new", "operator delete", "malloc ", "calloc ",  "realloc ",
+        "free ", "memcpy ", "memset ",      "strdup ",         "strlen ", "runtime.", "internal/"};
     static const char *const places[] = {"libsanitizer/", "compiler-rt/", "/sysdeps/", "san.so",
                                          "libc.so"};
 

@@ -63,8 +63,16 @@ static void overwrite(uint64_t number)
     const int file = must(open("state", O_RDWR | (has("dsync") ? O_DSYNC : 0)));
 
     if (has("map")) {
-        uint64_t *const map = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+        const int both = PROT_READ | PROT_WRITE;
+        uint64_t *map = mmap(NULL, 4096, both, MAP_SHARED, file, 0);
         *map = number;
+        if (has("moved"))
+            map = mremap(map, 4096, 4096, MREMAP_MAYMOVE | MREMAP_FIXED,
+                         mmap(NULL, 4096, both, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+        if (has("covered"))
+            map = mmap(map, 4096, both, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+        if (has("beside"))
+            map = mmap(NULL, 4096, both, MAP_SHARED, file, 4096);
         if (has("msync"))
             must(msync(map, sizeof *map, MS_SYNC));
         must(munmap(map, 4096));

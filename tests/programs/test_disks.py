@@ -39,13 +39,14 @@ class Disks(Case):
 
     def test_correct_protocols_pass(self):
         for protocol in "replace-fsync-directory", "replace-tmpfile-fsync-directory", "fsync", "dsync", "all", \
-                "map-msync", "map-fsync", "map-all":
+                "map-msync", "map-moved-msync", "map-fsync", "map-all":
             with self.subTest(protocol):
                 self.saver(protocol)
                 self.passes("power-loss", "crash-at-io")
 
     def test_a_missing_sync_is_found(self):
-        for protocol in "replace-fsync", "replace-directory", "replace-tmpfile-directory", "write", "map":
+        for protocol in "replace-fsync", "replace-directory", "replace-tmpfile-directory", "write", "map", \
+                "map-covered-msync", "map-beside-msync":
             with self.subTest(protocol):
                 self.saver(protocol)
                 self.first_failure()

@@ -134,7 +134,9 @@ static int64_t advice_follow(struct thread *thread, const struct map *map, struc
             return -EINVAL;
         if (!map->stores)
             return -EACCES;
-        return model_undecided(thread, "uses MADV_REMOVE, which is not simulated");
+        if (map->kind != KIND_FILE)
+            return advice_pass(thread, part, advice);
+        return model_undecided(thread, "uses MADV_REMOVE on a file, which is not simulated");
     default:
         if (map->kind == KIND_SIMULATOR)
             return -EINVAL;

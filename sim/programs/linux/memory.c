@@ -427,7 +427,6 @@ int64_t call_mprotect(struct thread *thread, guest_ptr address, size_t size, uin
     maps_split(space, span);
     FOR_MAPS (map, space, span) {
         map->protection = protection & PROT_ALL;
-        map->guarded = false;
         if (map->kind == KIND_FILE && map->inode != NULL && (protection & PROT_EXEC) != 0)
             inode_report(model_of(thread), map->inode);
     }

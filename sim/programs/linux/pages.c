@@ -12,7 +12,7 @@ static bool would_grow(const struct address_space *space, uint64_t address)
     return above != NULL && above->start > address && above->grows_down;
 }
 
-bool pages_fault(struct thread *thread, siginfo_t *info)
+bool pages_fault(const struct thread *thread, const siginfo_t *info)
 {
     const uint64_t address = (uintptr_t)info->si_addr;
 

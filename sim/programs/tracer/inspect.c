@@ -19,6 +19,8 @@
 #define VECTOR_BYTES 1024u
 #define PAGE_PRESENT (3ull << 62) /* in memory, or in swap space */
 #define PAGE_OF_FILE (1ull << 61) /* or shared */
+/* A larger region is the shadow memory of a sanitizer. A scan of it would take hours. */
+#define SHADOW_BYTES (64ull << 30)
 
 struct region {
     uint64_t from, to, offset;
@@ -114,6 +116,8 @@ static void region_visit(const struct memory *memory, const struct region *regio
     const uint64_t skipped = region->rights[3] == 'p' ? PAGE_OF_FILE : 0;
     uint64_t entries[CHUNK_PAGES];
 
+    if (region->to - region->from > SHADOW_BYTES)
+        return;
     for (uint64_t at = region->from; at < region->to; at += sizeof bytes) {
         const size_t count = octo_min_u64(CHUNK_PAGES, (region->to - at) / PAGE_BYTES);
         if (pread(memory->pages, entries, 8 * count, (off_t)(at / PAGE_BYTES * 8)) !=

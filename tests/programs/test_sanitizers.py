@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""Programs with sanitizers run, and their reports are failures.
+
+usage: test_sanitizers.py BUILD
+"""
+import subprocess
+import unittest
+
+from scenario import Case
+
+SOURCE = """#include <stdlib.h>
+int peek(char *bytes) { return bytes[0]; }
+int main(int count, char **words)
+{
+    char *bytes = calloc(8, 1);
+    volatile int large = 2147483647;
+    if (count > 1)
+        free(bytes);
+    large += count - 1;
+    return peek(bytes);
+}
+"""
+RACE = """==================
+WARNING: DATA RACE
+Read at 0x620318 by goroutine 8:
+  runtime.mapaccess1()
+      /go/src/runtime/map.go:9 +0x1
+  main.{}()
+      /src/main.go:4 +0x24
+
+Previous write at 0x620318 by main goroutine:
+  main.{}()
+      /src/main.go:5 +0xe4
+==================
+"""
+
+
+class Sanitizers(Case):
+    def test_a_report_is_a_failure(self):
+        self.needs("gcc")
+        (self.folder / "bad.c").write_text(SOURCE)
+        for name, cause in ("address", "AddressSanitizer reports heap-use-after-free in peek"), \
+                ("undefined", "UndefinedBehaviorSanitizer reports signed integer overflow in bad.c"):
+            with self.subTest(name):
+                subprocess.run(["gcc", "-w", "-g", f"-fsanitize={name}", "bad.c", "-o", name], cwd=self.folder,
+                               check=True)
+                self.scenario(check=f"ASAN_OPTIONS=detect_leaks=0 $OCTO_FILES/{name}")
+                self.assertEqual(self.run_seed("--memory-hash")["verdict"], "ok")
+                self.scenario(check=f"$OCTO_FILES/{name} bad; true")
+                self.assertEqual(self.run_seed()["signature"], f"crash: {cause}")
+
+    def test_either_order_of_a_race_has_one_signature(self):
+        self.scenario(check="cat $OCTO_FILES/report")
+        for functions in ("get", "put"), ("put", "get"):
+            (self.folder / "report").write_text(RACE.format(*functions))
+            self.assertEqual(self.run_seed()["signature"],
+                             "crash: Go's race detector reports data race in main.get and main.put")
+
+    def test_similar_lines_are_no_reports(self):
+        self.scenario(check="echo 'main.go:12: runtime error: nil map'; echo 'SUMMARY: AddressSanitizer: none'")
+        self.assertEqual(self.run_seed()["verdict"], "ok")
+
+
+if __name__ == "__main__":
+    unittest.main()
