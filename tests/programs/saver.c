@@ -3,6 +3,7 @@
  * This saves rising numbers in a file, and prints each one after the protocol has run. `check`
  * fails if the file holds less than the last number on the standard input. */
 #include <fcntl.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,12 +87,37 @@ static void overwrite(uint64_t number)
     must(close(file));
 }
 
+static void bus_error(int signal)
+{
+    _exit(write(1, "SIGBUS\n", 7) == 7 ? 3 : signal);
+}
+
+/* The first page of a map has been written, and the second is a hole. */
+static void sparse_store(void)
+{
+    const int file = must(open("sparse", O_RDWR | O_CREAT, 0600));
+
+    must(write(file, "a", 1));
+    must(ftruncate(file, 8192));
+    volatile char *const map = mmap(NULL, 8192, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    (void)signal(SIGBUS, bus_error);
+    sleep(1);
+    map[0] = 'b';
+    printf("%c%d\n", map[0], map[4096]);
+    sleep(has("late") ? 2 : 0);
+    map[4096] = 'c';
+    puts("stored");
+    pause();
+}
+
 int main(int count, char **words)
 {
     const uint64_t saved = load();
     char line[64];
 
     protocol = words[1];
+    if (has("sparse"))
+        sparse_store();
     while (count > 2 && fgets(line, sizeof line, stdin) != NULL) {
         if (strtoull(line, NULL, 10) > saved) {
             printf("lost %s", line);

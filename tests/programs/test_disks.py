@@ -51,6 +51,14 @@ class Disks(Case):
                 self.saver(protocol)
                 self.first_failure()
 
+    def test_a_store_to_a_hole_gets_sigbus_while_the_disk_is_full(self):
+        shutil.copy(BUILD / "tests/linux-saver", self.folder / "saver")
+        for protocol, outcome in ("sparse", "SIGBUS"), ("sparse-late", "stored"):
+            with self.subTest(protocol):
+                self.scenario(node=f"$OCTO_FILES/saver {protocol}; exec sleep 1000", check="true", time="4s",
+                              more="steps:\n  - at 500ms fill disk of n1 for 1s\ndisk:\n  file-system: ext4\n")
+                self.assertEqual(self.output("n1").split(), ["b0", outcome])
+
     def test_a_kill_loses_nothing(self):
         for protocol in "write", "map", "replace":
             with self.subTest(protocol):

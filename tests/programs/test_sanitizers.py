@@ -9,6 +9,7 @@ import unittest
 from scenario import Case
 
 SOURCE = """#include <stdlib.h>
+const char *__asan_default_options(void) { return "detect_leaks=0"; }
 int peek(char *bytes) { return bytes[0]; }
 int main(int count, char **words)
 {
@@ -44,7 +45,7 @@ class Sanitizers(Case):
             with self.subTest(name):
                 subprocess.run(["gcc", "-w", "-g", f"-fsanitize={name}", "bad.c", "-o", name], cwd=self.folder,
                                check=True)
-                self.scenario(check=f"ASAN_OPTIONS=detect_leaks=0 $OCTO_FILES/{name}")
+                self.scenario(check=f"$OCTO_FILES/{name}")
                 self.assertEqual(self.run_seed("--memory-hash")["verdict"], "ok")
                 self.scenario(check=f"$OCTO_FILES/{name} bad; true")
                 self.assertEqual(self.run_seed()["signature"], f"crash: {cause}")

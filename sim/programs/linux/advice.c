@@ -136,7 +136,8 @@ static int64_t advice_follow(struct thread *thread, const struct map *map, struc
             return -EACCES;
         if (map->kind != KIND_FILE)
             return advice_pass(thread, part, advice);
-        return model_undecided(thread, "uses MADV_REMOVE on a file, which is not simulated");
+        return inode_punch(thread, map->inode, map->offset + part.start - map->start,
+                           part.end - part.start);
     default:
         if (map->kind == KIND_SIMULATOR)
             return -EINVAL;

@@ -179,7 +179,7 @@ static bool continues(const struct map *lower, const struct map *upper)
            lower->file == upper->file && lower->shared == upper->shared &&
            lower->stores == upper->stores && lower->locked == upper->locked &&
            lower->grows_down == upper->grows_down && lower->skips_fork == upper->skips_fork &&
-           lower->wiped_by_fork == upper->wiped_by_fork;
+           lower->wiped_by_fork == upper->wiped_by_fork && lower->guarded == upper->guarded;
 }
 
 void maps_merge(struct address_space *space, struct span span)
@@ -279,6 +279,7 @@ void space_inherit(struct process *child, const struct process *parent, bool sha
     struct address_space *const space = space_create(child);
     space->heap_start = parent->space->heap_start;
     space->heap_end = parent->space->heap_end;
+    space->guarded = parent->space->guarded;
     FOR_MAPS (map, parent->space, ALL_ADDRESSES) {
         struct map copy = *map;
         copy.locked = false;

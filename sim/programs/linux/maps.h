@@ -41,6 +41,7 @@ struct map {
     bool stores; /* It is shared, and is or may become writable. */
     bool locked, grows_down;
     bool skips_fork, wiped_by_fork; /* MADV_DONTFORK, MADV_WIPEONFORK */
+    bool guarded;                   /* See pages.c. */
 };
 
 /* Invariants: the maps are not empty, are sorted, and do not overlap. Each holds a reference to its
@@ -54,6 +55,7 @@ struct address_space {
     uint32_t storing_count;        /* of maps of files that have `stores` */
     uint64_t heap_start, heap_end; /* not aligned; 0 until the first brk */
     bool locks_new_maps;           /* MCL_FUTURE */
+    bool guarded;                  /* Some map may be. */
 };
 
 /* ---- maps.c ---------------------------------------------------------------------------------- */
@@ -106,5 +108,10 @@ int64_t memory_create(struct thread *thread, uint64_t size, struct inode **inode
 /* memory_call has the real kernel make a call that the model has found valid. It returns the
  * result, or CALL_SETTLED if the host lacks memory. */
 int64_t memory_call(struct thread *thread, uint64_t number, const uint64_t arguments[6]);
+
+/* ---- pages.c --------------------------------------------------------------------------------- */
+
+/* pages_unguard gives all maps the protection that the table has. */
+void pages_unguard(struct thread *thread);
 
 #endif

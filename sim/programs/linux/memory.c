@@ -219,6 +219,7 @@ int64_t call_mmap(struct thread *thread, guest_ptr address, size_t size, uint32_
         return error;
     if (file == NULL || file->kind == &zero_kind)
         return anonymous_map(thread, added, wanted, flags);
+    inode_accessed(thread->computer, file->inode);
     added.kind = KIND_FILE;
     added.file = file;
     added.inode = file->inode;
@@ -330,6 +331,7 @@ int64_t call_mremap(struct thread *thread, guest_ptr address, size_t size, size_
     if (span_check(thread, from) != 0)
         return CALL_SETTLED;
     if (moves || to.end > from.end - from.start) {
+        pages_unguard(thread);
         return remap(thread, from, to, flags);
     }
     const struct span tail = {address + to.end, from.end};
@@ -427,6 +429,7 @@ int64_t call_mprotect(struct thread *thread, guest_ptr address, size_t size, uin
     maps_split(space, span);
     FOR_MAPS (map, space, span) {
         map->protection = protection & PROT_ALL;
+        map->guarded = false;
         if (map->kind == KIND_FILE && map->inode != NULL && (protection & PROT_EXEC) != 0)
             inode_report(model_of(thread), map->inode);
     }

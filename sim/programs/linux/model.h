@@ -332,8 +332,10 @@ void space_inherit(struct process *child, const struct process *parent, bool sha
 void space_release(struct process *process);
 /* map_syncs_drop ends the msync of a thread, if it is in one. */
 void map_syncs_drop(struct thread *thread);
-/* pages_fault returns false if a fault has made the run undecided. */
-bool pages_fault(const struct thread *thread, const siginfo_t *info);
+/* pages_guard must precede each run of a thread. pages_fault looks at a fault first, and may change
+ * its signal. It returns false if the program is not to get one. */
+void pages_guard(struct thread *thread);
+bool pages_fault(struct thread *thread, siginfo_t *info);
 void segments_drop(struct computer *computer);
 void limits_init(struct process *process);
 

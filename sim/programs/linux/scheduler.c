@@ -117,6 +117,7 @@ static bool thread_advance(struct thread *thread)
     struct computer *const computer = thread->computer;
     struct stop *const stop = &thread->call;
 
+    pages_guard(thread);
     tracer_run(thread->tracee, stop);
     thread->steps++;
     computer->model->world->events++;

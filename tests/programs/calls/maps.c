@@ -170,6 +170,8 @@ static void advice(void)
     SHOW(madvise(shared, PAGE, MADV_FREE));
     SHOW(madvise(own, PAGE, MADV_REMOVE));
     SHOW(madvise(copy, PAGE, MADV_REMOVE));
+    SHOW(madvise(shared + PAGE, PAGE, MADV_REMOVE));
+    printf("%d %d\n", shared[0], shared[PAGE]);
     SHOW(mlock(own, 1));
     SHOW(madvise(own, PAGE, MADV_DONTNEED));
     SHOW(msync(own, PAGE, MS_INVALIDATE));
