@@ -252,19 +252,27 @@ int64_t call_sendfile(struct thread *thread, int output, int input, guest_ptr of
     uint64_t position = from->position;
     if (offset != 0 && guest_read(thread, offset, &position, sizeof position) != 0)
         return -EFAULT;
-    if (from->kind != &regular_kind || to->kind->write == NULL || position > INT64_MAX)
+    if (from->kind != &regular_kind || to->kind->write == NULL || position > INT64_MAX ||
+        (to->kind == &regular_kind && (to->flags & O_APPEND) != 0))
         return -EINVAL;
     transfer.position = position;
+    if (!regular_is_aligned(from, &transfer, false, transfer.size))
+        return -EINVAL;
     int64_t size = from->kind->read(from, &transfer);
     if (size <= 0)
         return size;
     transfer.size = (size_t)size;
     transfer.position = POSITION_CURRENT;
+    if (!regular_is_aligned(to, &transfer, true, transfer.size))
+        return -EINVAL;
     size = to->kind->write(to, &transfer);
+    if (size == -EPIPE)
+        pipe_signal(thread);
     if (size == -EAGAIN && (to->flags & O_NONBLOCK) == 0)
         return thread_wait(thread, WAIT_FILE, INTERRUPT_MAY_RESTART, 0);
     if (size < 0)
         return size;
+    disk_acknowledge(to);
     position += (uint64_t)size;
     if (offset == 0)
         from->position = position;

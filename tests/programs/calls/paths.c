@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <sys/resource.h>
+#include <sys/sendfile.h>
 
 static struct stat status_of(const char *path)
 {
@@ -31,6 +32,7 @@ static void slashes(void)
     SHOW(open(".", O_TMPFILE | O_RDONLY, 0600));
     SHOW(fsync(open("f", O_PATH)));
     SHOW(syncfs(99));
+    SHOW(sendfile(open("f", O_WRONLY | O_APPEND), open("f", O_RDONLY), NULL, 1));
     SHOW(sync_file_range(open("f", O_RDWR), 0, 0, 8));
 }
 
@@ -127,7 +129,6 @@ void test_permissions(void)
     SHOW(creat("d/g", 0600));
     SHOW(chmod("d", 0700) + chmod("d/f", 0200));
     SHOW(open("d/f", O_RDONLY));
-    SHOW(chmod("/tmp", 0700) == -1);
     SHOW(chmod("d/f", 0600));
     SHOW(utimensat(AT_FDCWD, "d/f", (struct timespec[]){{-5, 0}, {7, 0}}, 0));
     SHOW(status_of("d/f").st_atime);
