@@ -207,7 +207,7 @@ static int64_t wake_and_change(struct thread *thread, const struct word words[2]
 
     if (met < 0)
         return met;
-    for (int i = 0; i <= met; i++) {
+    for (int i = 0; i < (met != 0 ? 2 : 1); i++) {
         const int count = wake(thread->computer, &words[i].key, ANY_BITS, at_least_one(counts[i]));
         if (count < 0)
             return count;
