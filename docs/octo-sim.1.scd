@@ -360,6 +360,10 @@ exceptions.
 	If this is set to any value, the output is not colored. Color and progress
 	output are used only on a terminal.
 
+*OCTO_CPUID*
+	With the value *patch*, the instruction cpuid of unmodified programs is
+	patched, as on a processor that cannot trap it.
+
 *OCTO_CALLBACK_LIMIT*
 	The CPU time that one callback of a user's state machine may take: 20ms to 24h,
 	or *off*. The default is 3s, and more with a sanitizer or under Valgrind.

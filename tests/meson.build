@@ -298,11 +298,13 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 
 # Programs in the simulator have no sanitizers, whose runtimes need /proc.
 guests = []
-foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without-ptrace': ['programs/without_ptrace.c'],
+foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
+    'linux-processor': ['programs/processor.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/maps.c', 'programs/calls/futexes.c',
       'programs/calls/paths.c',
+      'programs/calls/frames.c',
       'programs/calls/files.c', 'programs/calls/sockets.c']}
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
@@ -311,6 +313,8 @@ test('programs-calls', python, args: [runner, files('programs/test_calls.py'), m
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+test('programs-processor', python, args: [runner, files('programs/test_processor.py'), meson.project_build_root()],
+  depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],

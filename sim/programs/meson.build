@@ -11,6 +11,8 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/signals.c', 'linux/sockets.c', 'linux/timers.c', 'linux/transfers.c', 'linux/tree.c',
     'linux/advice.c', 'linux/maps.c', 'linux/pages.c', 'linux/segments.c',
     'linux/open.c', 'linux/paths.c', 'own_files.c',
+    'linux/processor.c', 'tracer/decode.c', 'tracer/frames.c', 'tracer/functions.c', 'tracer/patches.c',
+    'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c',
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

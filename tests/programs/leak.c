@@ -1,5 +1,5 @@
 /* This lets the host into a run: it passes a random number of the processor to a system call. It
- * does not ask cpuid, whose answer the simulator may change. */
+ * does not ask cpuid, and it hides rdrand in the operand of a `mov`, where no patch can be. */
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
@@ -19,7 +19,10 @@ int main(void)
 
     signal(SIGILL, wait_for_ever);
 #ifdef __x86_64__
-    __asm__ volatile("1: rdrand %0; jnc 1b" : "=r"(number) : : "cc");
+    __asm__ volatile("1: jc 2f; jnc 2f; .byte 0xb8; 2: rdrand %0; nop; jnc 1b"
+                     : "=a"(number)
+                     :
+                     : "cc");
 #endif
     getpriority(PRIO_PROCESS, number);
     wait_for_ever(0);

@@ -177,13 +177,14 @@ class Limits(Runs):
                 family += [child for child, parent in parents.items() if parent == member]
         return family[1:]
 
-    def test_a_system_that_forbids_ptrace(self):
+    def test_a_system_that_forbids_a_call(self):
         self.scenario(client=WORKS)
-        done = subprocess.run([BUILD / "tests/without-ptrace", TOOLS / "octo-sim", "--scenario", "test.yaml"],
-                              cwd=self.folder, capture_output=True, text=True,
-                              env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"})  # That check uses ptrace too.
-        self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
-        self.assertIn("programs cannot be simulated here", done.stderr)
+        for call in "ptrace", "process_vm_readv":
+            done = subprocess.run([BUILD / "tests/without", call, TOOLS / "octo-sim", "--scenario", "test.yaml"],
+                                  cwd=self.folder, capture_output=True, text=True,
+                                  env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"})  # That check uses ptrace too.
+            self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
+            self.assertRegex(done.stderr, f"programs cannot be simulated here.*forbids {call}")
 
 
 class Faults(Runs):

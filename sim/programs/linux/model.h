@@ -339,6 +339,15 @@ bool pages_fault(struct thread *thread, siginfo_t *info);
 void segments_drop(struct computer *computer);
 void limits_init(struct process *process);
 
+/* ---- processor.c ----------------------------------------------------------------------------- */
+
+/* processor_files gives `add` each file that describes the processor, with a path from the root. It
+ * returns false if `add` has. */
+typedef bool fixed_file_adder(struct linux_model *model, const char *path, const char *text);
+bool processor_files(struct linux_model *model, fixed_file_adder *add);
+/* processor_gap_trace tells the trace if a thread's process may now see the host's processor. */
+void processor_gap_trace(const struct thread *thread);
+
 /* ---- calls.c --------------------------------------------------------------------------------- */
 
 /* call_perform makes one attempt at the thread's call. call_record adds a call that has ended to

@@ -3,9 +3,6 @@
 #include "sim/programs/tracer/storage.h"
 
 #define ZEROS_10 " 0 0 0 0 0 0 0 0 0 0"
-#define CORE(number)                                                                               \
-    "processor\t: " number "\nmodel name\t: Simulated processor\ncpu MHz\t\t: 2000.000\nphysical " \
-    "id\t: 0\ncore id\t\t: " number "\ncpu cores\t: 2\n\n"
 _Static_assert(CORES == 2 && MEMORY_BYTES == 4194304ull << 10 && TRACER_USER == 1000,
                "the texts have these numbers");
 
@@ -17,7 +14,6 @@ static const char *const texts[][2] = {
     {"etc/host.conf", "multi on\n"},
     {"etc/machine-id", "0c700c700c700c700c700c700c700c70\n"},
     {"etc/timezone", "Etc/UTC\n"},
-    {"proc/cpuinfo", CORE("0") CORE("1")},
     {"proc/loadavg", "0.00 0.00 0.00 1/1 1\n"},
     {"proc/meminfo",
      "MemTotal:        4194304 kB\nMemFree:         4194304 kB\nMemAvailable:    4194304 kB\n"
@@ -30,9 +26,6 @@ static const char *const texts[][2] = {
     {"proc/self/statm", "4096 4096 0 0 0 4096 0\n"},
     {"proc/sys/net/core/somaxconn", "4096\n"},
     {"proc/sys/vm/overcommit_memory", "1\n"},
-    {"sys/devices/system/cpu/online", "0-1\n"},
-    {"sys/devices/system/cpu/possible", "0-1\n"},
-    {"sys/devices/system/cpu/present", "0-1\n"},
 };
 
 static const char *const links[][2] = {
@@ -172,6 +165,11 @@ bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *nam
     return text_fill(file, text);
 }
 
+static bool text_add_fixed(struct linux_model *model, const char *path, const char *text)
+{
+    return text_fill(add(model, path, S_IFREG | 0444), text);
+}
+
 bool root_create(struct linux_model *model)
 {
     model->root = inode_create(model, S_IFDIR | 0755);
@@ -180,7 +178,7 @@ bool root_create(struct linux_model *model)
     model->root->number = ++model->own_inodes;
     directory_keep(model, model->root);
     specials_add(model);
-    bool made = hosts_add(model);
+    bool made = hosts_add(model) && processor_files(model, text_add_fixed);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         made = made && text_fill(add(model, texts[i][0], S_IFREG | 0644), texts[i][1]);
     for (uint32_t i = 0; made && i < LINUX_COMPUTERS; i++) {

@@ -119,6 +119,7 @@ static bool thread_advance(struct thread *thread)
 
     pages_guard(thread);
     tracer_run(thread->tracee, stop);
+    processor_gap_trace(thread);
     thread->steps++;
     computer->model->world->events++;
     switch (stop->kind) {

@@ -2,7 +2,6 @@
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/state.h"
 
-#include <cpuid.h>
 #include <elf.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,26 +15,13 @@
 
 #define CHUNK_PAGES  512u
 #define REGIONS_MAX  16384u
-#define VECTOR_BYTES 1024u
+#define AUXV_BYTES   1024u
 #define PAGE_PRESENT (3ull << 62) /* in memory, or in swap space */
 #define PAGE_OF_FILE (1ull << 61) /* or shared */
 /* A larger region is the shadow memory of a sanitizer. A scan of it would take hours. */
 #define SHADOW_BYTES (64ull << 30)
 
-struct region {
-    uint64_t from, to, offset;
-    char rights[8]; /* as in /proc/PID/maps: "rw-p" */
-    bool of_file;
-    char rest[PATH_MAX]; /* of its line: spaces and its name */
-};
-
-struct memory {
-    pid_t pid;
-    FILE *maps;
-    int pages;
-};
-
-static int proc_open(pid_t pid, const char *name)
+int proc_open(pid_t pid, const char *name)
 {
     char path[64];
 
@@ -43,33 +29,38 @@ static int proc_open(pid_t pid, const char *name)
     return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-static struct memory memory_open(pid_t pid)
+struct memory memory_open(pid_t pid, bool pages_too)
 {
     const int maps = proc_open(pid, "maps");
 
-    return (struct memory){pid, maps < 0 ? NULL : fdopen(maps, "r"), proc_open(pid, "pagemap")};
+    return (struct memory){.pid = pid,
+                           .maps = maps < 0 ? NULL : fdopen(maps, "r"),
+                           .pages = pages_too ? proc_open(pid, "pagemap") : -1};
 }
 
-static void memory_close(const struct memory *memory)
+void memory_close(const struct memory *memory)
 {
     if (memory->maps != NULL)
         (void)fclose(memory->maps);
     if (memory->pages >= 0)
         (void)close(memory->pages);
+    free(memory->line);
 }
 
-static bool region_next(const struct memory *memory, struct region *region)
+bool region_next(struct memory *memory, struct region *region)
 {
     uint64_t inode = 0;
+    int name = 0;
 
-    if (memory->maps == NULL ||
-        fscanf(memory->maps,
-               "%" SCNx64 "-%" SCNx64 " %7s %" SCNx64 " %*s %" SCNu64 "%4095[^\n]%*[^\n]",
-               &region->from, &region->to, region->rights, &region->offset, &inode,
-               region->rest) != 6)
+    if (memory->maps == NULL || getline(&memory->line, &memory->capacity, memory->maps) < 0)
         return false;
+    memory->line[strcspn(memory->line, "\n")] = '\0';
+    const bool found =
+        sscanf(memory->line, "%" SCNx64 "-%" SCNx64 " %7s %" SCNx64 " %*s %" SCNu64 " %n",
+               &region->from, &region->to, region->rights, &region->offset, &inode, &name) == 5;
     region->of_file = inode != 0;
-    return true;
+    region->name = memory->line + name;
+    return found;
 }
 
 static enum region_kind region_classify(const struct region *region, const char *name,
@@ -87,13 +78,13 @@ static enum region_kind region_classify(const struct region *region, const char 
 bool tracer_regions(const struct tracee *tracee,
                     void (*visit)(void *context, const struct tracer_region *region), void *context)
 {
-    const struct memory memory = memory_open(tracee->tid);
+    struct memory memory = memory_open(tracee->tid, false);
     char link[64], program[PATH_MAX] = "";
 
     (void)snprintf(link, sizeof link, "/proc/%d/exe", tracee->tid);
     const bool shown = readlink(link, program, sizeof program - 1) > 0 && memory.maps != NULL;
     for (struct region region; shown && region_next(&memory, &region);) {
-        const char *const name = region.rest + strspn(region.rest, " ");
+        const char *const name = region.name;
         const uint32_t protection = (region.rights[0] == 'r' ? PROT_READ : 0u) |
                                     (region.rights[1] == 'w' ? PROT_WRITE : 0u) |
                                     (region.rights[2] == 'x' ? PROT_EXEC : 0u);
@@ -149,7 +140,7 @@ static void page_hash(void *context, uint64_t address, const uint8_t *page)
 
 uint64_t memory_hash(pid_t pid, bool shared_too)
 {
-    const struct memory memory = memory_open(pid);
+    struct memory memory = memory_open(pid, true);
     uint64_t hash = 0;
 
     for (struct region region; region_next(&memory, &region);) {
@@ -177,17 +168,6 @@ uint64_t memory_resident(pid_t pid)
     return second != NULL ? strtoull(second, NULL, 10) * PAGE_BYTES : 0;
 }
 
-uint64_t tracer_processor(void)
-{
-    unsigned words[3][4] = {{0}};
-
-    (void)__get_cpuid(1, &words[0][0], &words[0][1], &words[0][2], &words[0][3]);
-    words[0][1] = 0; /* the number of the core, and how many there are */
-    (void)__get_cpuid_count(7, 0, &words[1][0], &words[1][1], &words[1][2], &words[1][3]);
-    (void)__get_cpuid(0x80000001, &words[2][0], &words[2][1], &words[2][2], &words[2][3]);
-    return octo_hash(words, sizeof words, 0);
-}
-
 /* ---- Core files ------------------------------------------------------------------------------ */
 
 struct core {
@@ -212,7 +192,7 @@ static void note_write(FILE *file, uint32_t type, const void *bytes, size_t size
 
 static void notes_write(const struct tracee *any, FILE *file)
 {
-    uint8_t vector[VECTOR_BYTES];
+    uint8_t vector[AUXV_BYTES];
     const int source = proc_open(any->tid, "auxv");
     const ssize_t size = source < 0 ? 0 : read(source, vector, sizeof vector);
 
@@ -247,7 +227,7 @@ bool tracer_core(const struct tracee *tracee, const char *path)
                                .p_filesz = (uint64_t)ftello(core.file) - offset,
                                .p_align = 4};
     offset = octo_align_up(offset + segments[0].p_filesz, PAGE_BYTES);
-    const struct memory memory = memory_open(tracee->tid);
+    struct memory memory = memory_open(tracee->tid, true);
     for (struct region region; count < REGIONS_MAX && region_next(&memory, &region);) {
         const uint64_t size = region.to - region.from;
         const uint32_t rights =

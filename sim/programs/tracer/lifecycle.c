@@ -2,9 +2,10 @@
  *
  * Every one is a direct child of the tracer, whichever process has forked it. So the real kernel
  * sends no SIGCHLD to a program, and keeps no zombies for it. */
+#include "kernel/kernel.h"
 #include "sim/programs/tracer/state.h"
 
-#include <elf.h>
+#include <asm/prctl.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/audit.h>
@@ -19,16 +20,18 @@
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define OPTIONS                                                                                \
     (PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | \
      PTRACE_O_TRACEFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACEEXIT)
-#define WORDS_BYTES 0x8000u /* of the scratch space, before the array of arguments */
+#define CPUID_VARIABLE "OCTO_CPUID"
+#define WORDS_BYTES    0x8000u /* of the scratch space, before the array of arguments */
 
 /* These are the exit statuses of a child that cannot become a tracee. */
-enum refusal { REFUSED_PTRACE = 1, REFUSED_LAYOUT, REFUSED_FILTER, REFUSED_OTHER };
+enum refusal { REFUSED_PTRACE = 1, REFUSED_LAYOUT, REFUSED_FILTER, REFUSED_MEMORY, REFUSED_OTHER };
 
 /* ---- The first program of a process tree ----------------------------------------------------- */
 
@@ -37,7 +40,6 @@ enum refusal { REFUSED_PTRACE = 1, REFUSED_LAYOUT, REFUSED_FILTER, REFUSED_OTHER
 #define RETURN(action)            BPF_STMT(BPF_RET | BPF_K, action)
 #define IF_IS(value, skipped)     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)(value), 0, skipped)
 #define IF_IS_NOT(value, skipped) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)(value), skipped, 0)
-#define ALLOW(name)               IF_IS(SYS_##name, 1), RETURN(SECCOMP_RET_ALLOW)
 
 static bool filter_install(void)
 {
@@ -48,7 +50,11 @@ static bool filter_install(void)
         LOAD(instruction_pointer, 1), IF_IS(native >> 32, 3),
             LOAD(instruction_pointer, 0), IF_IS(native, 1), RETURN(SECCOMP_RET_ALLOW),
         LOAD(nr, 0),
-        ALLOW(arch_prctl), ALLOW(sigaltstack),
+        /* Of arch_prctl, the simulated Linux has only the bases of FS and GS. */
+        IF_IS(SYS_arch_prctl, 5), LOAD(args[0], 0),
+            BPF_STMT(BPF_ALU | BPF_SUB | BPF_K, ARCH_SET_GS),
+            BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, ARCH_GET_GS - ARCH_SET_GS, 1, 0),
+            RETURN(SECCOMP_RET_ALLOW), RETURN(SECCOMP_RET_ERRNO | EINVAL),
         IF_IS_NOT(SYS_mmap, 1), RETURN(SECCOMP_RET_TRACE),
         LOAD(args[0], 1), IF_IS(AREA_ADDRESS >> 32, 3),
             LOAD(args[0], 0), IF_IS(AREA_ADDRESS, 1), RETURN(SECCOMP_RET_ALLOW),
@@ -99,8 +105,7 @@ static struct tracee *thread_add(struct traced_process *process, pid_t tid)
 {
     struct tracee *const tracee = calloc(1, sizeof *tracee);
 
-    if (tracee == NULL)
-        abort();
+    octo_assert(tracee != NULL);
     *tracee = (struct tracee){.next = process->threads, .process = process, .tid = tid};
     return process->threads = tracee;
 }
@@ -109,8 +114,7 @@ static struct tracee *process_add(const struct traced_process *like, pid_t pid)
 {
     struct traced_process *const process = malloc(sizeof *process);
 
-    if (process == NULL)
-        abort();
+    octo_assert(process != NULL);
     *process = *like;
     process->pid = pid;
     process->threads = NULL;
@@ -118,52 +122,6 @@ static struct tracee *process_add(const struct traced_process *like, pid_t pid)
     process->next = like->tracer->processes;
     like->tracer->processes = process;
     return thread_add(process, pid);
-}
-
-/* The auxiliary vector follows the arguments and the environment on the new stack. */
-static void vector_rewrite(struct tracee *tracee, const uint8_t *random)
-{
-    uint64_t address = tracee->registers.rsp, entry[2] = {0};
-
-    (void)tracer_read(tracee, address, entry, 8);
-    address += 8 * (entry[0] + 2);
-    while (tracer_read(tracee, address, entry, 8) && entry[0] != 0)
-        address += 8;
-    for (address += 8; tracer_read(tracee, address, entry, 16) && entry[0] != AT_NULL;
-         address += 16) {
-        if (entry[0] == AT_RANDOM)
-            (void)tracer_write(tracee, entry[1], random, TRACER_RANDOM_BYTES);
-        else if (entry[0] == AT_SYSINFO_EHDR)
-            (void)tracer_write(tracee, address + 8, &(uint64_t){AREA_ADDRESS}, 8);
-        else if (entry[0] >= AT_UID && entry[0] <= AT_EGID)
-            (void)tracer_write(tracee, address + 8, &(uint64_t){TRACER_USER}, 8);
-    }
-}
-
-/* The thread is stopped at the end of execve, which will set rax to 0. It has no vDSO yet through
- * which it could make a call, so its first instructions are replaced for a moment. */
-static bool program_begin(struct tracee *tracee, const uint8_t *random)
-{
-    const uint64_t code = 0x050f050f09b0; /* mov $SYS_mmap, %al; syscall; syscall */
-    struct traced_process *const process = tracee->process;
-
-    memset(process->installed, 0, sizeof process->installed);
-    tracee_load(tracee);
-    const struct user_regs_struct first = tracee->registers;
-    const long text = ptrace(PTRACE_PEEKTEXT, tracee->tid, first.rip, NULL);
-    (void)ptrace(PTRACE_POKETEXT, tracee->tid, first.rip, code);
-    tracee_prepare(tracee, 0,
-                   (const uint64_t[6]){AREA_ADDRESS, AREA_BYTES, PROT_READ | PROT_WRITE | PROT_EXEC,
-                                       MAP_SHARED | MAP_FIXED, AREA_DESCRIPTOR, 0});
-    tracee->registers.rip = first.rip;
-    (void)tracee_resume(tracee, PTRACE_CONT, 0);
-    tracee_load(tracee);
-    const bool mapped = !tracee->lost && tracee->registers.orig_rax == AREA_ADDRESS;
-    (void)ptrace(PTRACE_POKETEXT, tracee->tid, first.rip, text);
-    tracee->registers = first;
-    tracer_return(tracee, 0);
-    vector_rewrite(tracee, random);
-    return mapped;
 }
 
 static struct tracee *spawn(struct tracer *tracer, struct area *area, char *const *argv,
@@ -200,8 +158,9 @@ struct tracee *tracer_spawn(struct tracer *tracer, struct shared_clock *clock, c
     struct area *area = tracer->areas;
     int refusal;
 
-    while (area->bytes + AREA_CLOCK != (uint8_t *)clock)
+    while (area != NULL && area->bytes + AREA_CLOCK != (uint8_t *)clock)
         area = area->next;
+    octo_assert(area != NULL);
     return spawn(tracer, area, argv, environment, random, &refusal);
 }
 
@@ -219,6 +178,10 @@ struct tracee *tracer_clone(struct tracee *parent, uint64_t flags, uint64_t stac
     struct tracee *const child =
         thread ? thread_add(parent->process, (pid_t)tid) : process_add(parent->process, (pid_t)tid);
     child->registers = parent->registers;
+    if ((flags & (CLONE_VM | CLONE_VFORK)) != CLONE_VM)
+        child->stack = parent->stack;
+    if (!thread)
+        child->process->random = processor_random(parent->process);
     if (stack != 0)
         child->registers.rsp = stack;
     if ((flags & CLONE_SETTLS) != 0)
@@ -232,6 +195,7 @@ static int64_t file_lend(struct tracee *tracee, const struct mapped_file *file)
 {
     struct traced_process *const process = tracee->process;
 
+    octo_assert(file->identity != 0);
     if (process->file.identity == file->identity && process->file.writable == file->writable)
         return 0;
     if (process->file.identity != 0)
@@ -247,18 +211,42 @@ static int64_t file_lend(struct tracee *tracee, const struct mapped_file *file)
 
 int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struct mapped_file *file)
 {
+    const uint64_t size = arguments[1], rights = arguments[2], flags = arguments[3],
+                   offset = arguments[5];
     const int64_t error = file != NULL ? file_lend(tracee, file) : 0;
 
-    return error != 0
-               ? error
-               : tracee_call(tracee, SYS_mmap,
-                             (const uint64_t[6]){arguments[0], arguments[1], arguments[2],
-                                                 arguments[3], FILE_DESCRIPTOR, arguments[5]});
+    if (error != 0)
+        return error;
+    if ((flags & MAP_FIXED) != 0)
+        watches_drop(tracee, arguments[0], size);
+    const int64_t address = tracee_call(
+        tracee, SYS_mmap,
+        (const uint64_t[6]){arguments[0], size, rights, flags, FILE_DESCRIPTOR, offset});
+    if (address < 0 || (rights & PROT_EXEC) == 0)
+        return address;
+    const struct code_range code = {(uint64_t)address,
+                                    (uint64_t)address + octo_align_up(size, PAGE_BYTES), rights};
+    if (file != NULL && (flags & MAP_SHARED) == 0)
+        patches_apply(tracee, &code, file->handle, offset);
+    else
+        watch_add(tracee->process, WATCH_GENERATED, &code);
+    return address;
 }
 
 int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_t arguments[6])
 {
-    return tracee_call(tracee, number, arguments);
+    const uint64_t address = arguments[0], size = arguments[1];
+
+    if (number == SYS_mprotect || number == SYS_munmap || number == SYS_mremap)
+        watches_drop(tracee, address, size);
+    if (number == SYS_mremap && (arguments[3] & MREMAP_FIXED) != 0)
+        watches_drop(tracee, arguments[4], arguments[2]);
+    const int64_t result = tracee_call(tracee, number, arguments);
+    if (number == SYS_mprotect && result == 0 && size > 0 && (arguments[2] & PROT_EXEC) != 0)
+        watch_add(
+            tracee->process, WATCH_GENERATED,
+            &(struct code_range){address, address + octo_align_up(size, PAGE_BYTES), arguments[2]});
+    return result;
 }
 
 /* The scratch space gets an empty path, the words, and the array of all arguments. */
@@ -267,9 +255,11 @@ static void arguments_write(const struct area *area, const struct exec *exec)
     uint64_t *array = (uint64_t *)(void *)(area->bytes + AREA_SCRATCH + WORDS_BYTES);
     size_t at = AREA_SCRATCH;
 
+    octo_assert(exec->argument_count <= TRACER_ARGUMENTS_MAX);
     area->bytes[at++] = '\0';
     for (uint32_t i = 0; i < exec->word_count; i++) {
         const size_t size = strlen(exec->words[i]) + 1;
+        octo_assert(at + size <= AREA_SCRATCH + WORDS_BYTES);
         *array++ = AREA_ADDRESS + at;
         memcpy(area->bytes + at, exec->words[i], size);
         at += size;
@@ -287,6 +277,7 @@ int64_t tracer_exec(struct tracee *tracee, const struct exec *exec)
     const int64_t error = file_lend(tracee, &exec->program);
     const struct user_regs_struct saved = tracee->registers;
 
+    octo_assert(process->threads == tracee && tracee->next == NULL);
     if (error != 0)
         return error;
     arguments_write(process->area, exec);
@@ -330,6 +321,7 @@ void tracer_exit(struct tracee *tracee)
     struct traced_process *const process = tracee->process;
     struct tracee **link = &process->threads;
 
+    octo_assert(process->threads->next != NULL);
     /* The kernel reports the end of the first thread only after that of all others. */
     if (tracee->tid == process->pid) {
         process->leader_parked = true;
@@ -375,6 +367,7 @@ void tracer_kill(struct tracee *tracee)
 struct tracer *tracer_create(bool first_core)
 {
     struct tracer *const tracer = calloc(1, sizeof *tracer);
+    const char *const way = getenv(CPUID_VARIABLE);
     struct rlimit files;
     cpu_set_t one;
     int core = first_core ? 0 : sched_getcpu();
@@ -383,6 +376,9 @@ struct tracer *tracer_create(bool first_core)
         free(tracer);
         return NULL;
     }
+    tracer->never_traps = way != NULL && strcmp(way, "patch") == 0;
+    if (!tracer->never_traps)
+        processor_claim();
     /* Every file of every node is a descriptor of this process. */
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)
         (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
@@ -407,6 +403,7 @@ void tracer_destroy(struct tracer *tracer)
         free(area);
     }
     watchdog_stop();
+    processor_release();
     (void)sched_setaffinity(0, sizeof tracer->cores, &tracer->cores);
     free(tracer);
 }
@@ -431,14 +428,25 @@ struct shared_clock *tracer_clock(struct tracer *tracer)
     return (struct shared_clock *)(void *)(area->bytes + AREA_CLOCK);
 }
 
+static bool memory_calls_work(void)
+{
+    char from = 1, to = 0;
+    const struct iovec here = {&from, 1}, there = {&to, 1};
+
+    return process_vm_writev(getpid(), &here, 1, &there, 1, 0) == 1 &&
+           process_vm_readv(getpid(), &here, 1, &there, 1, 0) == 1;
+}
+
 /* Returns 0 if a shell can be started, and otherwise an enum refusal. */
 static int trial(void)
 {
     static const uint8_t random[TRACER_RANDOM_BYTES];
     char *const words[] = {"/bin/sh", NULL};
-    struct tracer *const tracer = tracer_create(false);
     int refusal = REFUSED_OTHER;
 
+    if (!memory_calls_work())
+        return REFUSED_MEMORY;
+    struct tracer *const tracer = tracer_create(false);
     if (tracer == NULL)
         return refusal;
     if (access("/proc/self/fd", X_OK) == 0 && tracer_clock(tracer) != NULL &&
@@ -451,7 +459,10 @@ static int trial(void)
 const char *tracer_unsupported(void)
 {
     static int refusal = -1;
+    const char *const way = getenv(CPUID_VARIABLE);
 
+    if (way != NULL && way[0] != '\0' && strcmp(way, "patch") != 0)
+        return CPUID_VARIABLE " must be 'patch', or empty";
     if (refusal < 0)
         refusal = trial();
     switch (refusal) {
@@ -464,6 +475,9 @@ const char *tracer_unsupported(void)
                "Docker needs --security-opt seccomp=unconfined";
     case REFUSED_FILTER:
         return "this system forbids seccomp filters, or traps of the time-stamp counter";
+    case REFUSED_MEMORY:
+        return "this system forbids process_vm_readv or process_vm_writev; "
+               "Docker needs --security-opt seccomp=unconfined";
     default:
         return "/bin/sh cannot be started under ptrace, or /proc is not mounted";
     }

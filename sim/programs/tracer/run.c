@@ -1,4 +1,6 @@
-/* This runs one thread from stop to stop, and makes it enter and leave signal handlers. */
+/* This runs one thread from stop to stop. */
+#include "kernel/kernel.h"
+#include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
 
 #include <errno.h>
@@ -6,16 +8,15 @@
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
-#include <sys/ucontext.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define NO_CALL        UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
-#define CALL_BYTES     2u         /* of the instruction `syscall` */
-#define PROBE_MOST_NS  320000000u /* The time between two probes doubles up to this. */
-#define MEMORY_TICKS   8u         /* of the watchdog, between two looks at a process's size */
-#define RESTORER_GIVEN 0x04000000u
+#define NO_CALL       UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
+#define CALL_BYTES    2u         /* of the instruction `syscall` */
+#define PROBE_MOST_NS 320000000u /* The time between two probes doubles up to this. */
+#define MEMORY_TICKS  8u         /* of the watchdog, between two looks at a process's size */
+#define PUSH_FLAGS    0x9cu      /* the opcode of pushf */
 
 int tracee_wait(pid_t tid)
 {
@@ -97,24 +98,46 @@ void tracer_repeat(struct tracee *tracee, uint64_t number)
 
 void tracer_counter(struct tracee *tracee, uint64_t ticks)
 {
+    octo_assert(tracee->length != 0);
     tracee->registers.rdx = ticks >> 32;
-    if (tracee->length == 3)
-        tracee->registers.rcx = 0; /* rdtscp also gives the number of the core. */
+    if (tracee->asks_core)
+        tracee->registers.rcx = 0;
     tracee->registers.rip += tracee->length;
+    tracee->registers.eflags &= ~(uint64_t)RESUME_FLAG;
+    tracee->length = 0;
     tracer_return(tracee, (uint32_t)ticks);
 }
 
-static bool reads_counter(struct tracee *tracee)
+/* A trapped or patched instruction causes a general protection fault. */
+static bool is_protection_fault(const siginfo_t *signal)
 {
-    uint8_t code[3] = {0};
-
-    if (!tracer_read(tracee, tracee->registers.rip, code, sizeof code) || code[0] != 0x0f)
-        return false;
-    tracee->length = code[1] == 0x31 ? 2 : code[1] == 0x01 && code[2] == 0xf9 ? 3 : 0;
-    return tracee->length != 0;
+    return signal->si_signo == SIGSEGV && signal->si_code == SI_KERNEL;
 }
 
-/* False: the stop is for a signal from outside the simulator, which is dropped. */
+/* False: the tracer has dealt with the signal. */
+static bool signal_describe(struct tracee *tracee, struct stop *stop)
+{
+    const int signal = stop->signal.si_signo;
+    struct instruction instruction;
+    uint8_t opcode;
+
+    stop->kind = STOP_FAULT;
+    if (is_protection_fault(&stop->signal) && processor_fetch(tracee, &instruction, &opcode)) {
+        if (instruction.query != QUERY_RDTSC && instruction.query != QUERY_RDTSCP)
+            return !processor_answer(tracee, &instruction);
+        stop->kind = STOP_COUNTER;
+        tracee->length = instruction.length;
+        tracee->asks_core = instruction.query == QUERY_RDTSCP;
+        return true;
+    }
+    const bool own = stop->signal.si_code > 0; /* Signals from outside are dropped. */
+    return own &&
+           (signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGFPE ||
+            signal == SIGTRAP) &&
+           !watch_enter(tracee, &stop->signal);
+}
+
+/* False: the model need not know of the stop. */
 static bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
 {
     const struct user_regs_struct *const registers = &tracee->registers;
@@ -127,14 +150,41 @@ static bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
         memcpy(stop->arguments, arguments, sizeof arguments);
         return true;
     }
-    if (ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &stop->signal) != 0)
+    return ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &stop->signal) == 0 &&
+           signal_describe(tracee, stop);
+}
+
+/* A fault is dropped, and occurs again when the thread runs on. */
+bool tracee_step(struct tracee *tracee)
+{
+    struct instruction instruction;
+    uint8_t opcode = 0;
+    siginfo_t signal;
+    const bool known = processor_fetch(tracee, &instruction, &opcode);
+
+    if (known && instruction.flow == FLOW_KERNEL)
         return false;
-    const int signal = stop->signal.si_signo;
-    const bool counter =
-        signal == SIGSEGV && stop->signal.si_code == SI_KERNEL && reads_counter(tracee);
-    stop->kind = counter ? STOP_COUNTER : STOP_FAULT;
-    return stop->signal.si_code > 0 && (signal == SIGSEGV || signal == SIGBUS || signal == SIGILL ||
-                                        signal == SIGFPE || signal == SIGTRAP);
+    const uint64_t address = tracee->registers.rip;
+    const int status = tracee_resume(tracee, PTRACE_SINGLESTEP, 0);
+    tracee_load(tracee);
+    if (tracee->lost)
+        return false;
+    /* After a step through popf, the kernel takes the flag of later steps for the program's. */
+    if ((tracee->registers.eflags & TRAP_FLAG) != 0) {
+        tracee->registers.eflags &= ~(uint64_t)TRAP_FLAG;
+        tracee->changed = true;
+    }
+    if (WSTOPSIG(status) != SIGTRAP)
+        return known && ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &signal) == 0 &&
+               is_protection_fault(&signal) && processor_answer(tracee, &instruction);
+    uint16_t flags;
+    /* The first step after a system call only leaves the kernel. */
+    if (opcode == PUSH_FLAGS && tracee->registers.rip != address &&
+        tracer_read(tracee, tracee->registers.rsp, &flags, sizeof flags)) {
+        flags &= (uint16_t)~TRAP_FLAG; /* The step has set it. */
+        (void)tracer_write(tracee, tracee->registers.rsp, &flags, sizeof flags);
+    }
+    return true;
 }
 
 /* The watchdog's signal has raced with another stop. This undoes that stop, which will then occur
@@ -148,6 +198,7 @@ static void race_undo(struct tracee *tracee, int status)
         tracee->changed = true;
     }
     (void)tracee_resume(tracee, PTRACE_CONT, 0);
+    tracee_load(tracee);
 }
 
 static bool is_too_large(const struct tracee *tracee)
@@ -161,33 +212,38 @@ static bool is_too_large(const struct tracee *tracee)
     return memory_resident(tracee->tid) > (uint64_t)TRACER_MEMORY_MIB << 20;
 }
 
+/* Runs a thread until it stops for the model, and returns 0, or until the watchdog stops it, and
+ * returns the CPU time that it has used. */
+static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct stop *stop)
+{
+    for (watchdog_begin(tracee, limit_ns);; watchdog_continue(tracee)) {
+        const int status = tracee_resume(tracee, PTRACE_CONT, 0);
+        const uint64_t used_ns = watchdog_end();
+        tracee_load(tracee);
+        if (tracee->lost || is_too_large(tracee)) {
+            stop->kind = tracee->lost ? STOP_LOST : STOP_MEMORY;
+            return 0;
+        }
+        if (used_ns != 0 && WSTOPSIG(status) != SIGSTOP)
+            race_undo(tracee, status);
+        if (used_ns != 0 || stop_describe(tracee, status, stop))
+            return used_ns;
+    }
+}
+
 void tracer_run(struct tracee *tracee, struct stop *stop)
 {
     uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0;
 
-    for (bool stopped = false; !stopped;) {
-        watchdog_begin(tracee, limit_ns);
-        const int status = tracee_resume(tracee, PTRACE_CONT, 0);
-        const uint64_t used_ns = watchdog_end();
-        tracee_load(tracee);
+    octo_assert(tracee->length == 0);
+    watches_arm(tracee);
+    for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
         computed_ns += used_ns;
-        stopped = true;
-        if (tracee->lost) {
-            stop->kind = STOP_LOST;
-        } else if (is_too_large(tracee)) {
-            stop->kind = STOP_MEMORY;
-        } else if (used_ns == 0) {
-            stopped = stop_describe(tracee, status, stop);
-        } else if (WSTOPSIG(status) != SIGSTOP) {
-            race_undo(tracee, status);
-            stopped = false;
-        } else if (spin_probe(tracee)) {
-            stop->kind = STOP_SPIN;
-        } else {
-            stop->kind = STOP_ENDLESS;
-            stopped = computed_ns >= TRACER_ENDLESS_SECONDS * 1000000000ull;
-            limit_ns *= limit_ns < PROBE_MOST_NS ? 2 : 1;
-        }
+        const bool spins = spin_probe(tracee);
+        stop->kind = spins ? STOP_SPIN : STOP_ENDLESS;
+        if (spins || computed_ns >= TRACER_ENDLESS_SECONDS * OCTO_SECOND)
+            break;
+        limit_ns *= limit_ns < PROBE_MOST_NS ? 2 : 1;
     }
     stop->address = tracee->registers.rip;
 }
@@ -206,60 +262,4 @@ bool tracer_write(const struct tracee *tracee, uint64_t address, const void *byt
     const struct iovec here = {(void *)bytes, size}, there = {(void *)address, size};
 
     return size == 0 || process_vm_writev(tracee->tid, &here, 1, &there, 1, 0) == (ssize_t)size;
-}
-
-/* ---- Signals --------------------------------------------------------------------------------- */
-
-/* The real kernel blocks no signal. A blocked SIGSEGV or SIGTRAP would lose its handler whenever
- * the thread reads the counter or is probed. */
-static void handler_install(struct tracee *tracee, int signal, const struct signal_action *action)
-{
-    struct traced_process *const process = tracee->process;
-    const struct signal_action wanted = {
-        action->handler, (action->flags & (SA_ONSTACK | RESTORER_GIVEN)) | SA_SIGINFO | SA_NODEFER,
-        action->restorer, 0};
-
-    if (memcmp(&process->installed[signal], &wanted, sizeof wanted) == 0)
-        return;
-    process->installed[signal] = wanted;
-    memcpy(process->area->bytes + AREA_SCRATCH, &wanted, sizeof wanted);
-    (void)tracee_call(tracee, SYS_rt_sigaction,
-                      (const uint64_t[6]){(uint64_t)signal, AREA_ADDRESS + AREA_SCRATCH, 0, 8});
-}
-
-bool tracer_handle(struct tracee *tracee, const siginfo_t *signal,
-                   const struct signal_action *action, uint64_t mask)
-{
-    static const uint64_t zeros[4];
-    const int number = signal->si_signo;
-
-    handler_install(tracee, number, action);
-    (void)syscall(SYS_tgkill, tracee->process->pid, tracee->tid, number);
-    while (WSTOPSIG(tracee_resume(tracee, PTRACE_CONT, 0)) != number && !tracee->lost) {
-    }
-    (void)ptrace(PTRACE_SETSIGINFO, tracee->tid, NULL, signal);
-    if (WSTOPSIG(tracee_resume(tracee, PTRACE_SINGLESTEP, number)) != SIGTRAP)
-        return tracee->lost; /* The next run reports a lost thread. */
-    tracee_load(tracee);
-    const uint64_t context = tracee->registers.rdx;
-    /* The frame describes the thread's last trap, which may be a step of the probe. */
-    const bool fault = signal->si_code > 0 && (number == SIGSEGV || number == SIGBUS ||
-                                               number == SIGFPE || number == SIGILL);
-    if (!fault)
-        (void)tracer_write(tracee, context + offsetof(ucontext_t, uc_mcontext.gregs[REG_ERR]),
-                           zeros, sizeof zeros);
-    return tracer_write(tracee, context + offsetof(ucontext_t, uc_sigmask), &mask, sizeof mask);
-}
-
-uint64_t tracer_leave_handler(struct tracee *tracee)
-{
-    const uint64_t address = tracee->registers.rsp + offsetof(ucontext_t, uc_sigmask);
-    const uint64_t none = 0;
-    uint64_t mask = 0;
-
-    (void)tracer_read(tracee, address, &mask, sizeof mask);
-    (void)tracer_write(tracee, address, &none, sizeof none);
-    (void)tracee_resume(tracee, PTRACE_SYSCALL, 0);
-    tracee_load(tracee);
-    return mask;
 }

@@ -7,23 +7,16 @@
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/state.h"
 
-#include <elf.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/ptrace.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define FIRST_LIMIT_US   10000u
-#define LIMIT_VARIABLE   "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
-#define STEPS_MAX        1000u
-#define STATUS_FLAGS     0xcd5u /* carry, parity, adjust, zero, sign, direction and overflow */
-#define RESUME_FLAG      0x10000u
-#define VECTOR_BYTES_MAX 16384u
-#define XSAVE_HEADER     512u /* Its first word says which registers the processor has touched. */
-#define WATCHDOG_SIGNAL  (SIGRTMIN + 3)
+#define FIRST_LIMIT_US  10000u
+#define LIMIT_VARIABLE  "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
+#define STEPS_MAX       1000u
+#define STATUS_FLAGS    0xcd5u /* carry, parity, adjust, zero, sign, direction and overflow */
+#define WATCHDOG_SIGNAL (SIGRTMIN + 3)
 
 static struct {
     timer_t timer;
@@ -103,6 +96,12 @@ uint64_t watchdog_end(void)
     return watchdog.used_ns;
 }
 
+void watchdog_continue(const struct tracee *tracee)
+{
+    octo_assert(watchdog.used_ns == 0 && watchdog.pid == tracee->process->pid);
+    watchdog.tid = tracee->tid;
+}
+
 uint64_t watchdog_ticks(void)
 {
     return watchdog.ticks;
@@ -121,29 +120,11 @@ static uint64_t registers_hash(const struct tracee *tracee)
 
 static uint64_t rest_hash(const struct tracee *tracee)
 {
-    uint8_t vectors[VECTOR_BYTES_MAX] = {0};
-    struct iovec vector = {vectors, sizeof vectors};
+    struct vectors vectors;
 
-    (void)ptrace(PTRACE_GETREGSET, tracee->tid, (long)NT_X86_XSTATE, &vector);
-    memset(vectors + XSAVE_HEADER, 0, 8);
-    return octo_hash(vectors, vector.iov_len, memory_hash(tracee->tid, true));
-}
-
-/* A step must not enter the kernel, nor show the trap flag to the program. A fault is dropped, and
- * occurs again when the thread runs on. */
-static bool step(struct tracee *tracee)
-{
-    uint8_t code[2] = {0};
-
-    if (!tracer_read(tracee, tracee->registers.rip, code, sizeof code))
-        return false;
-    const bool flags = code[0] == 0x9c || code[0] == 0x9d;
-    const bool traps = code[0] == 0xcc || code[0] == 0xcd || (code[0] == 0x0f && code[1] == 0x05);
-    if (flags || traps)
-        return false;
-    const int status = tracee_resume(tracee, PTRACE_SINGLESTEP, 0);
-    tracee_load(tracee);
-    return !tracee->lost && WSTOPSIG(status) == SIGTRAP;
+    vectors_load(tracee, &vectors);
+    return octo_hash(vectors.bytes, vectors_normalize(tracee->process->tracer, &vectors),
+                     memory_hash(tracee->tid, true) ^ tracee->process->random);
 }
 
 /* If registers and memory return to the same values, only another thread can end the loop. The
@@ -155,19 +136,19 @@ bool spin_probe(struct tracee *tracee)
     uint32_t length = 0;
 
     do {
-        if (++length > STEPS_MAX || !step(tracee))
+        if (++length > STEPS_MAX || !tracee_step(tracee))
             return false;
         least = octo_min_u64(least, registers_hash(tracee));
     } while (registers_hash(tracee) != first);
     const uint64_t before = rest_hash(tracee);
     for (uint32_t i = 0; i < length; i++) {
-        if (!step(tracee))
+        if (!tracee_step(tracee))
             return false;
     }
     if (registers_hash(tracee) != first || rest_hash(tracee) != before)
         return false;
     while (registers_hash(tracee) != least) {
-        if (length-- == 0 || !step(tracee))
+        if (length-- == 0 || !tracee_step(tracee))
             return false;
     }
     tracee->registers.eflags &= ~(uint64_t)RESUME_FLAG;

@@ -5,6 +5,7 @@
 #include "sim/programs/tracer/tracer.h"
 
 #include <sched.h>
+#include <stdio.h>
 #include <sys/types.h>
 #include <sys/user.h>
 #include <time.h>
@@ -26,6 +27,41 @@
 #define PAGE_BYTES 4096u
 #define SIGNALS    64
 
+#define TRAP_FLAG   0x100u
+#define RESUME_FLAG 0x10000u
+
+/* The simulated processor has the x87, SSE and AVX. */
+#define VECTOR_COMPONENTS 7u
+#define VECTOR_AVX_OFFSET 576u
+#define VECTOR_BYTES      832u
+
+/* This is the vector state of a thread on the host, in the format of xsave. */
+struct vectors {
+    long kind; /* of ptrace's sets of registers */
+    size_t size;
+    uint8_t bytes[16384];
+};
+
+struct code_range {
+    uint64_t from, to; /* whole pages */
+    uint64_t rights;   /* as the program has set them, with PROT_EXEC */
+};
+
+#define WATCHES_MAX 64u
+enum watch_kind { WATCH_DOUBTFUL, WATCH_GENERATED, WATCH_KINDS };
+
+struct watches {
+    struct watch {
+        struct code_range range;
+        enum watch_kind kind;
+        bool armed; /* The range lacks PROT_EXEC. */
+    } items[WATCHES_MAX];
+    uint32_t count;
+    uint32_t steps[WATCH_KINDS]; /* that have been spent */
+    uint64_t first_gap;          /* the first address that was left unwatched, or 0 */
+    bool gap_told;
+};
+
 struct area {
     struct area *next;
     int descriptor;
@@ -40,7 +76,10 @@ struct traced_process {
     pid_t pid;
     bool leader_parked; /* The first thread has exited for the model, but lives on. */
     struct mapped_file file;
-    struct signal_action installed[SIGNALS + 1]; /* what the real kernel knows */
+    bool traps_cpuid;
+    bool has_handler; /* in the real kernel, for frames.c */
+    uint64_t random;  /* the state of rdrand */
+    struct watches watches;
 };
 
 struct tracee {
@@ -50,7 +89,9 @@ struct tracee {
     bool changed;   /* `registers` must be stored before the thread runs. */
     bool lost;      /* It has ended unexpectedly. */
     uint8_t length; /* of the instruction that reads the counter */
+    bool asks_core; /* That instruction is rdtscp. */
     struct user_regs_struct registers;
+    struct alternate_stack stack;
 };
 
 struct tracer {
@@ -58,6 +99,8 @@ struct tracer {
     struct area *areas;
     cpu_set_t cores; /* that this process had before */
     uint64_t memory_tick;
+    bool never_traps;             /* cpuid, even if the host can */
+    struct vectors first_vectors; /* of a new program */
 };
 
 /* ---- run.c ---- */
@@ -75,6 +118,50 @@ bool status_is(int status, int event);
  * restores the registers, and returns the result. */
 void tracee_prepare(struct tracee *tracee, uint64_t number, const uint64_t arguments[6]);
 int64_t tracee_call(struct tracee *tracee, uint64_t number, const uint64_t arguments[6]);
+/* tracee_step executes one instruction. It returns false, with nothing changed, if that would enter
+ * the kernel or cause a stop. */
+bool tracee_step(struct tracee *tracee);
+
+/* ---- startup.c ---- */
+
+/* program_begin prepares a thread that is stopped at the end of execve. False: it cannot run. */
+bool program_begin(struct tracee *tracee, const uint8_t *random);
+
+/* ---- processor.c ---- */
+
+/* Between processor_claim and processor_release, this thread switches faster to one that traps
+ * cpuid. */
+void processor_claim(void);
+void processor_release(void);
+
+struct instruction;
+/* processor_fetch decodes a thread's next instruction, as it was before any patch, and gives the
+ * first byte of its opcode. False: it cannot be read, or is unknown. */
+bool processor_fetch(const struct tracee *tracee, struct instruction *instruction, uint8_t *opcode);
+/* processor_answer performs that instruction if it asks for the processor or for random bits. */
+bool processor_answer(struct tracee *tracee, const struct instruction *instruction);
+uint64_t processor_random(struct traced_process *process);
+uint32_t processor_capabilities(void); /* for AT_HWCAP */
+
+/* ---- patches.c, watches.c ---- */
+
+/* patches_apply follows a private map of the file `handle`, from `offset` on. */
+void patches_apply(struct tracee *tracee, const struct code_range *range, int handle,
+                   uint64_t offset);
+/* watch_add does nothing if the process traps cpuid. The watch takes effect with watches_arm.
+ * watches_drop must precede any call that changes the maps or the rights of a range. */
+void watch_add(struct traced_process *process, enum watch_kind kind,
+               const struct code_range *range);
+void watches_arm(struct tracee *tracee);
+void watches_drop(struct tracee *tracee, uint64_t from, uint64_t size);
+/* watch_enter returns false unless a watch has caused the fault. Then the thread can run on. */
+bool watch_enter(struct tracee *tracee, const siginfo_t *fault);
+
+/* ---- frames.c ---- */
+
+void vectors_load(const struct tracee *tracee, struct vectors *vectors);
+/* vectors_normalize removes what depends on the host, and returns how many bytes matter. */
+size_t vectors_normalize(const struct tracer *tracer, struct vectors *vectors);
 
 /* ---- vdso.c ---- */
 
@@ -87,18 +174,39 @@ uint64_t vdso_native(void);
 
 /* The watchdog sends SIGSTOP to a thread that has used `limit_ns` of CPU time since
  * watchdog_begin. watchdog_end returns the time that it had used then, or 0 if it sent none.
- * watchdog_ticks counts the watchdog's looks. */
+ * After that 0, watchdog_continue goes on counting. watchdog_ticks counts the watchdog's looks. */
 bool watchdog_start(void);
 void watchdog_stop(void);
 uint64_t watchdog_first_limit(void);
 void watchdog_begin(const struct tracee *tracee, uint64_t limit_ns);
 uint64_t watchdog_end(void);
+void watchdog_continue(const struct tracee *tracee);
 uint64_t watchdog_ticks(void);
 /* spin_probe returns true if a thread is in a loop that changes nothing. */
 bool spin_probe(struct tracee *tracee);
 
 /* ---- inspect.c ---- */
 
+/* This is a line of /proc/PID/maps. */
+struct region {
+    uint64_t from, to, offset;
+    char rights[8]; /* "rw-p" */
+    bool of_file;
+    const char *name; /* valid until the next region */
+};
+
+struct memory {
+    pid_t pid;
+    FILE *maps;
+    int pages; /* /proc/PID/pagemap, or -1 */
+    char *line;
+    size_t capacity;
+};
+
+int proc_open(pid_t pid, const char *name);
+struct memory memory_open(pid_t pid, bool pages_too);
+bool region_next(struct memory *memory, struct region *region);
+void memory_close(const struct memory *memory);
 uint64_t memory_hash(pid_t pid, bool shared_too);
 uint64_t memory_resident(pid_t pid); /* in bytes */
 

@@ -86,7 +86,8 @@ struct tracee *tracer_spawn(struct tracer *tracer, struct shared_clock *clock, c
                             char *const *environment, const uint8_t *random);
 
 /* tracer_clone makes a thread or a process as clone(2) does, in which the call returns 0. Of the
- * flags, it heeds CLONE_VM, CLONE_THREAD and CLONE_SETTLS. NULL: the host lacks resources. */
+ * flags, it heeds CLONE_VM, CLONE_VFORK, CLONE_THREAD and CLONE_SETTLS. NULL: the host lacks
+ * resources. */
 struct tracee *tracer_clone(struct tracee *parent, uint64_t flags, uint64_t stack, uint64_t tls);
 
 /* This is a file of storage.h. Equal identities mean the same file. */
@@ -121,7 +122,42 @@ int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_
 void tracer_exit(struct tracee *tracee);
 void tracer_kill(struct tracee *tracee);
 
+/* ---- The processor ---- */
+
+#define TRACER_PROCESSOR_NAME "Octo simulated processor @ 2.00GHz"
+#define TRACER_CORES          2u
+#define TRACER_LINE_BYTES     64u
+#define TRACER_CACHES         4u
+#define TRACER_WATCHED_STEPS  8192u /* of a process, in each kind of code that has no patches */
+
+struct tracer_cache {
+    uint32_t level;
+    enum { CACHE_DATA = 1, CACHE_INSTRUCTION, CACHE_UNIFIED } type;
+    uint32_t kib, ways;
+    uint32_t cores; /* that share it */
+};
+extern const struct tracer_cache tracer_caches[TRACER_CACHES];
+
+/* tracer_features returns the flags of /proc/cpuinfo, as a static string. They are the model's,
+ * without those that the host lacks. tracer_processor hashes what cpuid says. */
+const char *tracer_features(void);
+uint64_t tracer_processor(void);
+/* tracer_unwatched returns, once for a program, the address of code in which a cpuid would from now
+ * on reach the host's processor. Otherwise it returns 0, as always if the host can trap cpuid. */
+uint64_t tracer_unwatched(struct tracee *tracee);
+
 /* ---- Signals ---- */
+
+/* This is the kernel's stack_t. */
+struct alternate_stack {
+    uint64_t base;
+    uint32_t flags, padding;
+    uint64_t size;
+};
+
+/* These are the two halves of sigaltstack(2). The second returns 0 or a negative errno. */
+struct alternate_stack tracer_stack(const struct tracee *tracee);
+int tracer_stack_set(struct tracee *tracee, const struct alternate_stack *stack);
 
 /* This is the kernel's struct sigaction. */
 struct signal_action {
@@ -162,7 +198,5 @@ bool tracer_regions(const struct tracee *tracee,
 uint64_t tracer_memory_hash(const struct tracee *tracee);
 /* tracer_core writes a core file of the process. False: errno. */
 bool tracer_core(const struct tracee *tracee, const char *path);
-/* tracer_processor hashes the processor's model and features, which programs can see. */
-uint64_t tracer_processor(void);
 
 #endif

@@ -1,0 +1,44 @@
+/* This finds the instructions of an ELF file that show the host, and that the processor cannot
+ * trap. It makes no system call, and accepts any bytes. Private to sim/programs/tracer/. */
+#ifndef OCTO_SIM_PROGRAMS_TRACER_CODE_H
+#define OCTO_SIM_PROGRAMS_TRACER_CODE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* ---- functions.c ---- */
+
+/* A visitor gets a range of offsets that lies in the file. */
+typedef void range_visitor(void *context, size_t from, size_t to);
+
+/* elf_code visits the executable sections or, if the file has no sections, segments. It returns
+ * false if the file is not a 64-bit ELF file. */
+bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *context);
+/* elf_functions visits the functions that the unwind table, the symbols or Go's table name. It may
+ * visit one twice. */
+void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void *context);
+
+/* ---- sites.c ---- */
+
+enum site_kind {
+    SITE_ALWAYS,   /* The byte is replaced on every host. */
+    SITE_CPUID,    /* It is replaced where cpuid cannot be trapped. */
+    SITE_DOUBTFUL, /* It may begin a cpuid, but may also be data, so it must stay. */
+};
+
+struct site {
+    size_t offset;
+    enum site_kind kind;
+    uint8_t before, after;
+};
+
+struct sites {
+    struct site *items; /* The caller frees them. */
+    size_t count;
+    bool is_elf;
+};
+
+struct sites sites_find(const uint8_t *file, size_t size);
+
+#endif

@@ -1,0 +1,232 @@
+/* This reads where the code and the functions of an ELF file are. */
+#include "sim/programs/tracer/code.h"
+
+#include <elf.h>
+#include <string.h>
+
+#define SEGMENTS_MAX 32u
+#define PC_RELATIVE  0x1bu /* DW_EH_PE_pcrel | DW_EH_PE_sdata4 */
+
+struct elf {
+    const uint8_t *bytes;
+    size_t size;
+    Elf64_Ehdr header;
+    Elf64_Phdr code[SEGMENTS_MAX]; /* the executable segments */
+    uint32_t code_count;
+    range_visitor *visit;
+    void *context;
+};
+
+static bool holds(const struct elf *elf, uint64_t offset, uint64_t size)
+{
+    return offset <= elf->size && size <= elf->size - offset;
+}
+
+/* What lies beyond the file reads as zeros. */
+static void get(const struct elf *elf, uint64_t offset, void *to, size_t size)
+{
+    if (holds(elf, offset, size))
+        memcpy(to, elf->bytes + offset, size);
+    else
+        memset(to, 0, size);
+}
+
+static uint32_t get32(const struct elf *elf, uint64_t offset)
+{
+    uint32_t value;
+
+    get(elf, offset, &value, sizeof value);
+    return value;
+}
+
+static uint64_t get64(const struct elf *elf, uint64_t offset)
+{
+    return get32(elf, offset) | (uint64_t)get32(elf, offset + 4) << 32;
+}
+
+static uint64_t get_distance(const struct elf *elf, uint64_t offset)
+{
+    return (uint64_t)(int64_t)(int32_t)get32(elf, offset);
+}
+
+static Elf64_Phdr segment_at(const struct elf *elf, uint32_t index)
+{
+    Elf64_Phdr segment;
+
+    get(elf, elf->header.e_phoff + index * sizeof segment, &segment, sizeof segment);
+    return holds(elf, segment.p_offset, segment.p_filesz) ? segment : (Elf64_Phdr){0};
+}
+
+static Elf64_Shdr section_at(const struct elf *elf, uint32_t index)
+{
+    Elf64_Shdr section;
+
+    get(elf, elf->header.e_shoff + index * sizeof section, &section, sizeof section);
+    return section.sh_type != SHT_NOBITS && holds(elf, section.sh_offset, section.sh_size)
+               ? section
+               : (Elf64_Shdr){0};
+}
+
+/* The result has the size 0 if there is no such section. */
+static Elf64_Shdr section_named(const struct elf *elf, const char *name)
+{
+    const uint64_t names = section_at(elf, elf->header.e_shstrndx).sh_offset;
+
+    for (uint32_t i = 0; i < elf->header.e_shnum; i++) {
+        const Elf64_Shdr section = section_at(elf, i);
+        if (holds(elf, names + section.sh_name, strlen(name) + 1) &&
+            memcmp(elf->bytes + names + section.sh_name, name, strlen(name) + 1) == 0)
+            return section;
+    }
+    return (Elf64_Shdr){0};
+}
+
+static bool elf_open(struct elf *elf)
+{
+    get(elf, 0, &elf->header, sizeof elf->header);
+    if (memcmp(elf->header.e_ident, ELFMAG, SELFMAG) != 0 ||
+        elf->header.e_ident[EI_CLASS] != ELFCLASS64 || elf->header.e_machine != EM_X86_64)
+        return false;
+    for (uint32_t i = 0; i < elf->header.e_phnum && elf->code_count < SEGMENTS_MAX; i++) {
+        const Elf64_Phdr segment = segment_at(elf, i);
+        if (segment.p_type == PT_LOAD && (segment.p_flags & PF_X) != 0)
+            elf->code[elf->code_count++] = segment;
+    }
+    return true;
+}
+
+/* Visits a range of addresses, if it lies in an executable segment. */
+static bool range_visit(const struct elf *elf, uint64_t address, uint64_t size)
+{
+    for (uint32_t i = 0; i < elf->code_count && size > 0; i++) {
+        const Elf64_Phdr *const segment = &elf->code[i];
+        const uint64_t at = address - segment->p_vaddr;
+        if (at < segment->p_filesz && size <= segment->p_filesz - at) {
+            elf->visit(elf->context, segment->p_offset + at, segment->p_offset + at + size);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *context)
+{
+    struct elf elf = {.bytes = file, .size = size, .visit = visit, .context = context};
+    uint64_t end = 0; /* No byte is visited twice, whatever the headers say. */
+
+    if (!elf_open(&elf))
+        return false;
+    for (uint32_t i = 0; i < elf.header.e_shnum; i++) {
+        const Elf64_Shdr section = section_at(&elf, i);
+        if ((section.sh_flags & SHF_EXECINSTR) != 0 && section.sh_addr >= end &&
+            range_visit(&elf, section.sh_addr, section.sh_size))
+            end = section.sh_addr + section.sh_size;
+    }
+    for (uint32_t i = 0; end == 0 && i < elf.code_count; i++)
+        (void)range_visit(&elf, elf.code[i].p_vaddr, elf.code[i].p_filesz);
+    return true;
+}
+
+/* ---- Functions ------------------------------------------------------------------------------- */
+
+/* Without sections, the header for unwinders points at the table. */
+static Elf64_Shdr unwind_table(const struct elf *elf)
+{
+    const Elf64_Shdr section = section_named(elf, ".eh_frame");
+
+    for (uint32_t i = 0; section.sh_size == 0 && i < elf->header.e_phnum; i++) {
+        const Elf64_Phdr segment = segment_at(elf, i);
+        const uint64_t distance = 4 + get_distance(elf, segment.p_offset + 4);
+        if (segment.p_type == PT_GNU_EH_FRAME &&
+            (get32(elf, segment.p_offset) & 0xffff) == (PC_RELATIVE << 8 | 1) &&
+            holds(elf, segment.p_offset + distance, 0))
+            return (Elf64_Shdr){.sh_addr = segment.p_vaddr + distance,
+                                .sh_offset = segment.p_offset + distance,
+                                .sh_size = elf->size - (segment.p_offset + distance)};
+    }
+    return section;
+}
+
+/* Says whether the CIE at `offset` is of ordinary functions, whose addresses are PC_RELATIVE. Its
+ * augmentation ends with R, so the encoding is the last byte of the augmentation's data. */
+static bool is_usual(const struct elf *elf, uint64_t offset)
+{
+    uint8_t cie[32];
+
+    get(elf, offset + 9, cie, sizeof cie);
+    const size_t letters = strnlen((const char *)cie, 8);
+    const size_t data = letters + 4; /* after the two alignments and the return register */
+    return letters >= 2 && letters < 8 && cie[0] == 'z' && cie[letters - 1] == 'R' &&
+           cie[data] < 16 && cie[data + cie[data]] == PC_RELATIVE;
+}
+
+static void unwind_table_visit(const struct elf *elf)
+{
+    const Elf64_Shdr table = unwind_table(elf);
+
+    for (uint64_t at = 0, length; at + 16 <= table.sh_size; at += 4 + length) {
+        const uint64_t record = table.sh_offset + at;
+        const uint32_t to_cie = get32(elf, record + 4);
+        if ((length = get32(elf, record)) == 0)
+            return;
+        if (to_cie != 0 && is_usual(elf, record + 4 - to_cie))
+            (void)range_visit(elf, table.sh_addr + at + 8 + get_distance(elf, record + 8),
+                              get32(elf, record + 12));
+    }
+}
+
+static void symbols_visit(const struct elf *elf, const char *name)
+{
+    const Elf64_Shdr table = section_named(elf, name);
+
+    for (uint64_t at = 0; at + sizeof(Elf64_Sym) <= table.sh_size; at += sizeof(Elf64_Sym)) {
+        Elf64_Sym symbol;
+        get(elf, table.sh_offset + at, &symbol, sizeof symbol);
+        if (ELF64_ST_TYPE(symbol.st_info) == STT_FUNC && symbol.st_shndx != SHN_UNDEF)
+            (void)range_visit(elf, symbol.st_value, symbol.st_size);
+    }
+}
+
+/* Since Go 1.18, the table of functions has this header, and then a pair of 32-bit numbers for each
+ * function and for the end. The first of a pair is the distance from the start of the code.
+ *
+ *     offset   contents
+ *     0        0xfffffff0 or 0xfffffff1; two zeros; 1 and 8
+ *     8        the number of functions
+ *     24       the start of the code
+ *     64       the offset of the pairs
+ */
+static void go_table_visit(const struct elf *elf, const char *name)
+{
+    static const uint8_t magic[] = {0xff, 0xff, 0xff, 0, 0, 1, 8};
+    const Elf64_Shdr section = section_named(elf, name);
+    const uint8_t *const found =
+        memmem(elf->bytes + section.sh_offset, section.sh_size, magic, sizeof magic);
+
+    if (found == NULL || found == elf->bytes || (found[-1] & 0xfe) != 0xf0)
+        return;
+    const uint64_t header = (uint64_t)(found - 1 - elf->bytes);
+    const uint64_t start = get64(elf, header + 24), count = get64(elf, header + 8);
+    const uint64_t pairs = header + get64(elf, header + 64);
+    for (uint64_t i = 0; start != 0 && i < count && holds(elf, pairs + 8 * i, 12); i++) {
+        const uint64_t from = get32(elf, pairs + 8 * i), to = get32(elf, pairs + 8 * i + 8);
+        if (!range_visit(elf, start + from, to - from) && to != from)
+            return;
+    }
+}
+
+void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void *context)
+{
+    struct elf elf = {.bytes = file, .size = size, .visit = visit, .context = context};
+
+    if (!elf_open(&elf))
+        return;
+    unwind_table_visit(&elf);
+    symbols_visit(&elf, ".symtab");
+    symbols_visit(&elf, ".dynsym");
+    if (section_named(&elf, ".go.buildinfo").sh_size == 0)
+        return;
+    go_table_visit(&elf, ".gopclntab");
+    go_table_visit(&elf, ".data.rel.ro.gopclntab");
+    go_table_visit(&elf, ".data.rel.ro");
+}

@@ -1,0 +1,98 @@
+/* This applies the sites of a file (code.h) to a process that has mapped its code. */
+#include "kernel/kernel.h"
+#include "sim/programs/tracer/code.h"
+#include "sim/programs/tracer/state.h"
+
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/ptrace.h>
+#include <sys/stat.h>
+
+/* The sites of the host's files are kept for all runs of this process. */
+static struct known_file {
+    struct known_file *next;
+    struct stat facts;
+    struct sites sites;
+} * known_files;
+
+static bool is_same_version(const struct stat *a, const struct stat *b)
+{
+    return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
+           a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+static struct sites sites_read(int handle, size_t size)
+{
+    void *const bytes = mmap(NULL, size, PROT_READ, MAP_PRIVATE, handle, 0);
+
+    if (bytes == MAP_FAILED)
+        return (struct sites){.is_elf = false};
+    const struct sites sites = sites_find(bytes, size);
+    (void)munmap(bytes, size);
+    return sites;
+}
+
+static const struct sites *sites_known(int handle, const struct stat *facts)
+{
+    struct known_file *file = known_files;
+
+    while (file != NULL && !is_same_version(&file->facts, facts))
+        file = file->next;
+    if (file == NULL) {
+        file = malloc(sizeof *file);
+        octo_assert(file != NULL);
+        *file =
+            (struct known_file){known_files, *facts, sites_read(handle, (size_t)facts->st_size)};
+        known_files = file;
+    }
+    return &file->sites;
+}
+
+/* ptrace can write to a private copy of a page that the program itself cannot write. */
+static void byte_replace(const struct tracee *tracee, uint64_t address, const struct site *site)
+{
+    const uint64_t aligned = address - address % 8, shift = 8 * (address % 8);
+    const uint64_t word = (uint64_t)ptrace(PTRACE_PEEKTEXT, tracee->tid, aligned, NULL);
+
+    if ((uint8_t)(word >> shift) == site->before)
+        (void)ptrace(PTRACE_POKETEXT, tracee->tid, aligned,
+                     word ^ (uint64_t)(site->before ^ site->after) << shift);
+}
+
+static void sites_apply(struct tracee *tracee, const struct sites *sites,
+                        const struct code_range *range, uint64_t offset)
+{
+    const bool traps = tracee->process->traps_cpuid;
+
+    if (!sites->is_elf)
+        watch_add(tracee->process, WATCH_GENERATED, range);
+    for (size_t i = 0; i < sites->count; i++) {
+        const struct site *const site = &sites->items[i];
+        if (site->offset - offset >= range->to - range->from)
+            continue;
+        const uint64_t address = range->from + (site->offset - offset);
+        const uint64_t page = address - address % PAGE_BYTES;
+        if (site->kind == SITE_DOUBTFUL)
+            watch_add(tracee->process, WATCH_DOUBTFUL,
+                      &(struct code_range){page, page + PAGE_BYTES, range->rights});
+        else if (site->kind == SITE_ALWAYS || !traps)
+            byte_replace(tracee, address, site);
+    }
+}
+
+void patches_apply(struct tracee *tracee, const struct code_range *range, int handle,
+                   uint64_t offset)
+{
+    struct stat facts;
+
+    octo_assert(range->from % PAGE_BYTES == 0 && range->from < range->to);
+    if (fstat(handle, &facts) != 0) {
+        watch_add(tracee->process, WATCH_GENERATED, range);
+    } else if (facts.st_nlink > 0) {
+        sites_apply(tracee, sites_known(handle, &facts), range, offset);
+    } else { /* A simulated program may change this file at any time. */
+        const struct sites sites = sites_read(handle, (size_t)facts.st_size);
+        sites_apply(tracee, &sites, range, offset);
+        free(sites.items);
+    }
+}
