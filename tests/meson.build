@@ -150,6 +150,11 @@ if posixdisk_sources.length() > 0
   }
 endif
 
+if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
+  unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
+    '../sim/programs/tracer/functions.c', '../sim/programs/tracer/sites.c'))]}
+endif
+
 if has_quic and shim_sources.length() > 0
   unit_tests += {'quic': [hook, quic_network], 'quic_service': [sim, shim]}
 endif
@@ -170,6 +175,7 @@ endforeach
 
 # Every test file on disk is listed above, or the build fails.
 listed = ['unit/test_quic.c', 'unit/test_quic_service.c'] # These depend on the option quic.
+listed += 'unit/test_sites.c' # It depends on the processor.
 foreach name, needs : unit_tests
   listed += 'unit/test_@0@.c'.format(name)
 endforeach
