@@ -311,12 +311,14 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
       'programs/calls/maps.c', 'programs/calls/futexes.c',
       'programs/calls/paths.c',
       'programs/calls/frames.c',
-      'programs/calls/files.c', 'programs/calls/sockets.c']}
+      'programs/calls/files.c', 'programs/calls/sockets.c', 'programs/calls/network.c']}
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 endforeach
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
+test('programs-network', python, args: [runner, files('programs/test_network.py'), meson.project_build_root(),
+  'Simulated'], depends: octo_sim, suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-processor', python, args: [runner, files('programs/test_processor.py'), meson.project_build_root()],

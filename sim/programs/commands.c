@@ -144,6 +144,8 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     struct computer_state *const computer_state = &run->computers[id];
 
     computer_state->stop_by = 0;
+    if (power_loss || computer_state->powerless)
+        linux_unplug(run->model, id);
     linux_kill(run->model, id);
     operations_holder_ended(world, id);
     if (power_loss || computer_state->powerless)

@@ -7,6 +7,7 @@
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
+#include "sim/world/socket.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -113,6 +114,7 @@ static void healing_began(struct octo_world *world)
             world->swarm.on[fault] = false;
     }
     world->swarm.duplicate_ppm = 0; /* The programs may send no datagrams. */
+    sockets_retry(world);
 }
 
 static void result(const struct octo_world *world, struct octo_sim_result *out)
@@ -131,7 +133,8 @@ static const char *evidence(const struct octo_world *world)
 
 static size_t bytes(const struct octo_sim_options *options)
 {
-    return sizeof(struct programs_run) + (programs_have_disks(options) ? POOL_BYTES : 0);
+    return sizeof(struct programs_run) + ((size_t)LINUX_STREAMS_MIB << 20) +
+           (programs_have_disks(options) ? POOL_BYTES : 0);
 }
 
 static void input(struct octo_world *world, const char *path)
@@ -221,14 +224,6 @@ static void destroy(struct octo_world *world)
 static bool survives(const struct octo_world *world, enum octo_fault fault)
 {
     return programs_survive(&world->options, fault);
-}
-
-static void link_changed(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut)
-{
-    (void)from;
-    (void)to;
-    if (!cut)
-        linux_link_changed(run_of(world)->model);
 }
 
 static void item(struct octo_world *world, const struct octo_item *due)
@@ -346,11 +341,11 @@ static const struct octo_engine_storage storage = {
     .rot = rot, .rot_inject = rot_inject, .has_data = has_data};
 static const struct octo_engine_text text = {.label = label, .dump = dump};
 
-/* Programs use neither the world's timers nor its disks of sectors. */
-#define ENGINE_MEMBERS                                                                        \
-    .bytes = bytes, .configure = configure, .create = create, .survives = survives,           \
-    .destroy = destroy, .start = node_start, .stop = node_stop, .link_changed = link_changed, \
-    .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,   \
+/* Programs use neither the timers of the world's hosts nor its disks of sectors. */
+#define ENGINE_MEMBERS                                                                          \
+    .bytes = bytes, .configure = configure, .create = create, .survives = survives,             \
+    .destroy = destroy, .start = node_start, .stop = node_stop, .timer_kind = LINUX_ITEM_TIMER, \
+    .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,     \
     .at_rest = at_rest, .storage = &storage, .text = &text
 
 static bool configure(struct octo_world *world)

@@ -13,6 +13,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/open.c', 'linux/paths.c', 'own_files.c',
     'linux/processor.c', 'tracer/decode.c', 'tracer/frames.c', 'tracer/functions.c', 'tracer/patches.c',
     'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c',
+    'linux/ancillary.c', 'linux/multicast.c', 'linux/netlink.c', 'linux/ports.c', 'linux/unix.c',
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

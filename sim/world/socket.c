@@ -3,13 +3,12 @@
  *
  * Each direction is a queue of packets that arrive in order. A lost packet is retransmitted, and
  * delays those behind it. Packets wait while the link is partitioned or the receiving host has
- * no power. A host answers data for a closed socket with a reset.
+ * no power. A host answers data for a closed socket with a reset. tcp.c adds the timers.
  */
-#include "sim/world/socket.h"
+#include "sim/world/stream.h"
 
 #include "sim/faults/exempt.h"
 #include "sim/world/network.h"
-#include "vfs/pool/pool.h"
 
 #define LOCAL_NS      20000u /* This is the latency within a host. */
 #define RETRANSMIT_NS (40 * OCTO_MS)
@@ -18,23 +17,6 @@
 #define FORGETS_PPM   125000u
 #define SPLITS_MOST   3u
 
-enum packet_kind { PACKET_DATA, PACKET_SYN, PACKET_ACCEPT, PACKET_FIN, PACKET_RESET };
-
-struct packet {
-    struct packet *next;
-    octo_time_ns arrives;
-    enum packet_kind kind;
-    uint32_t size;
-    uint8_t bytes[];
-};
-
-struct sockets {
-    struct socket_rules rules;
-    struct block_pool pool;
-    struct stream *streams, *free;
-    struct timer retry;
-};
-
 static void arrive(struct octo_world *world, void *context);
 
 static bool is_local(const struct socket *socket)
@@ -42,49 +24,9 @@ static bool is_local(const struct socket *socket)
     return socket->stream->path == STREAM_LOCAL;
 }
 
-/* ---- Packets --------------------------------------------------------------------------------- */
-
-static void packet_add(struct octo_world *world, struct socket *to, octo_time_ns arrives,
-                       enum packet_kind kind, const uint8_t *bytes, uint32_t size)
+static const struct socket_kernel *kernel_of(const struct octo_world *world)
 {
-    struct packet *const packet = pool_take(&world->sockets->pool, sizeof *packet + size);
-
-    *packet = (struct packet){.arrives = arrives, .kind = kind, .size = size};
-    if (size > 0)
-        memcpy(packet->bytes, bytes, size);
-    to->queued_count++;
-    to->queued_bytes += size;
-    if (to->first != NULL) {
-        packet->arrives = octo_max_u64(arrives, to->last->arrives);
-        to->last->next = packet;
-    } else {
-        to->first = packet;
-        timer_set(world, &to->timer, arrives);
-    }
-    to->last = packet;
-}
-
-static struct packet *packet_pop(struct socket *socket)
-{
-    struct packet *const packet = socket->first;
-
-    socket->first = packet->next;
-    socket->queued_count--;
-    socket->queued_bytes -= packet->size;
-    return packet;
-}
-
-static void packet_free(struct octo_world *world, struct packet *packet)
-{
-    pool_give(&world->sockets->pool, packet, sizeof *packet + packet->size);
-}
-
-static void packets_drop(struct octo_world *world, struct socket *socket)
-{
-    while (socket->first != NULL)
-        packet_free(world, packet_pop(socket));
-    socket->stalled = false;
-    timer_set(world, &socket->timer, OCTO_NEVER);
+    return world->sockets->rules.kernel;
 }
 
 /* ---- Sending --------------------------------------------------------------------------------- */
@@ -103,34 +45,70 @@ struct octo_key socket_key(const struct socket *socket, enum octo_decision purpo
     };
 }
 
-/* A packet without data takes the base latency. */
-static void signal_send(struct octo_world *world, struct socket *from, enum packet_kind kind)
+octo_time_ns socket_latency_ns(const struct octo_world *world, const struct socket *from)
 {
     const struct octo_key key = socket_key(from, OCTO_DECIDE_MESSAGE_LATENCY);
-    const octo_time_ns latency = is_local(from) ? LOCAL_NS : network_latency_of(world, &key, 0);
 
-    packet_add(world, from->other, world->now + latency, kind, NULL, 0);
+    if (is_local(from))
+        return kernel_of(world) != NULL ? 0 : LOCAL_NS;
+    return network_latency_of(world, &key, 0);
+}
+
+/* Only the packets of kernels have a jitter when they have no data. */
+void socket_signal(struct octo_world *world, struct socket *from, enum packet_kind kind)
+{
+    const struct octo_key key = socket_key(from, OCTO_DECIDE_MESSAGE_LATENCY);
+    const octo_time_ns latency =
+        kernel_of(world) != NULL && !is_local(from)
+            ? network_latency_of(world, &key, kernel_of(world)->draw(world, from, &key))
+            : socket_latency_ns(world, from);
+
+    socket_packet_add(world, from->other, world->now + latency, kind, NULL, 0);
+}
+
+/* Returns by how much faults delay a write, and makes the key that of its latency. */
+static octo_time_ns late_ns(struct octo_world *world, struct octo_key *key, uint32_t size,
+                            octo_time_ns resend_ns, bool *lost)
+{
+    const octo_time_ns late = network_late(world, key, size);
+    uint64_t bits;
+
+    *lost =
+        network_fault_occurs(world, key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, key), &bits);
+    if (*lost)
+        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key->actor, key->target, size);
+    key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
+    return late + (*lost ? resend_ns : 0);
+}
+
+static octo_time_ns write_takes(struct octo_world *world, const struct socket *from, uint32_t size,
+                                bool *lost)
+{
+    const struct socket_kernel *const kernel = kernel_of(world);
+    const octo_time_ns least = socket_latency_ns(world, from);
+    struct octo_key key = socket_key(from, OCTO_DECIDE_STREAM);
+
+    if (is_local(from))
+        return least;
+    const octo_time_ns late = late_ns(
+        world, &key, size, 2 * least + (kernel != NULL ? TCP_RETRANSMIT_NS : RETRANSMIT_NS), lost);
+    return late + (kernel != NULL ? network_latency_of(world, &key, kernel->draw(world, from, &key))
+                                  : network_latency(world, &key));
 }
 
 octo_time_ns socket_transit_ns(struct octo_world *world, struct octo_key key, uint32_t size,
                                octo_time_ns resend_ns)
 {
-    octo_time_ns late = network_late(world, &key, size);
-    uint64_t bits;
+    bool lost;
+    const octo_time_ns late = late_ns(world, &key, size, resend_ns, &lost);
 
-    if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
-                             &bits)) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, size);
-        late += resend_ns;
-    }
-    key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     return late + network_latency(world, &key);
 }
 
 uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_time_ns arrives,
                             const uint8_t *bytes, uint32_t size)
 {
-    packet_add(world, from->other, arrives, PACKET_DATA, bytes, size);
+    socket_packet_add(world, from->other, arrives, PACKET_DATA, bytes, size);
     return from->other->last->bytes;
 }
 
@@ -152,10 +130,12 @@ static bool reset_occurs(struct octo_world *world, struct socket *from, const ui
     }
     const uint32_t prefix = (uint32_t)octo_min_u64(octo_range(octo_mix(bits), 2ull * size), size);
     if (prefix > 0)
-        packet_add(world, from->other, world->now + network_latency_of(world, &key, 0), PACKET_DATA,
-                   bytes, prefix);
-    signal_send(world, from, PACKET_RESET);
-    signal_send(world, from->other, PACKET_RESET);
+        socket_packet_add(world, from->other, world->now + network_latency_of(world, &key, 0),
+                          PACKET_DATA, bytes, prefix);
+    if (kernel_of(world) != NULL)
+        socket_tcp_broken(world, from->stream);
+    socket_signal(world, from, PACKET_RESET);
+    socket_signal(world, from->other, PACKET_RESET);
     from->shut = from->other->shut = true;
     return true;
 }
@@ -167,8 +147,8 @@ octo_time_ns socket_break(struct octo_world *world, struct socket *socket, octo_
 
     record_fault(world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target, socket->stream->number);
     harms_link(world, socket->machine, socket->other->machine, at);
-    packet_add(world, socket, at, PACKET_RESET, NULL, 0);
-    packet_add(world, socket->other, at, PACKET_RESET, NULL, 0);
+    socket_packet_add(world, socket, at, PACKET_RESET, NULL, 0);
+    socket_packet_add(world, socket->other, at, PACKET_RESET, NULL, 0);
     socket->shut = socket->other->shut = true;
     return at;
 }
@@ -186,9 +166,21 @@ static uint32_t trickle(struct octo_world *world, struct socket *from, const uin
         return 0;
     for (; size - sent > piece; sent += (uint32_t)piece) {
         const octo_time_ns rest = (size - sent - piece) * OCTO_SECOND / bandwidth;
-        packet_add(world, from->other, arrives - rest, PACKET_DATA, bytes + sent, (uint32_t)piece);
+        socket_packet_add(world, from->other, arrives - rest, PACKET_DATA, bytes + sent,
+                          (uint32_t)piece);
     }
     return sent;
+}
+
+static bool split_occurs(struct octo_world *world, const struct socket *from,
+                         const struct octo_key *key, uint64_t *bits)
+{
+    const uint32_t ppm = world->sockets->rules.split_ppm;
+
+    if (kernel_of(world) == NULL)
+        return ppm > 0 && world_chance(world, key, ppm, false, bits);
+    *bits = kernel_of(world)->draw(world, from, key);
+    return !is_local(from) && octo_strikes(*bits, ppm);
 }
 
 void socket_write(struct octo_world *world, struct socket *socket, const void *data, uint32_t size)
@@ -200,32 +192,32 @@ void socket_write(struct octo_world *world, struct socket *socket, const void *d
     if (size == 0 || socket->shut || reset_occurs(world, socket, bytes, size))
         return;
     const struct octo_key key = socket_key(socket, OCTO_DECIDE_STREAM);
-    const octo_time_ns resend_ns = 2 * network_latency_of(world, &key, 0) + RETRANSMIT_NS;
-    octo_time_ns arrives =
-        world->now + (is_local(socket) ? LOCAL_NS : socket_transit_ns(world, key, size, resend_ns));
-    const uint32_t ppm = world->sockets->rules.split_ppm;
+    bool lost = false;
+    octo_time_ns arrives = world->now + write_takes(world, socket, size, &lost);
     const uint32_t sent = trickle(world, socket, bytes, size, arrives);
     bytes += sent;
     size -= sent;
     socket->writes++;
-    if (ppm > 0 && world_chance(world, &key, ppm, false, &bits)) {
+    if (split_occurs(world, socket, &key, &bits)) {
         for (uint64_t left = 1 + octo_range(octo_mix(~bits), SPLITS_MOST); left > 0 && size > 1;
              left--) {
             bits = octo_mix(bits);
             const uint32_t part = 1 + (uint32_t)octo_range(bits, size - 1);
-            packet_add(world, socket->other, arrives, PACKET_DATA, bytes, part);
+            socket_packet_add(world, socket->other, arrives, PACKET_DATA, bytes, part);
+            socket->other->last->resent = lost;
             arrives += octo_range(octo_mix(~bits), SPLIT_GAP_NS);
             bytes += part;
             size -= part;
         }
     }
-    packet_add(world, socket->other, arrives, PACKET_DATA, bytes, size);
+    socket_packet_add(world, socket->other, arrives, PACKET_DATA, bytes, size);
+    socket->other->last->resent = lost;
 }
 
 void socket_shutdown(struct octo_world *world, struct socket *socket)
 {
     if (!socket->shut)
-        signal_send(world, socket, PACKET_FIN);
+        socket_signal(world, socket, PACKET_FIN);
     socket->shut = true;
 }
 
@@ -251,41 +243,68 @@ static void stream_release(struct octo_world *world, struct stream *stream)
 {
     struct sockets *const sockets = world->sockets;
 
-    packets_drop(world, &stream->ends[0]);
-    packets_drop(world, &stream->ends[1]);
+    socket_packets_drop(world, &stream->ends[0], NULL);
+    socket_packets_drop(world, &stream->ends[1], NULL);
     stream->next_free = sockets->free;
     sockets->free = stream;
+}
+
+static octo_node_id machine_of(uint8_t actor)
+{
+    return actor < OCTO_ACTOR_CLIENT ? actor : 0;
+}
+
+struct socket *sockets_dial(struct octo_world *world, const struct octo_key *key,
+                            enum stream_path path, const struct socket_handler *handler,
+                            void *context)
+{
+    struct stream *const stream = stream_take(world);
+
+    stream->path = path;
+    stream->incarnation = key->incarnation;
+    stream->number = key->attempt;
+    stream->ends[0] = (struct socket){.handler = handler, .context = context, .actor = key->actor};
+    stream->ends[1] = (struct socket){.actor = key->target};
+    for (uint32_t side = 0; side < 2; side++) {
+        struct socket *const end = &stream->ends[side];
+        end->stream = stream;
+        end->other = &stream->ends[1 - side];
+        end->machine = machine_of(end->actor);
+        timer_init(&end->timer, arrive, end, octo_key_hash(side, key));
+    }
+    if (kernel_of(world) != NULL)
+        socket_tcp_open(world, &stream->ends[0]);
+    socket_signal(world, &stream->ends[0], PACKET_SYN);
+    return &stream->ends[0];
 }
 
 struct socket *sockets_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
                                enum stream_path path, const struct socket_handler *handler,
                                void *context)
 {
-    struct stream *const stream = stream_take(world);
-    const octo_node_id from = actor < OCTO_ACTOR_CLIENT ? actor : 0;
+    const octo_node_id from = machine_of(actor);
     struct octo_key key = {.purpose = OCTO_DECIDE_STREAM,
                            .actor = actor,
                            .target = (uint8_t)machine,
                            .incarnation = from != 0 ? world->hosts[from].incarnation : 0};
 
-    stream->path = path;
-    stream->incarnation = key.incarnation;
-    stream->number = key.attempt = world_attempt(world, &key);
-    stream->ends[0] =
-        (struct socket){.handler = handler, .context = context, .actor = actor, .machine = from};
-    stream->ends[1] = (struct socket){.actor = (uint8_t)machine, .machine = machine};
-    for (uint32_t side = 0; side < 2; side++) {
-        struct socket *const end = &stream->ends[side];
-        end->stream = stream;
-        end->other = &stream->ends[1 - side];
-        timer_init(&end->timer, arrive, end, octo_key_hash(side, &key));
-    }
-    signal_send(world, &stream->ends[0], PACKET_SYN);
-    return &stream->ends[0];
+    key.attempt = world_attempt(world, &key);
+    return sockets_dial(world, &key, path, handler, context);
+}
+
+void *sockets_owner(const struct octo_world *world)
+{
+    return world->sockets->rules.owner;
+}
+
+size_t sockets_bytes(const struct octo_world *world)
+{
+    return SIZE_MAX - world->sockets->pool.left;
 }
 
 void socket_close(struct octo_world *world, struct socket *socket, enum socket_ending ending)
 {
+    const bool kernel = kernel_of(world) != NULL;
     const bool unread = socket->first != NULL && socket->first->kind == PACKET_DATA &&
                         socket->first->arrives < world->now && !socket->stalled;
 
@@ -294,14 +313,16 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
     socket->writable = NULL;
     socket->paused = false;
     socket->vanished = ending == SOCKET_VANISH;
+    if (kernel)
+        socket_tcp_closed(world, socket);
     if (socket->other->handler == NULL) {
         stream_release(world, socket->stream);
         return;
     }
-    if (ending == SOCKET_RESET || (ending == SOCKET_VANISH && socket->machine != 0))
-        packets_drop(world, socket->other);
+    if (!kernel && (ending == SOCKET_RESET || (ending == SOCKET_VANISH && socket->machine != 0)))
+        socket_packets_drop(world, socket->other, NULL);
     if (ending == SOCKET_RESET || (ending == SOCKET_CLOSE && unread))
-        signal_send(world, socket, PACKET_RESET);
+        socket_signal(world, socket, PACKET_RESET);
     else if (ending == SOCKET_CLOSE)
         socket_shutdown(world, socket);
     if (socket->first != NULL)
@@ -326,7 +347,7 @@ octo_time_ns socket_idle_since(const struct socket *socket)
     return octo_max_u64(socket->stream->active_at, other->first != NULL ? other->last->arrives : 0);
 }
 
-static bool is_unreachable(const struct octo_world *world, const struct socket *to)
+bool socket_is_unreachable(const struct octo_world *world, const struct socket *to)
 {
     const octo_node_id from = to->other->machine;
 
@@ -345,7 +366,9 @@ static void reset_arrives(struct octo_world *world, struct socket *socket)
 
     socket->handler = NULL;
     socket->writable = NULL;
-    packets_drop(world, socket);
+    socket_packets_drop(world, socket, NULL);
+    if (kernel_of(world) != NULL)
+        socket_tcp_closed(world, socket);
     if (socket->other->handler == NULL)
         stream_release(world, socket->stream);
     handler->closed(world, context);
@@ -354,10 +377,15 @@ static void reset_arrives(struct octo_world *world, struct socket *socket)
 static void syn_arrives(struct octo_world *world, struct socket *socket)
 {
     if (!world->sockets->rules.listens(world, socket)) {
-        signal_send(world, socket, PACKET_RESET);
+        socket_signal(world, socket, PACKET_RESET);
         return;
     }
-    signal_send(world, socket, PACKET_ACCEPT);
+    if (kernel_of(world) != NULL) { /* An earlier boot may have accepted it too. */
+        socket->shut = socket->stream->broken;
+        socket->vanished = false;
+        socket_tcp_open(world, socket);
+    }
+    socket_signal(world, socket, PACKET_ACCEPT);
     world->sockets->rules.accept(world, socket);
 }
 
@@ -369,8 +397,9 @@ static void packet_deliver(struct octo_world *world, struct socket *socket,
     if (packet->kind == PACKET_SYN) {
         syn_arrives(world, socket);
     } else if (handler == NULL) {
-        if (packet->kind == PACKET_DATA)
-            signal_send(world, socket, PACKET_RESET);
+        if (packet->kind == PACKET_DATA ||
+            (kernel_of(world) != NULL && packet->kind != PACKET_RESET))
+            socket_signal(world, socket, PACKET_RESET);
     } else if (packet->kind == PACKET_RESET) {
         reset_arrives(world, socket);
     } else if (packet->kind != PACKET_ACCEPT) {
@@ -391,7 +420,9 @@ static bool is_held_up(struct octo_world *world, struct socket *socket)
     const struct socket_rules *const rules = &world->sockets->rules;
     const enum packet_kind kind = socket->first->kind;
 
-    socket->stalled = is_unreachable(world, socket);
+    if (rules->kernel != NULL)
+        return socket_tcp_holds_up(world, socket);
+    socket->stalled = socket_is_unreachable(world, socket);
     if (socket->stalled)
         return true;
     if (socket->machine != 0 && host_is_paused(world, socket->machine)) {
@@ -405,21 +436,29 @@ static bool is_held_up(struct octo_world *world, struct socket *socket)
 }
 
 /* One packet arrives at a time, and the handler runs last, because it may close either end. */
-static void arrive(struct octo_world *world, void *context)
+bool socket_arrive(struct octo_world *world, struct socket *socket)
 {
-    struct socket *const socket = context;
     const struct socket *const sender = socket->other;
 
     if (socket->first == NULL || is_held_up(world, socket))
-        return;
-    struct packet *const packet = packet_pop(socket);
+        return false;
+    struct packet *const packet = socket_packet_pop(socket);
     socket->stream->active_at = world->now;
     if (socket->first != NULL)
         timer_set(world, &socket->timer, socket->first->arrives);
-    if (sender->writable != NULL && packet->size > 0)
+    socket_packet_trace(world, socket, true, packet);
+    if (kernel_of(world) != NULL)
+        socket_tcp_delivered(world, socket, packet->kind);
+    if (sender->writable != NULL && (packet->size > 0 || kernel_of(world) != NULL))
         sender->writable(world, sender->context);
     packet_deliver(world, socket, packet);
-    packet_free(world, packet);
+    socket_packet_free(world, packet);
+    return true;
+}
+
+static void arrive(struct octo_world *world, void *context)
+{
+    (void)socket_arrive(world, context);
 }
 
 static void retry(struct octo_world *world, void *context)
@@ -428,7 +467,9 @@ static void retry(struct octo_world *world, void *context)
 
     for (struct stream *stream = sockets->streams; stream != NULL; stream = stream->next) {
         for (struct socket *end = stream->ends; end < stream->ends + 2; end++) {
-            if (end->stalled && !is_unreachable(world, end))
+            if (kernel_of(world) != NULL)
+                socket_tcp_path_changed(world, end);
+            else if (end->stalled && !socket_is_unreachable(world, end))
                 timer_set(world, &end->timer, world->now);
         }
     }
@@ -449,7 +490,7 @@ bool sockets_create(struct octo_world *world, struct socket_rules rules)
     if (sockets == NULL)
         return false;
     *sockets = (struct sockets){.rules = rules, .pool = pool_unlimited(&world->arena)};
-    timer_init(&sockets->retry, retry, sockets, 0);
+    timer_init(&sockets->retry, retry, sockets, rules.kernel != NULL);
     world->sockets = sockets;
     return true;
 }

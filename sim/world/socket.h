@@ -2,7 +2,7 @@
  *
  * An engine that uses them calls sockets_create, and needs timers (timer.h). Handlers are constants
  * of the program, and contexts point into the world. No function of this header calls a handler
- * before it returns, so every handler may call every function.
+ * before it returns, so every handler may call every function. The exception is socket_tcp_settle.
  */
 #ifndef OCTO_SIM_WORLD_SOCKET_H
 #define OCTO_SIM_WORLD_SOCKET_H
@@ -17,6 +17,31 @@ struct socket_handler {
     void (*received)(struct octo_world *world, void *context, const uint8_t *bytes, uint32_t size);
     /* The connection was refused or reset. Bytes that were in transit are lost. */
     void (*closed)(struct octo_world *world, void *context);
+};
+
+#define TCP_RETRANSMIT_NS (200 * OCTO_MS) /* the first timeout; each further one is twice as long \
+                                           */
+
+/* These are the settings of a socket for the timers of tcp.c. */
+struct tcp_limits {
+    octo_time_ns keep_idle_ns; /* Keep-alive probes begin after this much silence. 0: never */
+    octo_time_ns keep_interval_ns;
+    octo_time_ns user_timeout_ns; /* If not 0, it replaces keep_probes and the default limit. */
+    octo_time_ns fin_wait_ns;     /* An orphan waits this long for the other end to close. */
+    uint32_t keep_probes, syn_retries;
+};
+
+/* This is private to tcp.c. A time is OCTO_NEVER while its condition does not hold. */
+struct tcp {
+    struct tcp_limits limits;
+    struct timer timer;
+    octo_time_ns unanswered_since; /* Something that it has sent is not acknowledged. */
+    octo_time_ns blocked_since;    /* The other end's window is closed. */
+    octo_time_ns orphaned_at, retry_at, heard_at, probed_at;
+    uint32_t retries, probes;
+    bool connecting;
+    bool fin_arrived; /* The end of its stream has reached the other end. */
+    bool shut_first;  /* It had ended its stream when that of the other end arrived. */
 };
 
 /* A socket is one end of a stream. It is invalid after socket_close and after `closed`. The
@@ -39,12 +64,14 @@ struct socket {
     uint32_t queued_count, queued_bytes;
     uint64_t writes;
     struct timer timer; /* This fires when the first packet arrives. */
+    struct tcp tcp;
 };
 
 enum stream_path {
     STREAM_LOCAL = 1, /* It stays within a host, and no network fault affects it. */
     STREAM_CLIENT,
-    STREAM_PEER, /* A slow link delivers it in pieces, and a firewall may forget it. */
+    STREAM_PEER,  /* A slow link delivers it in pieces, and a firewall may forget it. */
+    STREAM_HOSTS, /* It joins any two computers, and has the faults of STREAM_CLIENT. */
 };
 
 struct stream {
@@ -52,7 +79,8 @@ struct stream {
     struct stream *next_free;
     struct socket ends[2]; /* the end that connects, and the end that accepts */
     enum stream_path path;
-    bool lost; /* The network drops everything on this connection, and tells neither end. */
+    bool lost;   /* The network drops everything on this connection, and tells neither end. */
+    bool broken; /* With a kernel: a fault has sent a reset to both ends. */
     uint8_t port, address; /* defined by the engine */
     void *kept;            /* a pointer of the engine, preserved when the struct is reused */
     uint32_t incarnation;  /* The keys of decisions consist of these two and the actors. */
@@ -60,7 +88,26 @@ struct stream {
     octo_time_ns active_at; /* The latest packet arrived at this time. */
 };
 
+/* With these, the sockets belong to the kernels of computers instead of to processes. They then
+ * have TCP's timers and a receive window (tcp.c), and take packets while their host is paused. */
+struct socket_kernel {
+    /* overflows says whether the connection that arrives at this socket is ignored for now. */
+    bool (*overflows)(const struct octo_world *world, const struct socket *socket);
+    /* window returns how many more bytes an open socket takes. */
+    uint32_t (*window)(const struct socket *socket);
+    /* ended reports that a timer has closed a socket, after a silence or in good order. */
+    void (*ended)(struct octo_world *world, void *context, bool timed_out);
+    /* draw returns the random bits for a latency or a split, which are then no lines of plans. */
+    uint64_t (*draw)(const struct octo_world *world, const struct socket *from,
+                     const struct octo_key *key);
+    /* traced reports that a packet leaves this socket for another computer, or arrives from one. */
+    void (*traced)(struct octo_world *world, const struct socket *socket, bool arrives,
+                   const char *kind, uint32_t size);
+};
+
 struct socket_rules {
+    const struct socket_kernel *kernel; /* optional */
+    void *owner;                        /* sockets_owner returns it. */
     /* listens says whether a host takes the connection that arrives at this socket. If so, `accept`
      * follows, and must set the handler. */
     bool (*listens)(const struct octo_world *world, const struct socket *socket);
@@ -75,6 +122,7 @@ struct socket_rules {
 
 /* sockets_create returns false if the arena is full. */
 bool sockets_create(struct octo_world *world, struct socket_rules rules) OCTO_MUST_USE;
+void *sockets_owner(const struct octo_world *world);
 
 /* The world calls sockets_retry when a link or a host recovers. */
 void sockets_retry(struct octo_world *world);
@@ -84,6 +132,14 @@ void sockets_retry(struct octo_world *world);
 struct socket *sockets_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
                                enum stream_path path, const struct socket_handler *handler,
                                void *context);
+
+/* sockets_dial is sockets_connect for an engine that numbers its connections. The key has both
+ * actors, the incarnation, and the number as its attempt. The target may be a client. */
+struct socket *sockets_dial(struct octo_world *world, const struct octo_key *key,
+                            enum stream_path path, const struct socket_handler *handler,
+                            void *context);
+/* sockets_bytes returns the most memory that streams and their packets have taken at a time. */
+size_t sockets_bytes(const struct octo_world *world);
 
 /* socket_write copies all bytes and sends them in order. It may be called before `connected`. */
 void socket_write(struct octo_world *world, struct socket *socket, const void *data, uint32_t size);
@@ -121,5 +177,33 @@ octo_time_ns socket_transit_ns(struct octo_world *world, struct octo_key key, ui
                                octo_time_ns resend_ns);
 uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_time_ns arrives,
                             const uint8_t *bytes, uint32_t size);
+
+/* ---- tcp.c: for open sockets of an engine whose rules have a kernel ---- */
+
+enum tcp_phase {
+    TCP_PHASE_SYN_SENT,
+    TCP_PHASE_ESTABLISHED,
+    TCP_PHASE_FIN_WAIT_1,
+    TCP_PHASE_FIN_WAIT_2,
+    TCP_PHASE_CLOSING,
+    TCP_PHASE_TIME_WAIT,
+    TCP_PHASE_CLOSE_WAIT,
+    TCP_PHASE_LAST_ACK,
+    TCP_PHASE_CLOSED,
+};
+
+enum tcp_phase socket_tcp_phase(const struct socket *socket);
+/* socket_tcp_limit must follow sockets_dial and `accept`, and may be called again. */
+void socket_tcp_limit(struct octo_world *world, struct socket *socket,
+                      const struct tcp_limits *limits);
+/* socket_tcp_window_opened must be called when the result of `window` has risen. */
+void socket_tcp_window_opened(struct octo_world *world, struct socket *socket);
+/* socket_tcp_orphan ends the stream of a connected socket that no process has any more. The socket
+ * stays open until `ended` or `closed`, with the shorter timeouts of an orphan. */
+void socket_tcp_orphan(struct octo_world *world, struct socket *socket);
+/* socket_tcp_settle delivers what a local stream can deliver now, as loopback does within a system
+ * call. It calls handlers, so it must not be called by one. Both ends may have been closed just
+ * before. */
+void socket_tcp_settle(struct octo_world *world, struct stream *stream);
 
 #endif

@@ -115,9 +115,9 @@ class Limits(Runs):
     def test_limits_are_undecided(self):
         for node, why in {
                 self.python("call", "import ctypes; ctypes.CDLL(None).syscall(163, 0)"): "acct",
-                self.python("option", "import socket; socket.socket().setsockopt(1, 18, 1)"): "socket option 18",
+                self.python("option", "import socket; socket.socket().setsockopt(1, 42, 1)"): "SO_PEEK_OFF",
                 self.python("output", "while True: print('x' * 60000)"): "256 MiB of output",
-                self.python("family", "import socket; socket.socket(socket.AF_INET6)"): "not simulated: IPv6",
+                self.python("family", "import socket; socket.socket(socket.AF_VSOCK)"): "AF_VSOCK",
                 "i=0; while :; do i=$((i + 1)); done": "without a system call",
                 "while :; do sleep 99 & done": "256 processes"}.items():
             with self.subTest(node):

@@ -1,87 +1,121 @@
-/* The addresses of sockets, and which socket has one. */
+/* The addresses of sockets, and the routes to them. All computers are in the network 10.0/16. */
 #include "sim/programs/linux/sockets.h"
 
-#define FIRST_PORT 32768u
-#define LAST_PORT  60999u
-#define PATH_AT    offsetof(struct sockaddr_un, sun_path)
+#define NETWORK           0x0a000000u
+#define NETWORK_BROADCAST 0x0a00ffffu
+#define ADDRESS6_BYTES    24u /* The scope's ID is optional. */
 
-struct address address_inet(uint32_t host, uint16_t port)
+int address_read(const struct thread *thread, guest_ptr at, int size, struct address *address)
 {
-    const struct sockaddr_in inet = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(host)}};
-    struct address address = {.as.bytes = {0}, .size = sizeof inet};
-
-    memcpy(address.as.bytes, &inet, sizeof inet);
-    return address;
-}
-
-static struct sockaddr_in inet_of(const struct address *address)
-{
-    struct sockaddr_in inet;
-
-    memcpy(&inet, address->as.bytes, sizeof inet);
-    return inet;
-}
-
-uint32_t address_host(const struct address *address)
-{
-    return ntohl(inet_of(address).sin_addr.s_addr);
-}
-
-uint16_t address_port(const struct address *address)
-{
-    return ntohs(inet_of(address).sin_port);
-}
-
-static const char *path_of(const struct address *address)
-{
-    return (const char *)address->as.bytes + PATH_AT;
-}
-
-/* The bytes that mean nothing are cleared. */
-int address_read(const struct thread *thread, uint64_t at, uint64_t size, struct address *address)
-{
-    *address = (struct address){
-        .as.bytes = {0},
-        .size = (uint32_t)octo_min_u64((uint32_t)size, sizeof(struct sockaddr_un))};
-    if ((uint32_t)size < sizeof(sa_family_t) || (uint32_t)size > sizeof(struct sockaddr_storage))
+    if (size < 0 || (size_t)size > sizeof(struct sockaddr_storage))
         return -EINVAL;
-    if (guest_read(thread, at, address->as.bytes, address->size) != 0)
+    *address = (struct address){.as.bytes = {0}, .size = (uint32_t)size};
+    return guest_read(thread, at, address->as.bytes,
+                      octo_min_u64(address->size, sizeof(struct sockaddr_un)));
+}
+
+int address_write(const struct thread *thread, const struct address *address, guest_ptr at,
+                  guest_ptr size_at)
+{
+    int capacity;
+
+    octo_assert(address->size <= sizeof address->as.bytes);
+    if (guest_read(thread, size_at, &capacity, sizeof capacity) != 0)
         return -EFAULT;
-    if (address->as.family == AF_INET && address->size < sizeof(struct sockaddr_in))
+    if (capacity < 0)
         return -EINVAL;
-    if (address->as.family == AF_INET)
-        *address = address_inet(address_host(address), address_port(address));
-    if (address->as.family == AF_UNIX && path_of(address)[0] != '\0')
-        address->size = (uint32_t)(PATH_AT + strlen(path_of(address)) + 1);
-    return 0;
-}
-
-int address_write(const struct thread *thread, const struct address *address, uint64_t at,
-                  uint64_t size_at)
-{
-    uint32_t capacity;
-
-    if (at == 0)
-        return 0;
-    if (guest_read(thread, size_at, &capacity, sizeof capacity) != 0 ||
-        guest_write(thread, at, address->as.bytes, octo_min_u64(capacity, address->size)) != 0)
+    if (guest_write(thread, at, address->as.bytes,
+                    octo_min_u64((uint32_t)capacity, address->size)) != 0)
         return -EFAULT;
     return guest_write(thread, size_at, &address->size, sizeof address->size);
 }
 
-/* ---- IPv4 ------------------------------------------------------------------------------------ */
+/* ---- Hosts ----------------------------------------------------------------------------------- */
 
-static bool is_loopback(uint32_t host)
+bool host_is_ipv4(uint64_t host)
 {
-    return host >> 24 == IN_LOOPBACKNET;
+    return host <= UINT32_MAX;
 }
 
-struct computer *computer_at(struct computer *from, const struct address *address)
+bool host_is_any(uint64_t host)
 {
-    const uint32_t host = address_host(address);
+    return host == INADDR_ANY || host == HOST_ANY6;
+}
 
-    if (host == INADDR_ANY || is_loopback(host))
+bool host_is_loopback(uint64_t host)
+{
+    return host >> 24 == IN_LOOPBACKNET || host == HOST_LOOPBACK6;
+}
+
+bool host_is_multicast(uint64_t host)
+{
+    return host_is_ipv4(host) && IN_MULTICAST(host);
+}
+
+bool host_is_broadcast(uint64_t host)
+{
+    return host == INADDR_BROADCAST || host == NETWORK_BROADCAST;
+}
+
+struct address address_of(int domain, struct inet inet)
+{
+    const struct sockaddr_in four = {.sin_family = AF_INET,
+                                     .sin_port = htons(inet.port),
+                                     .sin_addr = {htonl((uint32_t)inet.host)}};
+    struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = four.sin_port};
+    struct address address = {.as.bytes = {0}};
+
+    if (domain == AF_INET) {
+        octo_assert(host_is_ipv4(inet.host));
+        memcpy(address.as.bytes, &four, address.size = sizeof four);
+        return address;
+    }
+    six.sin6_addr.s6_addr32[2] = host_is_ipv4(inet.host) ? htonl(0xffff) : 0;
+    six.sin6_addr.s6_addr32[3] = four.sin_addr.s_addr;
+    memcpy(address.as.bytes, &six, address.size = sizeof six);
+    return address;
+}
+
+struct inet inet_of(const struct address *address)
+{
+    struct sockaddr_in four;
+    struct sockaddr_in6 six;
+
+    memcpy(&four, address->as.bytes, sizeof four);
+    memcpy(&six, address->as.bytes, sizeof six);
+    struct inet inet = {ntohl(four.sin_addr.s_addr), ntohs(four.sin_port)};
+    if (address->as.family != AF_INET6)
+        return inet;
+    if (IN6_IS_ADDR_V4MAPPED(&six.sin6_addr))
+        inet.host = ntohl(six.sin6_addr.s6_addr32[3]);
+    else if (IN6_IS_ADDR_UNSPECIFIED(&six.sin6_addr))
+        inet.host = HOST_ANY6;
+    else
+        inet.host = IN6_IS_ADDR_LOOPBACK(&six.sin6_addr) ? HOST_LOOPBACK6 : HOST_OTHER6;
+    return inet;
+}
+
+int inet_check(const struct endpoint *socket, const struct address *address, bool binds)
+{
+    const bool takes_ipv4 = socket->domain == AF_INET ||
+                            (socket->type == SOCK_DGRAM && !binds && address->as.family == AF_INET);
+
+    if (address->size < (takes_ipv4 ? sizeof(struct sockaddr_in) : ADDRESS6_BYTES))
+        return -EINVAL;
+    if (binds && takes_ipv4 && address->as.family == AF_UNSPEC && inet_of(address).host == 0)
+        return 0;
+    if (address->as.family != (takes_ipv4 ? AF_INET : AF_INET6))
+        return -EAFNOSUPPORT;
+    if (socket->options[OPTION_IPV6_V6ONLY] != 0 && host_is_ipv4(inet_of(address).host))
+        return binds ? -EINVAL : -ENETUNREACH;
+    return 0;
+}
+
+/* ---- Routes ---------------------------------------------------------------------------------- */
+
+struct computer *computer_at(struct computer *from, uint64_t host)
+{
+    if (host_is_any(host) || host_is_loopback(host))
         return from;
     for (uint32_t i = 0; i < LINUX_COMPUTERS; i++) {
         if (from->model->computers[i] != NULL && from->model->computers[i]->address == host)
@@ -90,141 +124,32 @@ struct computer *computer_at(struct computer *from, const struct address *addres
     return NULL;
 }
 
-static bool overlaps(const struct endpoint *socket, int type, const struct address *address)
-{
-    const uint32_t own = address_host(&socket->local), other = address_host(address);
-
-    return socket->bound && socket->domain == AF_INET && socket->type == type &&
-           address_port(&socket->local) == address_port(address) &&
-           (own == other || own == INADDR_ANY || other == INADDR_ANY);
-}
-
-static bool both_have(const struct endpoint *a, const struct endpoint *b, int option)
-{
-    return endpoint_option(a, SOL_SOCKET, option) != 0 &&
-           endpoint_option(b, SOL_SOCKET, option) != 0;
-}
-
-static bool is_taken(const struct endpoint *socket, const struct address *address, bool may_share)
-{
-    for (const struct endpoint *other = socket->file.computer->sockets; other != NULL;
-         other = other->next) {
-        const bool shares =
-            both_have(socket, other, SO_REUSEPORT) ||
-            (both_have(socket, other, SO_REUSEADDR) && other->state != SOCKET_LISTENING);
-        if (overlaps(other, socket->type, address) && !(may_share && shares))
-            return true;
-    }
-    return false;
-}
-
-static int inet_bind(struct endpoint *socket, struct address address)
+int route_find(const struct endpoint *socket, uint64_t *to, uint64_t *source)
 {
     struct computer *const computer = socket->file.computer;
-    const bool chooses = address_port(&address) == 0;
+    const uint64_t own = inet_of(&socket->local).host;
+    const bool fixed = !host_is_any(own) && !host_is_multicast(own) && !host_is_broadcast(own);
 
-    if (computer_at(computer, &address) != computer)
-        return -EADDRNOTAVAIL;
-    for (uint32_t tries = 0; chooses && tries <= LAST_PORT - FIRST_PORT &&
-                             (tries == 0 || is_taken(socket, &address, false));
-         tries++) {
-        address = address_inet(address_host(&address), computer->next_port);
-        computer->next_port =
-            (uint16_t)(computer->next_port == LAST_PORT ? FIRST_PORT : computer->next_port + 1u);
-    }
-    if (is_taken(socket, &address, !chooses))
-        return -EADDRINUSE;
-    socket->local = address;
-    socket->bound = true;
-    return 0;
-}
-
-struct address endpoint_source(struct endpoint *socket, const struct address *to)
-{
-    const uint32_t target = address_host(to);
-
-    if (!socket->bound && inet_bind(socket, address_inet(INADDR_ANY, 0)) != 0)
-        return (struct address){.size = 0};
-    if (address_host(&socket->local) != INADDR_ANY)
-        return socket->local;
-    return address_inet(target == INADDR_ANY || is_loopback(target)
-                            ? INADDR_LOOPBACK
-                            : socket->file.computer->address,
-                        address_port(&socket->local));
-}
-
-/* Among sockets that share a port, the sender's port chooses. */
-struct endpoint *endpoint_at(const struct computer *computer, int type, const struct address *to,
-                             const struct address *from)
-{
-    struct endpoint *found = NULL;
-    uint64_t count = 0;
-
-    for (struct endpoint *socket = computer->sockets; socket != NULL; socket = socket->next) {
-        const bool connected = socket->state == SOCKET_CONNECTED;
-        if (!overlaps(socket, type, to) ||
-            (type == SOCK_STREAM && socket->state != SOCKET_LISTENING) ||
-            (connected && (address_host(&socket->remote) != address_host(from) ||
-                           address_port(&socket->remote) != address_port(from))))
-            continue;
-        if (connected)
-            return socket;
-        count++;
-        if (octo_range(octo_mix(count << 16 | address_port(from)), count) == 0)
-            found = socket;
-    }
-    return found;
-}
-
-/* ---- Unix ------------------------------------------------------------------------------------ */
-
-int endpoint_named(const struct thread *thread, const struct address *address,
-                   struct endpoint **found)
-{
-    struct place place = {.inode = NULL};
-    const bool abstract = path_of(address)[0] == '\0';
-    const int error =
-        abstract ? 0 : path_resolve(thread, HERE, path_of(address), RESOLVE_FOLLOW, &place);
-
-    if (error != 0 || (!abstract && place.inode == NULL))
-        return error != 0 ? error : -ENOENT;
-    for (*found = thread->computer->sockets; *found != NULL; *found = (*found)->next) {
-        const struct endpoint *const socket = *found;
-        if (socket->bound && socket->domain == AF_UNIX && socket->name == place.inode &&
-            (!abstract || (socket->local.size == address->size &&
-                           memcmp(socket->local.as.bytes, address->as.bytes, address->size) == 0)))
-            return 0;
-    }
-    return -ECONNREFUSED;
-}
-
-static int unix_bind(struct thread *thread, struct endpoint *socket, const struct address *address)
-{
-    struct endpoint *other;
-    struct place place = {.inode = NULL};
-    int error = 0;
-
-    if (path_of(address)[0] == '\0')
-        error =
-            address->size > PATH_AT && endpoint_named(thread, address, &other) == 0 ? -EEXIST : 0;
-    else if ((error = path_resolve(thread, HERE, path_of(address), RESOLVE_NAME, &place)) == 0)
-        error = place_create(thread, &place, S_IFSOCK | 0777, NULL);
-    if (error != 0)
-        return error == -EEXIST ? -EADDRINUSE : error;
-    socket->name = place.inode;
-    socket->local = *address;
-    socket->bound = true;
-    return 0;
-}
-
-int endpoint_bind(struct thread *thread, struct endpoint *socket, const struct address *address)
-{
-    if (socket->bound || (socket->domain == AF_INET && socket->state != SOCKET_NEW))
+    if (*to == HOST_ANY6)
+        *to = host_is_ipv4(own) ? INADDR_LOOPBACK : HOST_LOOPBACK6;
+    else if (*to == INADDR_ANY)
+        *to = fixed && host_is_ipv4(own) ? own : INADDR_LOOPBACK;
+    if (own != HOST_ANY6 && host_is_ipv4(own) != host_is_ipv4(*to))
+        return -ENETUNREACH;
+    const bool group = host_is_multicast(*to) || host_is_broadcast(*to);
+    if (group ? socket->type != SOCK_DGRAM : !host_is_loopback(*to) && *to >> 16 != NETWORK >> 16)
+        return -ENETUNREACH;
+    if (fixed && computer_at(computer, own) != computer) /* IP_FREEBIND has allowed it. */
+        return -ENETUNREACH;
+    if (fixed && host_is_loopback(own) && !group && computer_at(computer, *to) != computer)
         return -EINVAL;
-    if (address->as.family != socket->domain)
-        return socket->domain == AF_INET ? -EAFNOSUPPORT : -EINVAL;
-    if (socket->domain == AF_NETLINK)
-        return 0;
-    return socket->domain == AF_INET ? inet_bind(socket, *address)
-                                     : unix_bind(thread, socket, address);
+    if (fixed)
+        *source = own;
+    else if (host_is_multicast(*to) && socket->multicast_interface == INTERFACE_LOOPBACK)
+        *source = INADDR_LOOPBACK;
+    else if (host_is_loopback(*to))
+        *source = host_is_ipv4(*to) ? INADDR_LOOPBACK : HOST_LOOPBACK6;
+    else
+        *source = computer->address;
+    return 0;
 }

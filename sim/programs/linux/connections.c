@@ -1,53 +1,28 @@
-/* Connections, on the world's links.
- *
- * Each direction is a queue of segments that arrive in order. A lost segment is sent again, and
- * delays those behind it. Segments wait while their link is cut. Within one computer they arrive at
- * once. The kernel of a paused node still takes them. */
+/* TCP sockets, on the world's streams. Those carry the bytes, and have the faults and the timers.
+ * This adds Linux's calls and errors. The context of a stream's end is its binding. */
 #include "sim/programs/linux/sockets.h"
-#include "sim/world/network.h"
+#include "sim/world/socket.h"
 
-#define RETRANSMIT_NS (200 * OCTO_MS)
-#define SPLIT_GAP_NS  (2 * OCTO_MS)
+#include <netinet/tcp.h>
 
-enum segment_kind { SEGMENT_DATA, SEGMENT_CONNECT, SEGMENT_ACCEPT, SEGMENT_FINISH, SEGMENT_RESET };
-static const char *const segment_names[] = {"data", "connect", "accept", "finish", "reset"};
+#define NEIGHBOUR_NS (3 * OCTO_SECOND) /* ARP looks this long for a host. */
 
-struct connection_end {
-    struct connection *connection;
-    struct connection_end *other;
-    struct computer *computer;
-    struct endpoint *socket;  /* NULL: closed, or not made yet */
-    struct byte_queue flight; /* towards this end */
-    uint64_t writes;
-    bool queued; /* An item refers to this end. */
-};
-
-struct connection {
-    struct connection *next;
-    struct connection_end ends[2]; /* The first has dialled. */
-    struct address from, to;
-    uint32_t incarnation,
-        number; /* of the computer that dialled, and among its connections to the other */
-    bool reset;
-};
-
-static struct octo_key end_key(const struct connection_end *from, enum octo_decision purpose)
+static struct octo_world *world_of(const struct endpoint *socket)
 {
-    const struct connection *const connection = from->connection;
-
-    return (struct octo_key){.purpose = (uint8_t)purpose,
-                             .detail = from == connection->ends ? OCTO_STREAM_DIALED
-                                                                : OCTO_STREAM_ACCEPTED,
-                             .actor = from->computer->actor,
-                             .target = from->other->computer->actor,
-                             .incarnation = connection->incarnation,
-                             .identity = {connection->number, from->writes}};
+    return socket->file.computer->model->world;
 }
 
-octo_time_ns transit_ns(const struct computer *from, const struct octo_key *key)
+static struct socket *stream_of(const struct endpoint *socket)
 {
-    return network_latency_of(from->model->world, key,
-                              model_draw(from, DRAW_TRANSIT, octo_key_hash(0, key), 0));
+    return socket->binding != NULL ? socket->binding->stream : NULL;
+}
+
+static struct computer *computer_of(const struct octo_world *world, const struct socket *end)
+{
+    const uint32_t client = LINUX_CLIENT + 1u + end->actor - OCTO_ACTOR_CLIENT;
+    const struct linux_model *const model = sockets_owner(world);
+
+    return model->computers[end->machine != 0 ? end->machine : client];
 }
 
 void traffic_trace(const struct computer *here, const struct computer *there, bool arrives,
@@ -58,333 +33,501 @@ void traffic_trace(const struct computer *here, const struct computer *there, bo
                      "%s %s size=%zu", there->name, what, size);
 }
 
-/* ---- Sending --------------------------------------------------------------------------------- */
+/* ---- State ----------------------------------------------------------------------------------- */
 
-static void segment_arrive(struct connection_end *end, struct chunk *segment);
-
-static void end_queue(struct connection_end *end, octo_time_ns time)
+int connection_state(const struct binding *binding)
 {
-    const struct octo_key key = end_key(end, OCTO_DECIDE_STREAM);
+    static const int states[] = {
+        [TCP_PHASE_SYN_SENT] = TCP_SYN_SENT,     [TCP_PHASE_ESTABLISHED] = TCP_ESTABLISHED,
+        [TCP_PHASE_FIN_WAIT_1] = TCP_FIN_WAIT1,  [TCP_PHASE_FIN_WAIT_2] = TCP_FIN_WAIT2,
+        [TCP_PHASE_CLOSING] = TCP_CLOSING,       [TCP_PHASE_TIME_WAIT] = TCP_TIME_WAIT,
+        [TCP_PHASE_CLOSE_WAIT] = TCP_CLOSE_WAIT, [TCP_PHASE_LAST_ACK] = TCP_LAST_ACK,
+        [TCP_PHASE_CLOSED] = TCP_CLOSE};
 
-    end->queued = true;
-    world_at_named(end->computer->model->world, time, ITEM_SEGMENT, 0, (uintptr_t)end,
-                   octo_key_hash(0, &key) | 1);
+    if (binding->stream != NULL)
+        return states[socket_tcp_phase(binding->stream)];
+    octo_assert(binding->socket != NULL);
+    if (binding->socket->state == SOCKET_CONNECTED) /* The model itself is its peer. */
+        return TCP_ESTABLISHED;
+    return binding->socket->state == SOCKET_LISTENING ? TCP_LISTEN : TCP_CLOSE;
 }
 
-static void segment_send(struct connection_end *from, enum segment_kind kind, struct chunk *segment,
-                         octo_time_ns takes)
+int endpoint_tcp_state(const struct endpoint *socket)
 {
-    struct connection_end *const to = from->other;
-    const octo_time_ns now = from->computer->model->world->now;
+    const int state = socket->binding != NULL ? connection_state(socket->binding) : TCP_CLOSE;
 
-    segment->kind = (uint8_t)kind;
-    if (to->computer == from->computer) {
-        segment_arrive(to, segment);
-        return;
-    }
-    traffic_trace(from->computer, to->computer, false, segment_names[kind], segment->size);
-    segment->arrives =
-        octo_max_u64(now + takes, to->flight.first != NULL ? to->flight.last->arrives : 0);
-    byte_queue_add(&to->flight, segment);
-    if (!to->queued && to->flight.first == segment)
-        end_queue(to, segment->arrives);
-}
-
-static void control_send(struct connection_end *from, enum segment_kind kind)
-{
-    const struct octo_key key = end_key(from, OCTO_DECIDE_MESSAGE_LATENCY);
-
-    segment_send(from, kind, chunk_create(from->computer->model, NULL, 0),
-                 transit_ns(from->computer, &key));
-}
-
-/* Something on the path resets both ends. The bytes arrive before that, or a prefix of them does.
- */
-static bool reset_occurs(struct connection_end *from, const uint8_t *bytes, size_t size)
-{
-    struct linux_model *const model = from->computer->model;
-    struct octo_key key = end_key(from, OCTO_DECIDE_CONNECTION_RESET);
-    uint64_t bits;
-
-    if (!network_fault_occurs(model->world, &key, OCTO_DECIDE_CONNECTION_RESET,
-                              model->world->swarm.reset_ppm, &bits))
-        return false;
-    record_fault(model->world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target,
-                 from->connection->number);
-    const size_t prefix = octo_min_u64(octo_range(octo_mix(bits), 2 * size), size);
-    if (prefix > 0)
-        segment_send(from, SEGMENT_DATA, chunk_create(model, bytes, prefix),
-                     transit_ns(from->computer, &key));
-    control_send(from, SEGMENT_RESET);
-    control_send(from->other, SEGMENT_RESET);
-    return from->connection->reset = true;
-}
-
-static octo_time_ns data_takes(const struct connection_end *from, size_t size)
-{
-    struct octo_world *const world = from->computer->model->world;
-    struct octo_key key = end_key(from, OCTO_DECIDE_MESSAGE_LATENCY);
-    const octo_time_ns usual = transit_ns(from->computer, &key);
-    const octo_time_ns late = network_late(world, &key, (uint32_t)size);
-    uint64_t bits;
-
-    if (!network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
-                              &bits))
-        return usual + late;
-    record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, size);
-    return 3 * usual + late + RETRANSMIT_NS;
-}
-
-void connection_send(struct endpoint *socket, struct transfer *transfer, size_t size)
-{
-    const uint8_t *const bytes = transfer->bytes;
-    struct connection_end *const from = socket->end;
-    struct linux_model *const model = from->computer->model;
-    const bool remote = from->other->computer != from->computer;
-
-    if (from->connection->reset || (remote && reset_occurs(from, bytes, size)))
-        return;
-    const struct octo_key key = end_key(from, OCTO_DECIDE_STREAM);
-    const uint64_t bits = model_draw(from->computer, DRAW_SPLIT, octo_key_hash(0, &key), 0);
-    const size_t first = remote && size > 1 && octo_strikes(bits, model->split_ppm)
-                             ? 1 + octo_range(octo_mix(bits), size - 1)
-                             : size;
-    const octo_time_ns takes = remote ? data_takes(from, size) : 0;
-    struct chunk *const segment = chunk_create(model, bytes, first);
-    segment->rights = transfer->rights;
-    transfer->rights = NULL;
-    from->writes++;
-    segment_send(from, SEGMENT_DATA, segment, takes);
-    if (first < size)
-        segment_send(from, SEGMENT_DATA, chunk_create(model, bytes + first, size - first),
-                     takes + octo_range(octo_mix(~bits), SPLIT_GAP_NS));
+    return state == TCP_TIME_WAIT ? TCP_CLOSE : state;
 }
 
 size_t connection_unsent(const struct endpoint *socket)
 {
-    return socket->end != NULL ? socket->end->other->flight.size : 0;
+    return stream_of(socket) != NULL ? stream_of(socket)->other->queued_bytes : 0;
 }
 
-size_t connection_space(const struct endpoint *socket)
+static size_t space_of(const struct endpoint *socket)
 {
-    const struct endpoint *const peer = socket->end->other->socket;
-    const size_t capacity =
-        socket->send_bytes + (peer != NULL && peer->domain == AF_INET ? peer->receive_bytes : 0);
-
-    return capacity - octo_min_u64(capacity, connection_unsent(socket) +
-                                                 (peer != NULL ? peer->received.size : 0));
+    return socket->send_bytes - octo_min_u64(socket->send_bytes, connection_unsent(socket));
 }
 
-void connection_consumed(struct endpoint *socket)
+/* As on Linux, a third of the buffer has to be free. */
+static bool is_writable(const struct endpoint *socket)
 {
-    struct endpoint *const writer = socket->end != NULL ? socket->end->other->socket : NULL;
+    return space_of(socket) >= connection_unsent(socket) / 2;
+}
 
-    if (writer == NULL || !writer->starved || connection_space(writer) == 0)
+static void writer_wake(struct endpoint *socket)
+{
+    if (!socket->starved || !is_writable(socket))
         return;
-    writer->starved = false;
-    file_changed(&writer->file, POLLOUT);
+    socket->starved = false;
+    file_changed(&socket->file, POLLOUT);
 }
 
-/* ---- Opening and closing --------------------------------------------------------------------- */
-
-static struct connection *connection_create(struct endpoint *socket, struct computer *to)
+void connection_tune(struct endpoint *socket)
 {
-    struct computer *const from = socket->file.computer;
-    struct connection *const connection = model_alloc(from->model, sizeof *connection);
-    struct connection_end *const ends = connection->ends;
+    const int *const options = socket->options;
+    struct socket *const stream = stream_of(socket);
+    struct tcp_limits limits = {
+        .keep_interval_ns = (uint32_t)options[OPTION_TCP_KEEPINTVL] * OCTO_SECOND,
+        .user_timeout_ns = (uint32_t)options[OPTION_TCP_USER_TIMEOUT] * OCTO_MS,
+        .keep_probes = (uint32_t)options[OPTION_TCP_KEEPCNT],
+        .syn_retries = (uint32_t)options[OPTION_TCP_SYNCNT]};
 
-    ends[0] = (struct connection_end){
-        .connection = connection, .other = &ends[1], .computer = from, .socket = socket};
-    ends[1] = (struct connection_end){.connection = connection, .other = &ends[0], .computer = to};
-    connection->incarnation = from->incarnation;
-    connection->number = from->dialed[to->number]++;
-    connection->next = from->model->connections;
-    socket->end = ends;
-    return from->model->connections = connection;
-}
-
-static void connection_free_maybe(struct connection *connection)
-{
-    struct linux_model *const model = connection->ends[0].computer->model;
-    struct connection **link = &model->connections;
-
-    for (const struct connection_end *end = connection->ends; end < connection->ends + 2; end++) {
-        if (end->socket != NULL || end->queued || end->flight.first != NULL)
-            return;
-    }
-    while (*link != connection)
-        link = &(*link)->next;
-    *link = connection->next;
-    model_free(model, connection);
-}
-
-void connection_dial(struct endpoint *socket, struct computer *to)
-{
-    struct connection *const connection = connection_create(socket, to);
-
-    connection->from = socket->local;
-    connection->to = socket->remote;
-    control_send(connection->ends, SEGMENT_CONNECT);
-}
-
-void connection_join(struct endpoint *a, struct endpoint *b)
-{
-    b->end = &connection_create(a, b->file.computer)->ends[1];
-    b->end->socket = b;
-    a->state = b->state = SOCKET_CONNECTED;
-    a->confirmed = b->confirmed = true;
-    a->remote = b->local;
-    b->remote = a->local;
-    a->peer_process = b->process;
-    b->peer_process = a->process;
-}
-
-struct endpoint *endpoint_queue(struct endpoint *listener, const struct address *local,
-                                const struct address *remote)
-{
-    struct endpoint *const socket =
-        endpoint_create(listener->file.computer, listener->domain, listener->type, 0);
-    struct endpoint **link = &listener->backlog;
-
-    socket->file.references = 1;
-    socket->file.receive_timeout_ns = listener->file.receive_timeout_ns;
-    socket->file.send_timeout_ns = listener->file.send_timeout_ns;
-    socket->state = SOCKET_CONNECTED;
-    socket->confirmed = true;
-    socket->local = *local;
-    socket->remote = *remote;
-    socket->process = listener->process;
-    socket->linger = listener->linger;
-    socket->send_bytes = listener->send_bytes;
-    socket->receive_bytes = listener->receive_bytes;
-    socket->options_set = listener->options_set;
-    memcpy(socket->options, listener->options, sizeof socket->options);
-    while (*link != NULL)
-        link = &(*link)->next_waiting;
-    *link = socket;
-    file_changed(&listener->file, POLLIN);
-    return socket;
-}
-
-void connection_shutdown(struct endpoint *socket)
-{
-    if (socket->end != NULL && !socket->end->connection->reset)
-        control_send(socket->end, SEGMENT_FINISH);
-}
-
-/* The peer of a Unix socket learns at once that it cannot write any more. */
-static void unix_close(const struct endpoint *socket, struct endpoint *peer)
-{
-    peer->input_ended = peer->type != SOCK_DGRAM;
-    peer->output_ended = true;
-    peer->error = socket->received.first != NULL && peer->type != SOCK_DGRAM ? ECONNRESET : 0;
-    file_changed(&peer->file, POLLIN | POLLOUT);
-}
-
-void connection_close(struct endpoint *socket)
-{
-    struct connection_end *const end = socket->end;
-
-    if (end == NULL)
+    if (stream == NULL)
         return;
-    const bool aborts = socket->received.first != NULL ||
-                        (socket->linger.l_onoff != 0 && socket->linger.l_linger == 0);
-    end->socket = NULL;
-    socket->end = NULL;
-    if (socket->domain == AF_UNIX && end->other->socket != NULL) {
-        unix_close(socket, end->other->socket);
-    } else if (socket->state == SOCKET_CONNECTING) {
-        byte_queue_clear(end->computer->model, &end->other->flight); /* It is not sent again. */
-    } else if (socket->domain == AF_INET && socket->state == SOCKET_CONNECTED &&
-               !end->connection->reset && (aborts || !socket->output_ended)) {
-        control_send(end, aborts ? SEGMENT_RESET : SEGMENT_FINISH);
-    }
-    connection_free_maybe(end->connection);
+    if (options[OPTION_SO_KEEPALIVE] != 0)
+        limits.keep_idle_ns = (uint32_t)options[OPTION_TCP_KEEPIDLE] * OCTO_SECOND;
+    if (options[OPTION_TCP_LINGER2] > 0)
+        limits.fin_wait_ns = (uint32_t)options[OPTION_TCP_LINGER2] * OCTO_SECOND;
+    if (socket->binding->unroutable && limits.user_timeout_ns - 1 >= NEIGHBOUR_NS)
+        limits.user_timeout_ns = NEIGHBOUR_NS;
+    socket_tcp_limit(world_of(socket), stream, &limits);
+    if (socket->received.size < socket->receive_bytes)
+        socket_tcp_window_opened(world_of(socket), stream);
+    writer_wake(socket);
 }
 
-/* ---- Arrival --------------------------------------------------------------------------------- */
+/* ---- What the stream reports ----------------------------------------------------------------- */
 
-static void connect_arrive(struct connection_end *end)
+/* Follows the end of the stream. The socket keeps its addresses, but only a port that it has asked
+ * for. */
+static void connection_end(struct binding *binding, int error)
 {
-    const struct connection *const connection = end->connection;
-    struct endpoint *const listener =
-        endpoint_at(end->computer, SOCK_STREAM, &connection->to, &connection->from);
+    struct endpoint *const socket = binding->socket;
 
-    if (listener != NULL) {
-        end->socket = endpoint_queue(listener, &connection->to, &connection->from);
-        end->socket->end = end;
-    }
-    control_send(end, listener != NULL ? SEGMENT_ACCEPT : SEGMENT_RESET);
-}
-
-static void segment_arrive(struct connection_end *end, struct chunk *segment)
-{
-    struct endpoint *const socket = end->socket;
-    const enum segment_kind kind = (enum segment_kind)segment->kind;
-    const bool open = socket != NULL && socket->state != SOCKET_RESET;
-
-    if (kind == SEGMENT_DATA && open) {
-        byte_queue_add(&socket->received, segment);
-        file_changed(&socket->file, POLLIN);
+    binding->stream = NULL;
+    binding->remote = (struct inet){0, 0};
+    if (socket == NULL || socket->asked.port == 0)
+        binding_free(binding);
+    if (socket == NULL)
         return;
-    }
-    chunk_free(end->computer->model, segment);
-    if (kind == SEGMENT_CONNECT)
-        connect_arrive(end);
-    else if (!open && (kind == SEGMENT_DATA || kind == SEGMENT_ACCEPT))
-        control_send(end, SEGMENT_RESET);
-    if (!open)
-        return;
-    if (kind == SEGMENT_RESET) {
-        socket->error = socket->state == SOCKET_CONNECTING ? ECONNREFUSED
-                        : socket->input_ended              ? EPIPE
-                                                           : ECONNRESET;
-        socket->output_ended = true;
-    }
-    socket->state = kind == SEGMENT_RESET ? SOCKET_RESET : SOCKET_CONNECTED;
-    socket->input_ended |= kind != SEGMENT_ACCEPT;
+    socket->state = SOCKET_ENDED;
+    socket->error = error;
+    socket->input_ended = socket->output_ended = true;
     file_changed(&socket->file, POLLIN | POLLOUT);
 }
 
-static bool is_cut_off(const struct connection_end *end)
+static void connection_abort(struct binding *binding, enum socket_ending ending, int error)
 {
-    return network_is_cut(end->computer->model->world, end->other->computer->node,
-                          end->computer->node);
+    socket_close(binding->computer->model->world, binding->stream, ending);
+    connection_end(binding, error);
 }
 
-void connection_item(struct linux_model *model, const struct octo_item *item)
+static void on_connected(struct octo_world *world, void *context)
 {
-    struct connection_end *const end = (struct connection_end *)(uintptr_t)item->token;
-    struct octo_world *const world = model->world;
+    struct endpoint *const socket = ((struct binding *)context)->socket;
 
-    while (end->flight.first != NULL && end->flight.first->arrives <= world->now &&
-           !is_cut_off(end)) {
-        struct chunk *const segment = byte_queue_pop(&end->flight);
-        world->events++;
-        world->deliveries += segment->kind == SEGMENT_DATA;
-        world->streamed += segment->kind == SEGMENT_DATA;
-        traffic_trace(end->computer, end->other->computer, true, segment_names[segment->kind],
-                      segment->size);
-        if (segment->kind == SEGMENT_DATA && end->socket != NULL)
-            model->settings.observer->received(world, end->computer->number,
-                                               end->other->computer->number);
-        segment_arrive(end, segment);
+    (void)world;
+    octo_assert(socket->state == SOCKET_CONNECTING);
+    socket->state = SOCKET_CONNECTED;
+    file_changed(&socket->file, POLLIN | POLLOUT);
+}
+
+static void on_received(struct octo_world *world, void *context, const uint8_t *bytes,
+                        uint32_t size)
+{
+    struct binding *const binding = context;
+    struct endpoint *const socket = binding->socket;
+    struct linux_model *const model = binding->computer->model;
+    const struct computer *const sender = computer_of(world, binding->stream->other);
+
+    if (size > 0 && (socket == NULL || (socket->input_ended && socket->output_ended))) {
+        connection_abort(binding, SOCKET_RESET, ECONNRESET); /* Nobody will read it. */
+    } else if (size > 0) {
+        if (sender != binding->computer)
+            model->settings.observer->received(world, binding->computer->number, sender->number);
+        byte_queue_add(&socket->received, chunk_create(model, bytes, size));
+        file_changed(&socket->file, POLLIN);
+    } else if (socket != NULL) {
+        socket->input_ended = socket->finished = true;
+        file_changed(&socket->file, POLLIN | POLLOUT);
     }
-    end->queued = false;
-    if (end->flight.first != NULL && !is_cut_off(end))
-        end_queue(end, end->flight.first->arrives);
-    connection_free_maybe(end->connection);
 }
 
-void linux_link_changed(struct linux_model *model)
+static void on_reset(struct octo_world *world, void *context)
 {
-    for (struct connection *connection = model->connections; connection != NULL;
-         connection = connection->next) {
-        for (struct connection_end *end = connection->ends; end < connection->ends + 2; end++) {
-            if (end->flight.first == NULL || end->queued || is_cut_off(end))
-                continue;
-            const struct octo_key key = end_key(end->other, OCTO_DECIDE_MESSAGE_LATENCY);
-            end_queue(end, model->world->now + transit_ns(end->other->computer, &key));
+    struct binding *const binding = context;
+    const struct endpoint *const socket = binding->socket;
+
+    (void)world;
+    if (socket != NULL && socket->state == SOCKET_CONNECTING)
+        connection_end(binding, ECONNREFUSED);
+    else
+        connection_end(binding, socket != NULL && socket->finished ? EPIPE : ECONNRESET);
+}
+
+static void on_ended(struct octo_world *world, void *context, bool timed_out)
+{
+    struct binding *const binding = context;
+
+    (void)world;
+    if (binding->unroutable)
+        connection_end(binding, EHOSTUNREACH);
+    else
+        connection_end(binding, timed_out ? ETIMEDOUT : 0);
+}
+
+static void on_sent(struct octo_world *world, void *context)
+{
+    struct endpoint *const socket = ((struct binding *)context)->socket;
+
+    (void)world;
+    if (socket == NULL)
+        return;
+    writer_wake(socket);
+    if (socket->output_ended) /* close may linger. */
+        computer_wake(socket->file.computer, &socket->file);
+}
+
+static const struct socket_handler handler = {on_connected, on_received, on_reset};
+
+static void stream_attach(struct endpoint *socket, struct socket *stream)
+{
+    stream->handler = &handler;
+    stream->context = socket->binding;
+    stream->writable = on_sent;
+    socket->binding->stream = stream;
+    connection_tune(socket);
+}
+
+/* A stream whose SYN arrives has an open socket at its other end. */
+static struct endpoint *listener_of(const struct octo_world *world, const struct socket *end)
+{
+    const struct binding *const dialer = end->other->context;
+
+    octo_assert(end->other->handler != NULL);
+    return endpoint_at(computer_of(world, end), SOCK_STREAM, dialer->remote, dialer->local);
+}
+
+static bool listens(const struct octo_world *world, const struct socket *end)
+{
+    return listener_of(world, end) != NULL;
+}
+
+static bool overflows(const struct octo_world *world, const struct socket *end)
+{
+    const struct endpoint *const listener = listener_of(world, end);
+
+    return listener != NULL && backlog_is_full(listener);
+}
+
+static void on_accept(struct octo_world *world, struct socket *end)
+{
+    const struct binding *const dialer = end->other->context;
+    struct endpoint *const socket = endpoint_queue(listener_of(world, end));
+
+    port_accept(socket, dialer->remote, dialer->local);
+    stream_attach(socket, end);
+}
+
+static uint32_t window(const struct socket *end)
+{
+    const struct endpoint *const socket = ((const struct binding *)end->context)->socket;
+
+    if (socket == NULL)
+        return UINT32_MAX;
+    return (uint32_t)(socket->receive_bytes -
+                      octo_min_u64(socket->receive_bytes, socket->received.size));
+}
+
+static uint64_t draw(const struct octo_world *world, const struct socket *end,
+                     const struct octo_key *key)
+{
+    return model_draw(computer_of(world, end),
+                      key->purpose == OCTO_DECIDE_STREAM ? DRAW_SPLIT : DRAW_TRANSIT,
+                      octo_key_hash(0, key), 0);
+}
+
+static void traced(struct octo_world *world, const struct socket *end, bool arrives,
+                   const char *kind, uint32_t size)
+{
+    world->events += arrives;
+    traffic_trace(computer_of(world, end), computer_of(world, end->other), arrives, kind, size);
+}
+
+bool connections_create(struct linux_model *model)
+{
+    static const struct socket_kernel kernel = {overflows, window, on_ended, draw, traced};
+
+    return sockets_create(model->world, (struct socket_rules){.kernel = &kernel,
+                                                              .owner = model,
+                                                              .listens = listens,
+                                                              .accept = on_accept,
+                                                              .split_ppm = model->split_ppm,
+                                                              .counts_packets = true});
+}
+
+void linux_unplug(struct linux_model *model, uint32_t number)
+{
+    struct computer *const computer = model->computers[number];
+
+    computer->powerless = true;
+    for (struct binding *binding = binding_next(computer, NULL), *next; binding != NULL;
+         binding = next) {
+        next = binding_next(computer, binding);
+        if (binding->stream != NULL)
+            connection_abort(binding, SOCKET_VANISH, ECONNRESET);
+    }
+}
+
+/* ---- Connecting ------------------------------------------------------------------------------ */
+
+static int64_t memory_check(const struct thread *thread)
+{
+    if (sockets_bytes(model_of(thread)->world) < (size_t)LINUX_STREAMS_MIB << 20)
+        return 0;
+    return model_undecided(thread, "finds %u MiB of connections and unsent bytes in the run",
+                           LINUX_STREAMS_MIB);
+}
+
+static int64_t dial(struct thread *thread, struct endpoint *socket, const struct address *address)
+{
+    struct computer *const from = socket->file.computer;
+    struct inet remote = inet_of(address);
+    uint64_t source;
+    int64_t error = inet_check(socket, address, false);
+
+    if (error != 0 || (error = route_find(socket, &remote.host, &source)) != 0 ||
+        (error = memory_check(thread)) != 0)
+        return error;
+    if (!port_choose(socket, &remote))
+        return -EADDRNOTAVAIL;
+    port_connect(socket, source, remote);
+    const struct computer *const target = computer_at(from, remote.host);
+    const struct computer *const to = target != NULL ? target : from;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_STREAM,
+                                 .actor = from->actor,
+                                 .target = to->actor,
+                                 .incarnation = from->incarnation,
+                                 .attempt = from->dialed[to->number]++};
+    struct socket *const stream = sockets_dial(
+        world_of(socket), &key, to == from ? STREAM_LOCAL : STREAM_HOSTS, &handler, NULL);
+    stream->stream->lost = socket->binding->unroutable = target == NULL;
+    socket->state = SOCKET_CONNECTING;
+    stream_attach(socket, stream);
+    socket_tcp_settle(world_of(socket), stream->stream);
+    return 0;
+}
+
+/* Ends a connection at once. What it has not sent yet is lost. */
+static void connection_reset(struct endpoint *socket)
+{
+    struct socket *const end = stream_of(socket);
+
+    if (end == NULL)
+        return;
+    struct stream *const stream = end->stream;
+    connection_abort(socket->binding,
+                     socket->state == SOCKET_CONNECTING ? SOCKET_VANISH : SOCKET_RESET, ECONNRESET);
+    socket_tcp_settle(world_of(socket), stream);
+}
+
+/* Afterwards the socket can be connected again. */
+static void disconnect(struct endpoint *socket)
+{
+    connection_reset(socket);
+    socket->state = SOCKET_NEW;
+    backlog_drop(socket);
+    byte_queue_clear(socket->file.computer->model, &socket->received);
+    port_disconnect(socket);
+    socket->input_ended = socket->output_ended = socket->finished = socket->confirmed = false;
+}
+
+static int64_t tcp_connect(struct thread *thread, struct endpoint *socket, struct address *address)
+{
+    const bool begins = socket->state == SOCKET_NEW && !thread->retry;
+
+    if (address->as.family == AF_UNSPEC) {
+        disconnect(socket);
+        return 0;
+    }
+    if (socket->state == SOCKET_LISTENING || socket->confirmed)
+        return -EISCONN;
+    if (begins) {
+        socket->error = 0;
+        const int64_t error = dial(thread, socket, address);
+        if (error != 0)
+            return error;
+        if ((socket->file.flags & O_NONBLOCK) != 0)
+            return -EINPROGRESS;
+    }
+    if (socket->state == SOCKET_CONNECTING)
+        return endpoint_wait(thread, socket, WAIT_FILE, socket->file.send_timeout_ns,
+                             begins || thread->retry ? -EINPROGRESS : -EALREADY);
+    socket->confirmed = socket->state == SOCKET_CONNECTED;
+    if (socket->confirmed)
+        return 0;
+    const int error = endpoint_error(socket);
+    disconnect(socket);
+    return error != 0 ? error : -ECONNABORTED;
+}
+
+static int tcp_listen(struct endpoint *socket)
+{
+    return port_choose(socket, NULL) && !port_is_shared_wrongly(socket) ? 0 : -EADDRINUSE;
+}
+
+/* ---- Bytes ----------------------------------------------------------------------------------- */
+
+static size_t low_water(const struct endpoint *socket)
+{
+    return octo_min_u64((uint32_t)socket->options[OPTION_SO_RCVLOWAT], socket->receive_bytes / 2);
+}
+
+/* A call that has moved some bytes leaves an error to the next. */
+static int64_t tcp_read(struct endpoint *socket, struct transfer *transfer)
+{
+    if (socket->received.first != NULL) {
+        const bool peeks_all = (~transfer->flags & (MSG_WAITALL | MSG_PEEK)) == 0;
+        const size_t least = peeks_all ? socket->receive_bytes / 2 : low_water(socket);
+        if (socket->received.size < octo_min_u64(least, transfer->size) && !socket->input_ended &&
+            endpoint_blocks(socket, transfer) && thread_time_left(transfer->thread) != 0)
+            return -EAGAIN;
+        const int64_t size = byte_queue_read(&socket->received, transfer, false);
+        struct socket *const stream = stream_of(socket);
+        if (stream != NULL && socket->received.size <= socket->receive_bytes / 2) {
+            socket_tcp_window_opened(world_of(socket), stream);
+            socket_tcp_settle(world_of(socket), stream->stream);
         }
+        return size;
     }
+    if (socket->finished || (socket->error != 0 && transfer->thread->progress > 0))
+        return 0;
+    if (socket->error != 0)
+        return endpoint_error(socket);
+    if (socket->input_ended)
+        return 0;
+    if (socket->state == SOCKET_NEW || socket->state == SOCKET_LISTENING)
+        return -ENOTCONN;
+    return transfer->size == 0 ? 0 : -EAGAIN;
 }
+
+static int64_t tcp_write(struct endpoint *socket, struct transfer *transfer)
+{
+    struct socket *const stream = stream_of(socket);
+
+    if (socket->output_ended && transfer->thread->progress > 0)
+        return 0;
+    if (socket->error != 0)
+        return endpoint_error(socket);
+    if (socket->state == SOCKET_CONNECTING)
+        return -EAGAIN;
+    if (socket->output_ended || socket->state != SOCKET_CONNECTED)
+        return -EPIPE;
+    const size_t size = octo_min_u64(space_of(socket), transfer->size);
+    if (memory_check(transfer->thread) != 0)
+        return CALL_SETTLED;
+    socket_write(world_of(socket), stream, transfer->bytes, (uint32_t)size);
+    socket_tcp_settle(world_of(socket), stream->stream);
+    socket->starved = !is_writable(socket);
+    return size == 0 && transfer->size > 0 ? -EAGAIN : (int64_t)size;
+}
+
+static uint32_t tcp_ready(struct endpoint *socket)
+{
+    uint32_t events = endpoint_events(socket);
+
+    if (socket->state == SOCKET_CONNECTING)
+        return 0;
+    if (socket->received.size < low_water(socket) && !socket->input_ended)
+        events &= ~(uint32_t)POLLIN;
+    if (socket->output_ended || is_writable(socket))
+        events |= POLLOUT;
+    else
+        socket->starved = true;
+    return events | (socket->state == SOCKET_NEW ? POLLHUP : 0u);
+}
+
+/* ---- Closing --------------------------------------------------------------------------------- */
+
+static int tcp_shutdown(struct endpoint *socket, bool input, bool output)
+{
+    struct socket *const stream = stream_of(socket);
+
+    if (socket->state == SOCKET_LISTENING || socket->state == SOCKET_CONNECTING) {
+        if (input || socket->state == SOCKET_CONNECTING)
+            disconnect(socket);
+        return 0;
+    }
+    if (endpoint_tcp_state(socket) == TCP_CLOSE)
+        return -ENOTCONN;
+    socket->input_ended |= input;
+    socket->output_ended |= output;
+    if (output && stream != NULL) {
+        socket_shutdown(world_of(socket), stream);
+        socket_tcp_settle(world_of(socket), stream->stream);
+    }
+    return 0;
+}
+
+static bool close_resets(const struct endpoint *socket)
+{
+    if (endpoint_tcp_state(socket) == TCP_CLOSE)
+        return false;
+    return socket->state == SOCKET_CONNECTING || socket->received.first != NULL ||
+           socket->abandoned || (socket->linger.l_onoff != 0 && socket->linger.l_linger == 0);
+}
+
+bool socket_lingers(const struct file *file)
+{
+    const struct endpoint *const socket = (const struct endpoint *)file;
+
+    return file->kind == &endpoint_kind && socket->protocol == &tcp_protocol &&
+           socket->linger.l_onoff != 0 && stream_of(socket) != NULL && !close_resets(socket);
+}
+
+/* As on Linux, close succeeds even if the time runs out or a signal interrupts it. */
+int64_t socket_linger(struct thread *thread)
+{
+    struct endpoint *const socket = (struct endpoint *)thread->file;
+
+    if (socket->file.references > 1)
+        return 0;
+    if (!thread->retry)
+        (void)tcp_shutdown(socket, true, true);
+    const int state = endpoint_tcp_state(socket);
+    if (state == TCP_CLOSE || state == TCP_FIN_WAIT2)
+        return 0;
+    thread_timeout(thread, (uint32_t)socket->linger.l_linger * OCTO_SECOND);
+    return thread_wait(thread, WAIT_FILE, INTERRUPT_FAILS, 0) == CALL_WAITS ? CALL_WAITS : 0;
+}
+
+static void tcp_release(struct endpoint *socket)
+{
+    if (close_resets(socket))
+        connection_reset(socket);
+    struct binding *const binding = socket->binding;
+    if (binding == NULL)
+        return;
+    if (binding->stream == NULL) {
+        binding_free(binding);
+        return;
+    }
+    socket->binding = NULL;
+    binding->socket = NULL;
+    socket_tcp_orphan(world_of(socket), binding->stream);
+    socket_tcp_settle(world_of(socket), binding->stream->stream);
+}
+
+const struct protocol tcp_protocol = {port_bind, tcp_connect, tcp_listen, tcp_shutdown,
+                                      tcp_read,  tcp_write,   tcp_ready,  tcp_release};

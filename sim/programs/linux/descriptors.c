@@ -159,10 +159,14 @@ void descriptors_close(struct process *process, bool exec)
 
 int64_t call_close(struct thread *thread, const uint64_t *arg)
 {
+    if (thread->retry)
+        return socket_linger(thread);
     if (descriptor_file(thread->process, arg[0]) == NULL)
         return -EBADF;
+    const bool lingers = socket_lingers(descriptor_file(thread->process, arg[0])) &&
+                         call_file(thread, arg[0]) != NULL;
     descriptor_close(thread->process, (uint32_t)arg[0]);
-    return 0;
+    return lingers ? socket_linger(thread) : 0;
 }
 
 int64_t call_close_range(struct thread *thread, const uint64_t *arg)

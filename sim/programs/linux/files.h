@@ -31,6 +31,16 @@ struct rights {
     struct file *files[RIGHTS_MAX];
 };
 
+/* This travels with the bytes of a socket. A send has in it what its control messages give. */
+struct envelope {
+    uint64_t host;    /* of the destination; for a send, the source that it asks for, or 0 */
+    uint64_t wall_ns; /* of the arrival, or 0 */
+    int process;      /* that has written to a Unix socket */
+    uint16_t port;
+    uint8_t interface, ttl, tos;
+    bool has_ttl, has_tos;
+};
+
 /* One read or write. */
 struct transfer {
     struct thread *thread;
@@ -39,7 +49,8 @@ struct transfer {
     uint64_t position;      /* in a regular file */
     int flags;              /* MSG_ */
     struct address address; /* of the other side of a datagram */
-    size_t whole;           /* A read sets the size of a message here, which may be cut off. */
+    struct envelope envelope;
+    size_t whole; /* A read sets the size of a message here, which may be cut off. */
     struct rights
         *rights; /* A write that passes them sets this to NULL. The caller frees what is left. */
     bool takes_rights; /* A read returns those that it meets, instead of closing them. */
@@ -117,8 +128,7 @@ int64_t transfer_vector(struct file *file, struct transfer *transfer, bool write
 struct chunk {
     struct chunk *next;
     size_t size, taken;
-    octo_time_ns arrives;  /* of a segment that is in flight */
-    uint8_t kind;          /* likewise */
+    struct envelope envelope;
     struct address *from;  /* of a datagram; the chunk owns it */
     struct rights *rights; /* or NULL; the chunk owns them */
     uint8_t bytes[];
@@ -126,7 +136,7 @@ struct chunk {
 
 struct byte_queue {
     struct chunk *first, *last;
-    size_t size;
+    size_t size, count; /* of bytes, and of chunks */
 };
 
 struct chunk *chunk_create(struct linux_model *model, const uint8_t *bytes, size_t size);
@@ -146,6 +156,10 @@ int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
 struct file *pipe_input(struct computer *computer);
 /* pipe_capacity sets the capacity of a pipe unless `wanted` is 0, and returns it or -EBADF. */
 int64_t pipe_capacity(struct file *file, uint32_t wanted);
+/* socket_lingers says whether closing a file has to wait because of SO_LINGER. socket_linger is
+ * that wait, for thread->file, and returns 0 or CALL_WAITS. */
+bool socket_lingers(const struct file *file);
+int64_t socket_linger(struct thread *thread);
 /* socket_control is ioctl for a socket. */
 int64_t socket_control(struct thread *thread, struct file *file, uint32_t request,
                        uint64_t address);

@@ -29,11 +29,14 @@ uint64_t linux_memory_hash(const struct linux_model *model)
 
 static void address_add(struct text_line *line, const char *before, const struct address *address)
 {
-    const uint32_t host = address_host(address);
+    const struct inet inet = inet_of(address);
+    const uint32_t host = (uint32_t)inet.host;
 
-    if (address->as.family == AF_INET)
+    if (address->as.family == AF_INET6 && !host_is_ipv4(inet.host))
+        text_add(line, "%s[::%s]:%u", before, inet.host == HOST_ANY6 ? "" : "1", inet.port);
+    else if (address->as.family == AF_INET || address->as.family == AF_INET6)
         text_add(line, "%s%u.%u.%u.%u:%u", before, host >> 24, host >> 16 & 0xff, host >> 8 & 0xff,
-                 host & 0xff, address_port(address));
+                 host & 0xff, inet.port);
     else if (address->as.family == AF_UNIX && address->as.local.sun_path[0] != '\0')
         text_add(line, "%s%.108s", before, address->as.local.sun_path);
 }
@@ -41,7 +44,7 @@ static void address_add(struct text_line *line, const char *before, const struct
 static void file_describe(struct text_line *line, const struct file *file)
 {
     static const char *const states[] = {"unconnected", "listening", "connecting", "connected",
-                                         "reset"};
+                                         "ended"};
     char path[PATH_BYTES];
 
     text_add(line, "%s", file->kind->name);

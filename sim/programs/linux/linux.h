@@ -22,6 +22,9 @@
  * depending on what the user has run before. */
 #define LINUX_CACHE       "__pycache__"
 
+#define LINUX_ITEM_TIMER  OCTO_ITEM_ENGINE /* the engine's timer_kind */
+#define LINUX_STREAMS_MIB 256u /* The world's streams may take this much of its arena. */
+
 struct linux_model;
 
 /* Computers 1 .. node_count are the nodes. Client c has the computer LINUX_CLIENT + c, from c = 1.
@@ -71,9 +74,8 @@ struct linux_settings {
 struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings);
 void linux_destroy(struct linux_model *model);
 
-/* linux_item handles one of the model's items. linux_link_changed follows a partition. */
+/* linux_item handles one of the model's items. */
 void linux_item(struct linux_model *model, const struct octo_item *item);
-void linux_link_changed(struct linux_model *model);
 
 /* linux_start runs a shell command on a computer that has no processes. It makes the run undecided
  * if that is impossible. */
@@ -86,6 +88,8 @@ void linux_input_end(struct linux_model *model, uint32_t number);
 /* linux_signal sends a signal to every process of a computer. linux_kill ends them at once. */
 void linux_signal(struct linux_model *model, uint32_t computer, int signal);
 void linux_kill(struct linux_model *model, uint32_t number);
+/* linux_unplug precedes linux_kill if the power fails. All connections vanish without a packet. */
+void linux_unplug(struct linux_model *model, uint32_t number);
 bool linux_runs(const struct linux_model *model, uint32_t computer);
 /* linux_wipe empties the working directory of a computer that has no processes. Its disk then gets
  * no errors until linux_sync. */

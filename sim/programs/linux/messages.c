@@ -1,111 +1,46 @@
-/* send and recv in all their forms, and the descriptors that Unix sockets pass. */
+/* send and recv in all their forms. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/sockets.h"
 
-#define MESSAGE_FLAGS                                                                        \
-    (MSG_PEEK | MSG_DONTWAIT | MSG_WAITALL | MSG_NOSIGNAL | MSG_TRUNC | MSG_MORE | MSG_EOR | \
-     MSG_CONFIRM | MSG_DONTROUTE | MSG_CMSG_CLOEXEC)
+#include <limits.h>
 
-struct rights_message {
-    size_t size;
-    int level, type;
-    int descriptors[RIGHTS_MAX];
-};
-#define RIGHTS_HEADER offsetof(struct rights_message, descriptors)
+#define MESSAGES_MAX 1024u /* in one call */
 
-static int64_t rights_take(struct transfer *transfer, const struct msghdr *message)
+/* There is never urgent data, and the queue of errors stays empty. */
+static int64_t flags_check(struct thread *thread, const struct endpoint *socket, int flags,
+                           bool sends)
 {
-    struct thread *const thread = transfer->thread;
-    struct rights_message control = {.size = 0};
-
-    if (guest_read(thread, (uintptr_t)message->msg_control, &control,
-                   octo_min_u64(message->msg_controllen, sizeof control)) != 0)
-        return -EFAULT;
-    if (control.size < RIGHTS_HEADER ||
-        control.size >
-            octo_min_u64(message->msg_controllen, RIGHTS_HEADER + sizeof control.descriptors))
-        return -EINVAL;
-    if (control.level != SOL_SOCKET || control.type != SCM_RIGHTS ||
-        ((struct endpoint *)thread->file)->end == NULL ||
-        message->msg_controllen >= CMSG_ALIGN(control.size) + RIGHTS_HEADER)
-        return model_undecided(thread, "sends a control message other than descriptors over a "
-                                       "connection, which is not simulated");
-    transfer->rights = model_alloc(model_of(thread), sizeof *transfer->rights);
-    for (size_t i = 0; i < (control.size - RIGHTS_HEADER) / sizeof(int); i++) {
-        struct file *const file =
-            descriptor_file(thread->process, (uint32_t)control.descriptors[i]);
-        if (file == NULL)
-            return -EBADF;
-        file->references++;
-        transfer->rights->files[transfer->rights->count++] = file;
-    }
+    if ((flags & MSG_OOB) != 0 && socket->type == SOCK_STREAM)
+        return sends ? model_refuse(thread, EOPNOTSUPP, "MSG_OOB") : -EINVAL;
+    if ((flags & MSG_OOB) != 0 && (sends || !endpoint_is_inet(socket)))
+        return -EOPNOTSUPP;
+    if (!endpoint_is_inet(socket))
+        return 0;
+    if ((flags & MSG_ERRQUEUE) != 0 && !sends)
+        return -EAGAIN;
+    if ((flags & MSG_FASTOPEN) != 0 && sends && socket->type == SOCK_STREAM)
+        return model_refuse(thread, EOPNOTSUPP, "MSG_FASTOPEN");
+    if ((flags & MSG_MORE) != 0 && sends && socket->type == SOCK_DGRAM)
+        return model_refuse(thread, EOPNOTSUPP, "MSG_MORE for UDP");
+    if ((flags & MSG_TRUNC) != 0 && !sends && socket->type == SOCK_STREAM)
+        return model_refuse(thread, EOPNOTSUPP, "MSG_TRUNC for TCP");
     return 0;
 }
 
-/* Those that do not fit are closed. This updates the size of the control message, and the flags. */
-static int rights_give(const struct transfer *transfer, struct msghdr *message)
-{
-    struct rights_message control = {RIGHTS_HEADER, SOL_SOCKET, SCM_RIGHTS, {0}};
-    const size_t capacity = message->msg_controllen;
-
-    for (uint32_t i = 0; transfer->rights != NULL && i < transfer->rights->count; i++) {
-        if (control.size + sizeof(int) > capacity ||
-            (control.descriptors[i] =
-                 descriptor_add(transfer->thread->process, transfer->rights->files[i],
-                                (transfer->flags & MSG_CMSG_CLOEXEC) != 0 ? O_CLOEXEC : 0)) < 0) {
-            message->msg_flags |= MSG_CTRUNC;
-            break;
-        }
-        control.size += sizeof(int);
-    }
-    message->msg_controllen =
-        control.size == RIGHTS_HEADER ? 0 : octo_min_u64(CMSG_ALIGN(control.size), capacity);
-    return message->msg_controllen == 0
-               ? 0
-               : guest_write(transfer->thread, (uintptr_t)message->msg_control, &control,
-                             control.size);
-}
-
-/* This is the only control message of UDP. The interfaces have the numbers of interfaces.c. */
-static int destination_give(const struct transfer *transfer, struct msghdr *message)
-{
-    const struct thread *const thread = transfer->thread;
-    const bool loopback = address_host(&transfer->address) >> 24 == IN_LOOPBACKNET;
-    const struct in_addr host = {htonl(loopback ? INADDR_LOOPBACK : thread->computer->address)};
-    const struct {
-        size_t size;
-        int level, type;
-        struct in_pktinfo info;
-        int padding;
-    } control = {
-        CMSG_LEN(sizeof control.info), IPPROTO_IP, IP_PKTINFO, {loopback ? 1 : 2, host, host}, 0};
-
-    message->msg_flags |= message->msg_controllen < control.size ? MSG_CTRUNC : 0;
-    message->msg_controllen = message->msg_controllen < control.size
-                                  ? 0
-                                  : octo_min_u64(message->msg_controllen, sizeof control);
-    return guest_write(thread, (uintptr_t)message->msg_control, &control, message->msg_controllen);
-}
-
-static int64_t message_begin(struct thread *thread, uint64_t descriptor, uint64_t flags,
-                             struct transfer *transfer)
+/* Returns the socket, or NULL and a negative errno. As Linux does, it ignores unknown flags. */
+static struct endpoint *message_begin(struct thread *thread, int descriptor, int flags, bool sends,
+                                      struct transfer *transfer, int64_t *result)
 {
     int error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
 
-    *transfer =
-        (struct transfer){.thread = thread, .position = POSITION_CURRENT, .flags = (int)flags};
-    if (endpoint_of(thread, descriptor, &error) == NULL)
-        return error;
-    if ((flags & MSG_ERRQUEUE) != 0)
-        return -EAGAIN;
-    if ((flags & MSG_FASTOPEN) != 0)
-        return -EOPNOTSUPP;
-    if ((transfer->flags & ~MESSAGE_FLAGS) != 0)
-        return model_undecided(thread, "uses the message flags %#x, which are not simulated",
-                               (unsigned)(transfer->flags & ~MESSAGE_FLAGS));
-    if (((struct endpoint *)thread->file)->type != SOCK_STREAM)
+    *result = socket == NULL ? error : flags_check(thread, socket, flags, sends);
+    if (socket == NULL || *result != 0)
+        return NULL;
+    *transfer = (struct transfer){.thread = thread, .position = POSITION_CURRENT, .flags = flags};
+    if (socket->type != SOCK_STREAM)
         transfer->flags &= ~MSG_WAITALL;
-    return 0;
+    return socket;
 }
 
 static int64_t received_size(const struct transfer *transfer, int64_t size)
@@ -115,64 +50,77 @@ static int64_t received_size(const struct transfer *transfer, int64_t size)
                : size;
 }
 
-int64_t call_sendto(struct thread *thread, const uint64_t *arg)
+int64_t call_sendto(struct thread *thread, int descriptor, guest_ptr bytes, size_t size, int flags,
+                    guest_ptr name, int name_size)
 {
     struct transfer transfer;
-    int64_t error = message_begin(thread, arg[0], arg[3], &transfer);
+    int64_t error;
 
-    if (error != 0 || (arg[4] != 0 && (uint32_t)arg[5] != 0 &&
-                       (error = address_read(thread, arg[4], arg[5], &transfer.address)) != 0))
+    if (message_begin(thread, descriptor, flags, true, &transfer, &error) == NULL ||
+        (name != 0 && (error = address_read(thread, name, name_size, &transfer.address)) != 0))
         return error;
-    return transfer_buffer(thread->file, &transfer, true, arg[1], arg[2]);
+    return transfer_buffer(thread->file, &transfer, true, bytes, size);
 }
 
-int64_t call_recvfrom(struct thread *thread, const uint64_t *arg)
+int64_t call_recvfrom(struct thread *thread, int descriptor, guest_ptr bytes, size_t size,
+                      int flags, guest_ptr name, guest_ptr name_size)
 {
     struct transfer transfer;
-    int64_t size = message_begin(thread, arg[0], arg[3], &transfer);
+    int64_t result;
 
-    if (size != 0 || (size = transfer_buffer(thread->file, &transfer, false, arg[1], arg[2])) < 0)
-        return size;
-    return address_write(thread, &transfer.address, arg[4], arg[5]) != 0
-               ? -EFAULT
-               : received_size(&transfer, size);
+    if (message_begin(thread, descriptor, flags, false, &transfer, &result) == NULL ||
+        (result = transfer_buffer(thread->file, &transfer, false, bytes, size)) < 0)
+        return result;
+    const int error = name != 0 ? address_write(thread, &transfer.address, name, name_size) : 0;
+    return error != 0 ? error : received_size(&transfer, result);
 }
 
-int64_t call_sendmsg(struct thread *thread, const uint64_t *arg)
+static int header_read(const struct thread *thread, guest_ptr at, struct msghdr *message)
+{
+    if (guest_read(thread, at, message, sizeof *message) != 0)
+        return -EFAULT;
+    if (message->msg_name == NULL)
+        message->msg_namelen = 0;
+    if ((int)message->msg_namelen < 0)
+        return -EINVAL;
+    message->msg_namelen =
+        (socklen_t)octo_min_u64(message->msg_namelen, sizeof(struct sockaddr_storage));
+    return message->msg_iovlen > IOV_MAX ? -EMSGSIZE : 0;
+}
+
+int64_t call_sendmsg(struct thread *thread, int descriptor, guest_ptr header, int flags)
 {
     struct transfer transfer;
     struct msghdr message;
-    int64_t error = message_begin(thread, arg[0], arg[2], &transfer);
+    int64_t result;
+    const struct endpoint *const socket =
+        message_begin(thread, descriptor, flags, true, &transfer, &result);
 
-    if (error != 0 || (error = guest_read(thread, arg[1], &message, sizeof message)) != 0 ||
-        (message.msg_name != NULL && message.msg_namelen != 0 &&
-         (error = address_read(thread, (uintptr_t)message.msg_name, message.msg_namelen,
-                               &transfer.address)) != 0))
-        return error;
-    struct linux_model *const model = model_of(thread);
-    if (message.msg_controllen != 0 && ((struct endpoint *)thread->file)->domain == AF_UNIX &&
-        thread->progress == 0)
-        error = rights_take(&transfer, &message);
-    const int64_t size = error != 0
-                             ? error
-                             : transfer_vector(thread->file, &transfer, true,
-                                               (uintptr_t)message.msg_iov, message.msg_iovlen);
-    rights_free(model, transfer.rights);
-    return size;
+    if (socket == NULL || (result = header_read(thread, header, &message)) != 0)
+        return result;
+    if (message.msg_namelen != 0)
+        result = address_read(thread, (uintptr_t)message.msg_name, (int)message.msg_namelen,
+                              &transfer.address);
+    if (result == 0 && message.msg_controllen != 0 && thread->progress == 0)
+        result = ancillary_take(socket, &transfer, &message);
+    if (result == 0)
+        result = transfer_vector(thread->file, &transfer, true, (uintptr_t)message.msg_iov,
+                                 message.msg_iovlen);
+    rights_free(model_of(thread), transfer.rights);
+    return result;
 }
 
-static int64_t message_finish(const struct transfer *transfer, struct msghdr *message, uint64_t at,
+static int64_t message_finish(const struct transfer *transfer, struct msghdr *message, guest_ptr at,
                               int64_t size)
 {
     const struct thread *const thread = transfer->thread;
-    const struct endpoint *const socket = (struct endpoint *)thread->file;
-    const bool addressed =
-        socket->type == SOCK_DGRAM && endpoint_option(socket, IPPROTO_IP, IP_PKTINFO) != 0;
 
-    message->msg_flags = transfer->whole > (size_t)size ? MSG_TRUNC : 0;
-    if ((addressed ? destination_give : rights_give)(transfer, message) != 0 ||
-        address_write(thread, &transfer->address, (uintptr_t)message->msg_name,
-                      at + offsetof(struct msghdr, msg_namelen)) != 0 ||
+    message->msg_flags =
+        (transfer->whole > (size_t)size ? MSG_TRUNC : 0) | (transfer->flags & MSG_CMSG_CLOEXEC);
+    if (ancillary_give((const struct endpoint *)thread->file, transfer, message) != 0 ||
+        (message->msg_name != NULL &&
+         address_write(thread, &transfer->address, (uintptr_t)message->msg_name,
+                       at + offsetof(struct msghdr, msg_namelen)) != 0) ||
         guest_write(thread, at + offsetof(struct msghdr, msg_controllen), &message->msg_controllen,
                     sizeof(size_t)) != 0 ||
         guest_write(thread, at + offsetof(struct msghdr, msg_flags), &message->msg_flags,
@@ -181,47 +129,74 @@ static int64_t message_finish(const struct transfer *transfer, struct msghdr *me
     return received_size(transfer, size);
 }
 
-int64_t call_recvmsg(struct thread *thread, const uint64_t *arg)
+int64_t call_recvmsg(struct thread *thread, int descriptor, guest_ptr header, int flags)
 {
     struct transfer transfer;
     struct msghdr message;
-    int64_t size = message_begin(thread, arg[0], arg[2], &transfer);
+    int64_t result;
 
-    if (size != 0 || (size = guest_read(thread, arg[1], &message, sizeof message)) != 0)
-        return size;
+    if (message_begin(thread, descriptor, flags, false, &transfer, &result) == NULL ||
+        (result = header_read(thread, header, &message)) != 0)
+        return result;
     transfer.takes_rights = true;
-    size = transfer_vector(thread->file, &transfer, false, (uintptr_t)message.msg_iov,
-                           message.msg_iovlen);
-    size = size < 0 ? size : message_finish(&transfer, &message, arg[1], size);
+    result = transfer_vector(thread->file, &transfer, false, (uintptr_t)message.msg_iov,
+                             message.msg_iovlen);
+    if (result >= 0)
+        result = message_finish(&transfer, &message, header, result);
     rights_free(model_of(thread), transfer.rights);
-    return size;
+    return result;
 }
 
-/* These two move one message, as Linux may. */
-static int64_t one_of_many(struct thread *thread, uint64_t vector, int64_t size)
+/* ---- Several messages ------------------------------------------------------------------------ */
+
+/* An error after the first message ends the call, and a socket's own is kept for the next. */
+static int64_t many_move(struct thread *thread, int descriptor, guest_ptr headers, uint32_t count,
+                         int flags,
+                         int64_t (*move)(struct thread *thread, int descriptor, guest_ptr header,
+                                         int flags))
 {
-    if (size < 0)
-        return size;
-    return guest_write(thread, vector + offsetof(struct mmsghdr, msg_len),
-                       &(uint32_t){(uint32_t)size}, sizeof(uint32_t)) != 0
-               ? -EFAULT
-               : 1;
+    int error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+
+    if (socket == NULL)
+        return error;
+    thread->messages = thread->retry ? thread->messages : 0;
+    while (thread->messages < octo_min_u64(count, MESSAGES_MAX)) {
+        const guest_ptr header = headers + thread->messages * sizeof(struct mmsghdr);
+        const bool hurries = thread->messages > 0 && (flags & MSG_WAITFORONE) != 0;
+        if (thread->messages > 0 && socket->error != 0)
+            break;
+        int64_t size = move(thread, descriptor, header, flags | (hurries ? MSG_DONTWAIT : 0));
+        if (size == CALL_WAITS || size == CALL_SETTLED)
+            return size;
+        if (size >= 0)
+            size = guest_write(thread, header + offsetof(struct mmsghdr, msg_len),
+                               &(uint32_t){(uint32_t)size}, sizeof(uint32_t));
+        if (size < 0)
+            return thread->messages > 0 ? thread->messages : size;
+        thread->messages++;
+        thread->progress = 0;
+        if (socket->type == SOCK_STREAM) /* It may have moved only a part. */
+            break;
+    }
+    return thread->messages;
 }
 
-int64_t call_sendmmsg(struct thread *thread, const uint64_t *arg)
+int64_t call_sendmmsg(struct thread *thread, int descriptor, guest_ptr headers, uint32_t count,
+                      int flags)
 {
-    return (uint32_t)arg[2] == 0
-               ? 0
-               : one_of_many(thread, arg[1],
-                             call_sendmsg(thread, (const uint64_t[]){arg[0], arg[1], arg[3]}));
+    return many_move(thread, descriptor, headers, count, flags & ~MSG_WAITFORONE, call_sendmsg);
 }
 
-int64_t call_recvmmsg(struct thread *thread, const uint64_t *arg)
+/* Linux looks at the timeout only after each message. This takes it as over by then. */
+int64_t call_recvmmsg(struct thread *thread, int descriptor, guest_ptr headers, uint32_t count,
+                      int flags, guest_ptr timeout)
 {
-    return (uint32_t)arg[2] == 0
-               ? 0
-               : one_of_many(
-                     thread, arg[1],
-                     call_recvmsg(thread, (const uint64_t[]){arg[0], arg[1],
-                                                             arg[3] & ~(uint64_t)MSG_WAITFORONE}));
+    uint64_t ns;
+    const int error = guest_time(thread, timeout, 1, &ns);
+
+    if (error != 0)
+        return error;
+    return many_move(thread, descriptor, headers, count,
+                     flags | (timeout != 0 ? MSG_WAITFORONE : 0), call_recvmsg);
 }

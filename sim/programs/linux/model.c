@@ -2,6 +2,7 @@
 #include "sim/plan/table.h"
 #include "sim/programs/linux/sockets.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/world/timer.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -193,7 +194,10 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
     const uint64_t style = model_draw(model->computers[1], DRAW_STYLE, 0, 0);
     model->preemption_ppm = preemptions[style % 4];
     model->split_ppm = splits[style / 4 % 4];
-    return model;
+    if (connections_create(model))
+        return model;
+    linux_destroy(model);
+    return NULL;
 }
 
 void linux_destroy(struct linux_model *model)
@@ -216,8 +220,8 @@ void linux_item(struct linux_model *model, const struct octo_item *item)
         thread_item(model, item);
     else if (item->kind == ITEM_TIMERS)
         timers_item(model->computers[item->subject]);
-    else if (item->kind == ITEM_SEGMENT)
-        connection_item(model, item);
+    else if (item->kind == ITEM_STREAM)
+        timer_item(model->world, item);
     else
         datagram_item(model, item);
 }

@@ -36,7 +36,7 @@ typedef uint64_t guest_ptr;
     (INT64_MIN + 2) /* The thread has its registers, or it or the run has ended. \
                      */
 
-enum model_item { ITEM_THREAD = OCTO_ITEM_ENGINE, ITEM_TIMERS, ITEM_SEGMENT, ITEM_DATAGRAM };
+enum model_item { ITEM_STREAM = LINUX_ITEM_TIMER, ITEM_THREAD, ITEM_TIMERS, ITEM_DATAGRAM };
 
 /* These are the purposes of model_draw. */
 enum draw {
@@ -81,7 +81,9 @@ struct computer {
     bool powerless, disk_failed;
     struct segment *segments; /* of System V shared memory */
     int last_segment;         /* the latest ID */
-    struct endpoint *sockets;
+    struct endpoint *sockets, *named_sockets;
+    struct ports *ports;
+    struct membership *memberships;
     struct epoll *epolls;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
     uint16_t next_port;
@@ -194,6 +196,7 @@ struct thread {
     struct futex_waiter futex;
     struct map_syncs *map_syncs; /* of msync, or NULL */
     struct lock lock;            /* It waits for this on `file`, if there is an owner. */
+    uint32_t messages;           /* that sendmmsg or recvmmsg has moved */
 };
 
 struct linux_model {
@@ -208,7 +211,6 @@ struct linux_model {
     struct tree *tree;
     struct inode *root, *inodes, *mount_points[MOUNTS];
     uint64_t own_inodes, stored_bytes;
-    struct connection *connections;
     uint64_t memory_hash;
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */

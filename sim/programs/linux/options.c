@@ -1,161 +1,246 @@
-/* The options of sockets. */
+/* getsockopt and setsockopt, by the table in options.def. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/sockets.h"
 
+#include <limits.h>
 #include <netinet/tcp.h>
+#include <netinet/udp.h>
 
-#define BUFFER_BYTES_MIN 4608u
-#define BUFFER_BYTES_MAX (8u << 20)
+#define SEND_BYTES_MIN    4608u
+#define RECEIVE_BYTES_MIN 2304u
+#define ASKED_BYTES_MAX   212992u /* net.core.wmem_max and rmem_max */
+#define FIN_WAIT_MAX      120     /* seconds */
+#define PRIORITY_MAX      6
+#define SEGMENT_BYTES_MIN 88
+#define ECN_BITS          3
 
-/* These are only remembered. They tune what the model's network does not have: packets, delayed
- * acknowledgements, and timers that give up on a silent peer. */
-static const struct {
-    int level, name, value;
-} remembered[] = {
-    {SOL_SOCKET, SO_REUSEADDR, 0},
-    {SOL_SOCKET, SO_REUSEPORT, 0},
-    {SOL_SOCKET, SO_KEEPALIVE, 0},
-    {SOL_SOCKET, SO_BROADCAST, 0},
-    {SOL_SOCKET, SO_OOBINLINE, 0},
-    {SOL_SOCKET, SO_PRIORITY, 0},
-    {SOL_SOCKET, SO_DONTROUTE, 0},
-    {IPPROTO_TCP, TCP_NODELAY, 0},
-    {IPPROTO_TCP, TCP_CORK, 0},
-    {IPPROTO_TCP, TCP_QUICKACK, 1},
-    {IPPROTO_TCP, TCP_KEEPIDLE, 7200},
-    {IPPROTO_TCP, TCP_KEEPINTVL, 75},
-    {IPPROTO_TCP, TCP_KEEPCNT, 9},
-    {IPPROTO_TCP, TCP_USER_TIMEOUT, 0},
-    {IPPROTO_TCP, TCP_MAXSEG, 1448},
-    {IPPROTO_TCP, TCP_DEFER_ACCEPT, 0},
-    {IPPROTO_TCP, TCP_FASTOPEN, 0},
-    {IPPROTO_TCP, TCP_NOTSENT_LOWAT, 0},
-    {IPPROTO_TCP, TCP_SYNCNT, 6},
-    {IPPROTO_TCP, TCP_LINGER2, 60},
-    {IPPROTO_IP, IP_TOS, 0},
-    {IPPROTO_IP, IP_TTL, 64},
-    {IPPROTO_IP, IP_MTU_DISCOVER, 1},
-    {IPPROTO_IP, IP_RECVERR, 0},
-    {IPPROTO_IP, IP_FREEBIND, 0},
-    {IPPROTO_IP, IP_RECVTOS, 0},
-    {IPPROTO_IP, IP_PKTINFO, 0},
-    {IPPROTO_IP, IP_MULTICAST_ALL, 1},
-    {IPPROTO_IP, IP_MULTICAST_TTL, 1},
-    {IPPROTO_IP, IP_MULTICAST_LOOP, 1},
-    {IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 0},
+/* The C library's headers lack these two. */
+#define IPV6_FLOWINFO      11
+#define IPV6_FLOWINFO_SEND 33
+
+enum use { USE_FLAG, USE_NUMBER, USE_OWN, USE_PRIVILEGED, USE_LACKS };
+
+static const struct row {
+    int level, name;
+    const char *text;
+    enum use use;
+    enum option slot; /* of a flag or a number */
+    int initial, least, most;
+} rows[] = {
+#define FLAG(level, name, initial) {level, name, #name, USE_FLAG, OPTION_##name, initial, 0, 1},
+#define INERT_FLAG(level, name, initial) \
+    {level, name, #name, USE_FLAG, OPTION_##name, initial, 0, 1},
+#define NUMBER(level, name, ...)       {level, name, #name, USE_NUMBER, OPTION_##name, __VA_ARGS__},
+#define INERT_NUMBER(level, name, ...) {level, name, #name, USE_NUMBER, OPTION_##name, __VA_ARGS__},
+#define OWN(level, name)               {level, name, #name, USE_OWN, OPTION_COUNT, 0, 0, 0},
+#define PRIVILEGED(level, name)        {level, name, #name, USE_PRIVILEGED, OPTION_COUNT, 0, 0, 0},
+#define LACKS(level, name)             {level, name, #name, USE_LACKS, OPTION_COUNT, 0, 0, 0},
+#include "sim/programs/linux/options.def"
 };
-#define REMEMBERED (sizeof remembered / sizeof remembered[0])
-_Static_assert(REMEMBERED <= OPTIONS_MAX && OPTIONS_MAX <= 32,
-               "a socket has a value and a bit for each");
+#define ROWS_END (rows + sizeof rows / sizeof rows[0])
 
-static uint32_t remembered_index(int level, int name)
-{
-    uint32_t i = 0;
-
-    while (i < REMEMBERED && (remembered[i].level != level || remembered[i].name != name))
-        i++;
-    return i;
-}
-
-int endpoint_option(const struct endpoint *socket, int level, int name)
-{
-    const uint32_t i = remembered_index(level, name);
-
-    return (socket->options_set >> i & 1) != 0 ? socket->options[i] : remembered[i].value;
-}
-
-static bool has_level(const struct endpoint *socket, int level)
-{
-    return level == SOL_SOCKET ||
-           (socket->domain == AF_INET && (level != IPPROTO_TCP || socket->type == SOCK_STREAM));
-}
-
-/* Linux has options that depend on its configuration, so programs expect these to fail. */
-static int64_t option_unknown(const struct thread *thread, int level, int name)
-{
-    const bool optional =
-        level == IPPROTO_IPV6 || level == IPPROTO_UDP || level == SOL_NETLINK ||
-        (level == IPPROTO_TCP && (name == TCP_CONGESTION || name >= TCP_FASTOPEN_CONNECT)) ||
-        (level == SOL_SOCKET && name >= SO_BUSY_POLL);
-
-    return optional
-               ? model_refuse(thread, ENOPROTOOPT, "an option of sockets")
-               : model_undecided(thread,
-                                 "uses the socket option %d of level %d, which is not simulated",
-                                 name, level);
-}
-
-static int64_t socket_level_set(struct thread *thread, struct endpoint *socket, const uint64_t *arg,
-                                int value)
-{
-    const int name = (int)arg[2];
-    struct linger linger;
-    uint64_t ns;
-
-    switch (name) {
-    case SO_SNDBUF:
-    case SO_RCVBUF:
-        *(name == SO_SNDBUF ? &socket->send_bytes : &socket->receive_bytes) =
-            (uint32_t)octo_max_u64(octo_min_u64(2ull * (uint32_t)value, BUFFER_BYTES_MAX),
-                                   BUFFER_BYTES_MIN);
-        return 0;
-    case SO_SNDBUFFORCE:
-    case SO_RCVBUFFORCE:
-    case SO_MARK:
-        return -EPERM;
-    case SO_SNDTIMEO:
-    case SO_RCVTIMEO:
-        if ((uint32_t)arg[4] < sizeof(struct timeval) || guest_time(thread, arg[3], US, &ns) != 0)
-            return -EINVAL;
-        *(name == SO_SNDTIMEO ? &socket->file.send_timeout_ns : &socket->file.receive_timeout_ns) =
-            ns == OCTO_NEVER ? 0 : ns;
-        return 0;
-    case SO_LINGER:
-        if ((uint32_t)arg[4] < sizeof linger ||
-            guest_read(thread, arg[3], &linger, sizeof linger) != 0)
-            return -EINVAL;
-        socket->linger = linger;
-        return 0;
-    default:
-        return option_unknown(thread, SOL_SOCKET, name);
-    }
-}
-
-int64_t call_setsockopt(struct thread *thread, const uint64_t *arg)
-{
-    const int level = (int)arg[1], name = (int)arg[2];
-    const uint32_t i = remembered_index(level, name);
-    int error, value = 0;
-    struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
-
-    if (socket == NULL || !has_level(socket, level))
-        return socket == NULL ? error : socket->domain == AF_UNIX ? -EOPNOTSUPP : -ENOPROTOOPT;
-    if (guest_read(thread, arg[3], &value, octo_min_u64((uint32_t)arg[4], sizeof value)) != 0)
-        return -EFAULT;
-    if (i == REMEMBERED)
-        return level == SOL_SOCKET ? socket_level_set(thread, socket, arg, value)
-                                   : option_unknown(thread, level, name);
-    socket->options[i] = value;
-    socket->options_set |= 1u << i;
-    return 0;
-}
-
-union option_value {
+union value {
     int number;
     struct linger linger;
     struct timeval time;
     struct ucred peer;
     struct tcp_info tcp;
+    struct group_req group;
 };
 
-static struct timeval timeval_of(uint64_t ns)
+void options_init(struct endpoint *socket)
 {
-    return (struct timeval){(time_t)(ns / OCTO_SECOND), (suseconds_t)(ns % OCTO_SECOND / US)};
+    for (const struct row *row = rows; row < ROWS_END; row++) {
+        if (row->slot != OPTION_COUNT)
+            socket->options[row->slot] = row->initial;
+    }
 }
 
-/* Returns the size of the value, or 0 if the option is unknown. */
-static uint32_t socket_level_get(struct endpoint *socket, int name, union option_value *value)
+static bool has_level(const struct endpoint *socket, int level)
 {
+    if (level == SOL_SOCKET)
+        return true;
+    if (!endpoint_is_inet(socket))
+        return socket->domain == AF_NETLINK && level == SOL_NETLINK;
+    return level == IPPROTO_IP || (level == IPPROTO_IPV6 && socket->domain == AF_INET6) ||
+           level == (socket->type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP);
+}
+
+/* Returns the row of an option that the model has. Otherwise it notes the refusal. */
+static const struct row *row_find(const struct thread *thread, int level, int name)
+{
+    const struct row *row = rows;
+    char text[64];
+
+    while (row < ROWS_END && (row->level != level || row->name != name))
+        row++;
+    if (row < ROWS_END && row->use != USE_LACKS)
+        return row;
+    (void)snprintf(text, sizeof text, "the socket option %d of level %d", name, level);
+    (void)model_refuse(thread, ENOPROTOOPT, row < ROWS_END ? row->text : text);
+    return NULL;
+}
+
+/* ---- setsockopt ------------------------------------------------------------------------------ */
+
+/* Applies the rules that the table cannot express. */
+static int number_adjust(struct endpoint *socket, enum option slot, int *value)
+{
+    const bool stream = socket->type == SOCK_STREAM;
+
+    if ((slot == OPTION_IP_TTL && *value == 0) || (slot == OPTION_IP_MULTICAST_TTL && stream) ||
+        (slot == OPTION_IPV6_V6ONLY && socket->binding != NULL) ||
+        (slot == OPTION_TCP_MAXSEG && *value != 0 && *value < SEGMENT_BYTES_MIN))
+        return -EINVAL;
+    if (slot == OPTION_SO_PRIORITY && (*value < 0 || *value > PRIORITY_MAX))
+        return -EPERM;
+    if (slot == OPTION_SO_RCVLOWAT && *value <= 0)
+        *value = *value == 0 ? 1 : INT_MAX;
+    if (slot == OPTION_IP_TOS || slot == OPTION_IPV6_TCLASS)
+        *value &= stream ? UINT8_MAX & ~ECN_BITS : UINT8_MAX;
+    if (slot == OPTION_TCP_LINGER2 && *value != 0)
+        *value = *value < 0 ? -1 : (int)octo_min_u64((uint32_t)*value, FIN_WAIT_MAX);
+    if (slot == OPTION_SO_TIMESTAMP || slot == OPTION_SO_TIMESTAMPNS)
+        socket->options[OPTION_SO_TIMESTAMP] = socket->options[OPTION_SO_TIMESTAMPNS] = 0;
+    return 0;
+}
+
+static int number_set(struct endpoint *socket, const struct row *row, int value)
+{
+    if (row->use == USE_FLAG)
+        value = value != 0;
+    if (value < row->least || value > row->most)
+        return -EINVAL;
+    if ((value == -1 && row->least == -1) ||
+        (value == 0 && (row->slot == OPTION_TCP_LINGER2 || row->slot == OPTION_TCP_MAXSEG)))
+        value = row->initial;
+    const int error = number_adjust(socket, row->slot, &value);
+    if (error == 0)
+        socket->options[row->slot] = value;
+    return error;
+}
+
+/* Linux doubles the size, to make up for its own overhead. */
+static uint32_t buffer_bytes(int asked, uint32_t least)
+{
+    return (uint32_t)octo_max_u64(2 * octo_min_u64((uint32_t)asked, ASKED_BYTES_MAX), least);
+}
+
+/* A negative time means that calls do not wait. */
+static int timeout_set(uint64_t *timeout_ns, const struct timeval *time, size_t size)
+{
+    if (size < sizeof *time)
+        return -EINVAL;
+    if (time->tv_usec < 0 || (uint64_t)time->tv_usec >= OCTO_SECOND / US)
+        return -EDOM;
+    if (time->tv_sec < 0)
+        *timeout_ns = 1;
+    else if (time->tv_sec > INT32_MAX)
+        *timeout_ns = 0;
+    else
+        *timeout_ns = (uint64_t)time->tv_sec * OCTO_SECOND + (uint64_t)time->tv_usec * US;
+    return 0;
+}
+
+static int socket_level_set(struct endpoint *socket, int name, const union value *value,
+                            size_t size)
+{
+    switch (name) {
+    case SO_SNDBUF:
+        socket->send_bytes = buffer_bytes(value->number, SEND_BYTES_MIN);
+        file_changed(&socket->file, POLLOUT);
+        return 0;
+    case SO_RCVBUF:
+        socket->receive_bytes = buffer_bytes(value->number, RECEIVE_BYTES_MIN);
+        return 0;
+    case SO_SNDTIMEO:
+        return timeout_set(&socket->file.send_timeout_ns, &value->time, size);
+    case SO_RCVTIMEO:
+        return timeout_set(&socket->file.receive_timeout_ns, &value->time, size);
+    case SO_LINGER:
+        if (size < sizeof value->linger)
+            return -EINVAL;
+        socket->linger.l_onoff = value->linger.l_onoff != 0;
+        if (socket->linger.l_onoff != 0)
+            socket->linger.l_linger = value->linger.l_linger;
+        return 0;
+    default:
+        return -ENOPROTOOPT; /* It can only be read. */
+    }
+}
+
+static int64_t own_set(const struct thread *thread, struct endpoint *socket, const struct row *row,
+                       const union value *value, size_t size)
+{
+    if (row->level == SOL_SOCKET)
+        return socket_level_set(socket, row->name, value, size);
+    if (row->level == IPPROTO_IPV6 || (row->level == IPPROTO_IP && row->name == IP_OPTIONS))
+        return size == 0 ? 0 : model_refuse(thread, ENOPROTOOPT, row->text);
+    if (row->level != IPPROTO_IP || row->name == IP_MTU)
+        return -ENOPROTOOPT;
+    if (row->name == IP_MULTICAST_IF)
+        return multicast_interface(socket, value, size);
+    return multicast_membership(socket, row->name, value, size);
+}
+
+static int privileged_set(const struct row *row, int value)
+{
+    const bool socket_level = row->level == SOL_SOCKET;
+
+    if (value == 0 &&
+        !(socket_level && (row->name == SO_RCVBUFFORCE || row->name == SO_SNDBUFFORCE)))
+        return 0;
+    return socket_level && row->name == SO_DEBUG ? -EACCES : -EPERM;
+}
+
+int64_t call_setsockopt(struct thread *thread, int descriptor, int level, int name, guest_ptr at,
+                        int size)
+{
+    union value value;
+    int error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+
+    if (socket == NULL)
+        return error;
+    if (size < 0)
+        return -EINVAL;
+    if (!has_level(socket, level))
+        return socket->domain == AF_UNIX ? -EOPNOTSUPP : -ENOPROTOOPT;
+    const struct row *const row = row_find(thread, level, name);
+    if (row == NULL)
+        return -ENOPROTOOPT;
+    if (size < (int)sizeof(int) && level != IPPROTO_IP)
+        return -EINVAL;
+    size_t used = row->use == USE_OWN ? sizeof value : sizeof(int);
+    if (row->use != USE_OWN && size < (int)sizeof(int)) /* IP also takes a single byte. */
+        used = 1;
+    memset(&value, 0, sizeof value);
+    if (guest_read(thread, at, &value, octo_min_u64((uint32_t)size, used)) != 0)
+        return -EFAULT;
+    if (row->use == USE_PRIVILEGED)
+        return privileged_set(row, value.number);
+    const int64_t result = row->use == USE_OWN ? own_set(thread, socket, row, &value, (size_t)size)
+                                               : number_set(socket, row, value.number);
+    port_follow(socket);
+    if (socket->protocol == &tcp_protocol)
+        connection_tune(socket);
+    return result;
+}
+
+/* ---- getsockopt ------------------------------------------------------------------------------ */
+
+static int timeout_get(uint64_t ns, union value *value)
+{
+    value->time =
+        (struct timeval){(time_t)(ns / OCTO_SECOND), (suseconds_t)(ns % OCTO_SECOND / US)};
+    return sizeof value->time;
+}
+
+/* These return the size of the value, or a negative errno. */
+static int socket_level_get(struct endpoint *socket, int name, union value *value)
+{
+    const uint32_t peer = socket->peer_process != 0 ? TRACER_USER : UINT32_MAX;
+
     switch (name) {
     case SO_ERROR:
         value->number = -endpoint_error(socket);
@@ -165,9 +250,8 @@ static uint32_t socket_level_get(struct endpoint *socket, int name, union option
         value->number = name == SO_TYPE ? socket->type : socket->domain;
         break;
     case SO_PROTOCOL:
-        value->number = socket->domain != AF_INET     ? 0
-                        : socket->type == SOCK_STREAM ? IPPROTO_TCP
-                                                      : IPPROTO_UDP;
+        if (endpoint_is_inet(socket))
+            value->number = socket->type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
         break;
     case SO_ACCEPTCONN:
         value->number = socket->state == SOCKET_LISTENING;
@@ -177,50 +261,76 @@ static uint32_t socket_level_get(struct endpoint *socket, int name, union option
         value->number = (int)(name == SO_SNDBUF ? socket->send_bytes : socket->receive_bytes);
         break;
     case SO_SNDTIMEO:
+        return timeout_get(socket->file.send_timeout_ns, value);
     case SO_RCVTIMEO:
-        value->time = timeval_of(name == SO_SNDTIMEO ? socket->file.send_timeout_ns
-                                                     : socket->file.receive_timeout_ns);
-        return sizeof value->time;
+        return timeout_get(socket->file.receive_timeout_ns, value);
     case SO_LINGER:
         value->linger = socket->linger;
         return sizeof value->linger;
     case SO_PEERCRED:
-        value->peer = (struct ucred){socket->peer_process, TRACER_USER, TRACER_USER};
+        value->peer = (struct ucred){socket->peer_process, peer, peer};
         return sizeof value->peer;
     default:
-        return 0;
+        octo_assert(name == SO_SNDLOWAT);
+        value->number = 1;
     }
     return sizeof value->number;
 }
 
-int64_t call_getsockopt(struct thread *thread, const uint64_t *arg)
+static int own_get(struct endpoint *socket, const struct row *row, union value *value)
 {
-    const int level = (int)arg[1], name = (int)arg[2];
-    union option_value value;
-    uint32_t size = sizeof value.number, capacity;
-    int error;
-    struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
+    const struct computer *const computer = socket->file.computer;
 
-    if (socket == NULL || !has_level(socket, level))
-        return socket == NULL ? error : -EOPNOTSUPP;
-    if (guest_read(thread, arg[4], &capacity, sizeof capacity) != 0)
-        return -EFAULT;
-    memset(&value, 0, sizeof value);
-    if (remembered_index(level, name) < REMEMBERED) {
-        value.number = endpoint_option(socket, level, name);
-    } else if (level == IPPROTO_TCP && name == TCP_INFO) {
-        value.tcp.tcpi_state = socket->state == SOCKET_LISTENING   ? TCP_LISTEN
-                               : socket->state != SOCKET_CONNECTED ? TCP_CLOSE
-                               : socket->input_ended               ? TCP_CLOSE_WAIT
-                                                                   : TCP_ESTABLISHED;
-        size = sizeof value.tcp;
-    } else if (level == IPPROTO_IP && name == IP_OPTIONS) {
-        size = 0;
-    } else if (level != SOL_SOCKET || (size = socket_level_get(socket, name, &value)) == 0) {
-        return option_unknown(thread, level, name);
+    if (row->level == SOL_SOCKET)
+        return socket_level_get(socket, row->name, value);
+    if (row->level == IPPROTO_TCP) {
+        value->tcp.tcpi_state = (uint8_t)endpoint_tcp_state(socket);
+        value->tcp.tcpi_snd_mss = (uint32_t)socket->options[OPTION_TCP_MAXSEG];
+        value->tcp.tcpi_unacked = socket->backlog_count; /* That is their use for a listener. */
+        value->tcp.tcpi_sacked = socket->backlog_max;
+        return sizeof value->tcp;
     }
-    size = (uint32_t)octo_min_u64(size, capacity);
-    return guest_write(thread, arg[3], &value, size) != 0
-               ? -EFAULT
-               : guest_write(thread, arg[4], &size, sizeof size);
+    if (row->level == IPPROTO_IPV6 || row->name == IP_MTU) {
+        if (socket->state != SOCKET_CONNECTED)
+            return -ENOTCONN;
+        const uint64_t to = inet_of(&socket->remote).host;
+        const int mtu = interface_of(computer, interface_toward(computer, to)).mtu;
+        value->number = host_is_ipv4(to) && mtu > UINT16_MAX ? UINT16_MAX : mtu;
+        return sizeof value->number;
+    }
+    if (row->name == IP_MULTICAST_IF) {
+        value->number = (int)htonl(socket->multicast_host);
+        return sizeof value->number;
+    }
+    return row->name == IP_OPTIONS ? 0 : -ENOPROTOOPT;
+}
+
+int64_t call_getsockopt(struct thread *thread, int descriptor, int level, int name, guest_ptr at,
+                        guest_ptr size_at)
+{
+    union value value;
+    int capacity, error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+
+    if (socket == NULL)
+        return error;
+    if (!has_level(socket, level))
+        return socket->domain == AF_INET6 ? -ENOPROTOOPT : -EOPNOTSUPP;
+    if (guest_read(thread, size_at, &capacity, sizeof capacity) != 0)
+        return -EFAULT;
+    if (capacity < 0)
+        return -EINVAL;
+    const struct row *const row = row_find(thread, level, name);
+    if (row == NULL)
+        return -ENOPROTOOPT;
+    memset(&value, 0, sizeof value);
+    if (row->slot != OPTION_COUNT)
+        value.number = socket->options[row->slot];
+    int size = row->use == USE_OWN ? own_get(socket, row, &value) : (int)sizeof value.number;
+    if (size < 0)
+        return size;
+    size = size < capacity ? size : capacity;
+    if (guest_write(thread, at, &value, (size_t)size) != 0)
+        return -EFAULT;
+    return guest_write(thread, size_at, &size, sizeof size);
 }

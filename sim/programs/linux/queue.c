@@ -30,12 +30,15 @@ void byte_queue_add(struct byte_queue *queue, struct chunk *chunk)
     *(queue->first == NULL ? &queue->first : &queue->last->next) = chunk;
     queue->last = chunk;
     queue->size += chunk->size;
+    queue->count++;
 }
 
 struct chunk *byte_queue_pop(struct byte_queue *queue)
 {
     struct chunk *const chunk = queue->first;
 
+    octo_assert(queue->count > 0);
+    queue->count--;
     queue->first = chunk->next;
     queue->size -= chunk->size - chunk->taken;
     return chunk;
@@ -52,6 +55,7 @@ int64_t byte_queue_read(struct byte_queue *queue, struct transfer *transfer, boo
     size_t done = 0;
 
     transfer->whole = messages ? queue->first->size : 0;
+    transfer->envelope = queue->first->envelope;
     if (queue->first->from != NULL)
         transfer->address = *queue->first->from;
     for (struct chunk *chunk = queue->first, *next; chunk != NULL; chunk = next) {

@@ -1,33 +1,48 @@
-/* The calls of sockets. connections.c and datagrams.c carry the bytes. */
+/* The calls that make and connect sockets, and what all protocols share. */
 #include "sim/programs/linux/sockets.h"
 #include "sim/programs/linux/calls.h"
 
 #include <linux/netlink.h>
+#include <netinet/tcp.h>
 
-#define TYPE_FLAGS (SOCK_CLOEXEC | SOCK_NONBLOCK)
+#define TYPE_FLAGS  (SOCK_CLOEXEC | SOCK_NONBLOCK)
+#define BACKLOG_MAX 4096u /* net.core.somaxconn */
 
-struct endpoint *endpoint_create(struct computer *computer, int domain, int type, int flags)
+static struct endpoint *endpoint_create(struct computer *computer, int domain, int type, int flags)
 {
     struct endpoint *const socket =
         file_create(computer, &endpoint_kind, sizeof *socket, O_RDWR | (flags & O_NONBLOCK));
 
     socket->domain = domain;
     socket->type = type;
-    socket->local = domain == AF_INET ? address_inet(INADDR_ANY, 0)
-                                      : (struct address){.as.family = (sa_family_t)domain,
-                                                         .size = sizeof(sa_family_t)};
+    if (endpoint_is_inet(socket)) {
+        socket->protocol = type == SOCK_STREAM ? &tcp_protocol : &udp_protocol;
+        socket->asked.host = domain == AF_INET ? INADDR_ANY : HOST_ANY6;
+        socket->local = address_of(domain, socket->asked);
+    } else {
+        socket->protocol = domain == AF_UNIX ? &unix_protocol : &netlink_protocol;
+        socket->local.as.family = (sa_family_t)domain;
+        socket->local.size = domain == AF_UNIX ? sizeof(sa_family_t) : sizeof(struct sockaddr_nl);
+    }
     socket->send_bytes = socket->receive_bytes =
-        domain == AF_INET && type == SOCK_STREAM ? TCP_BUFFER_BYTES : OTHER_BUFFER_BYTES;
+        socket->protocol == &tcp_protocol ? TCP_BUFFER_BYTES : OTHER_BUFFER_BYTES;
+    options_init(socket);
+    socket->link = &computer->sockets;
     socket->next = computer->sockets;
+    if (socket->next != NULL)
+        socket->next->link = &socket->next;
     return computer->sockets = socket;
 }
 
-struct endpoint *endpoint_of(struct thread *thread, uint64_t descriptor, int *error)
+struct endpoint *endpoint_of(struct thread *thread, int descriptor, int *error)
 {
-    struct file *const file = call_file(thread, descriptor);
+    struct file *const file = call_file(thread, (uint32_t)descriptor);
 
-    *error = file == NULL ? -EBADF : file->kind != &endpoint_kind ? -ENOTSOCK : 0;
-    return *error == 0 ? (struct endpoint *)file : NULL;
+    *error = file == NULL ? -EBADF : -ENOTSOCK;
+    if (file == NULL || file->kind != &endpoint_kind)
+        return NULL;
+    *error = 0;
+    return (struct endpoint *)file;
 }
 
 int endpoint_error(struct endpoint *socket)
@@ -38,10 +53,103 @@ int endpoint_error(struct endpoint *socket)
     return -error;
 }
 
-/* A pair of Unix datagram sockets has a connection too. */
-static bool has_connection(const struct endpoint *socket)
+bool endpoint_blocks(const struct endpoint *socket, const struct transfer *transfer)
 {
-    return socket->type != SOCK_DGRAM || socket->end != NULL;
+    return (socket->file.flags & O_NONBLOCK) == 0 && (transfer->flags & MSG_DONTWAIT) == 0;
+}
+
+uint32_t endpoint_events(const struct endpoint *socket)
+{
+    return (socket->received.first != NULL ? POLLIN : 0u) |
+           (socket->input_ended ? POLLIN | POLLRDHUP : 0u) |
+           (socket->input_ended && socket->output_ended ? POLLHUP : 0u) |
+           (socket->error != 0 ? POLLERR : 0u);
+}
+
+/* ---- Messages -------------------------------------------------------------------------------- */
+
+size_t endpoint_charge(const struct endpoint *socket)
+{
+    return socket->received.size + socket->received.count * MESSAGE_OVERHEAD;
+}
+
+int64_t message_read(struct endpoint *socket, struct transfer *transfer)
+{
+    if (socket->error != 0)
+        return endpoint_error(socket);
+    if (socket->received.first != NULL)
+        return byte_queue_read(&socket->received, transfer, true);
+    if (socket->input_ended && (socket->type != SOCK_DGRAM || endpoint_blocks(socket, transfer)))
+        return 0;
+    return -EAGAIN;
+}
+
+void message_deliver(struct endpoint *socket, struct chunk *chunk, const struct address *from)
+{
+    struct computer *const computer = socket->file.computer;
+
+    if (from != NULL)
+        chunk->from = memcpy(model_alloc(computer->model, sizeof *from), from, sizeof *from);
+    if (socket->options[OPTION_SO_TIMESTAMP] != 0 || socket->options[OPTION_SO_TIMESTAMPNS] != 0)
+        chunk->envelope.wall_ns = computer_wall(computer);
+    byte_queue_add(&socket->received, chunk);
+    file_changed(&socket->file, POLLIN);
+}
+
+/* ---- The backlog ----------------------------------------------------------------------------- */
+
+/* As on Linux, it holds one more than listen was given. */
+bool backlog_is_full(const struct endpoint *listener)
+{
+    return listener->backlog_count > listener->backlog_max;
+}
+
+struct endpoint *endpoint_queue(struct endpoint *listener)
+{
+    struct endpoint *const socket =
+        endpoint_create(listener->file.computer, listener->domain, listener->type, 0);
+
+    octo_assert(listener->state == SOCKET_LISTENING);
+    octo_assert(!backlog_is_full(listener));
+    socket->file.references = 1;
+    socket->file.receive_timeout_ns = listener->file.receive_timeout_ns;
+    socket->file.send_timeout_ns = listener->file.send_timeout_ns;
+    socket->state = SOCKET_CONNECTED;
+    socket->confirmed = true;
+    socket->local = listener->local;
+    socket->process = listener->process;
+    socket->linger = listener->linger;
+    socket->send_bytes = listener->send_bytes;
+    socket->receive_bytes = listener->receive_bytes;
+    memcpy(socket->options, listener->options, sizeof socket->options);
+    *(listener->backlog == NULL ? &listener->backlog : &listener->backlog_last->next_waiting) =
+        socket;
+    listener->backlog_last = socket;
+    listener->backlog_count++;
+    file_changed(&listener->file, POLLIN);
+    return socket;
+}
+
+/* The caller takes over the backlog's reference. */
+static struct endpoint *backlog_pop(struct endpoint *listener)
+{
+    struct endpoint *const socket = listener->backlog;
+
+    octo_assert(listener->backlog_count > 0);
+    if (listener->domain == AF_UNIX && backlog_is_full(listener))
+        computer_wake(listener->file.computer, NULL);
+    listener->backlog = socket->next_waiting;
+    listener->backlog_count--;
+    return socket;
+}
+
+void backlog_drop(struct endpoint *listener)
+{
+    while (listener->backlog != NULL) {
+        struct endpoint *const socket = backlog_pop(listener);
+        socket->abandoned = true;
+        file_release(&socket->file);
+    }
 }
 
 /* ---- The kind of file ------------------------------------------------------------------------ */
@@ -50,63 +158,26 @@ static int64_t endpoint_read(struct file *file, struct transfer *transfer)
 {
     struct endpoint *const socket = (struct endpoint *)file;
 
-    if (socket->received.first != NULL) {
-        const int64_t size =
-            byte_queue_read(&socket->received, transfer, socket->type != SOCK_STREAM);
-        connection_consumed(socket);
-        return size;
-    }
-    if (socket->error != 0 && socket->error != EPIPE)
-        return endpoint_error(socket);
-    if (socket->input_ended)
-        return 0;
-    if (has_connection(socket) && socket->state < SOCKET_CONNECTING)
-        return socket->domain == AF_UNIX ? -EINVAL : -ENOTCONN;
-    return transfer->size == 0 && socket->type == SOCK_STREAM ? 0 : -EAGAIN;
+    return socket->protocol->read(socket, transfer);
 }
 
 static int64_t endpoint_write(struct file *file, struct transfer *transfer)
 {
     struct endpoint *const socket = (struct endpoint *)file;
 
-    if (socket->error != 0 && socket->domain == AF_INET)
-        return endpoint_error(socket);
-    if (socket->output_ended)
-        return -EPIPE;
-    if (!has_connection(socket))
-        return socket->domain == AF_NETLINK ? netlink_send(socket, transfer)
-                                            : datagram_send(socket, transfer);
-    if (socket->state != SOCKET_CONNECTED)
-        return socket->state == SOCKET_CONNECTING ? -EAGAIN
-               : socket->domain == AF_UNIX        ? -ENOTCONN
-                                                  : -EPIPE;
-    if (socket->type != SOCK_STREAM && transfer->size > socket->send_bytes)
-        return -EMSGSIZE;
-    const size_t space = connection_space(socket);
-    const size_t size =
-        socket->type == SOCK_STREAM ? octo_min_u64(space, transfer->size) : transfer->size;
-    socket->starved |= space <= transfer->size;
-    if (space == 0 && transfer->size > 0)
-        return -EAGAIN;
-    if (size > 0 || socket->type != SOCK_STREAM)
-        connection_send(socket, transfer, size);
-    return (int64_t)size;
+    if (socket->type != SOCK_STREAM)
+        transfer->flags |= MSG_NOSIGNAL;
+    return socket->protocol->write(socket, transfer);
 }
 
 static uint32_t endpoint_ready(struct file *file, const struct thread *thread)
 {
-    const struct endpoint *const socket = (struct endpoint *)file;
-    const bool unconnected = has_connection(socket) && socket->state == SOCKET_NEW;
+    struct endpoint *const socket = (struct endpoint *)file;
 
     (void)thread;
-    if (socket->state == SOCKET_LISTENING || socket->state == SOCKET_CONNECTING)
-        return socket->backlog != NULL ? POLLIN : 0;
-    return (socket->received.first != NULL ? POLLIN : 0u) |
-           (socket->input_ended ? POLLIN | POLLRDHUP : 0u) |
-           (socket->end == NULL || socket->output_ended || connection_space(socket) > 0 ? POLLOUT
-                                                                                        : 0u) |
-           (unconnected || (socket->input_ended && socket->output_ended) ? POLLHUP : 0u) |
-           (socket->error != 0 ? POLLERR : 0u);
+    if (socket->state == SOCKET_LISTENING)
+        return (socket->backlog != NULL ? POLLIN : 0u) | endpoint_events(socket);
+    return socket->protocol->ready(socket);
 }
 
 static size_t endpoint_unread(const struct file *file)
@@ -118,273 +189,257 @@ static size_t endpoint_unread(const struct file *file)
                : socket->received.size;
 }
 
-/* The connections that nobody has accepted are reset. */
-static void backlog_drop(struct endpoint *socket)
-{
-    while (socket->backlog != NULL) {
-        struct endpoint *const waiting = socket->backlog;
-        socket->backlog = waiting->next_waiting;
-        waiting->linger = (struct linger){.l_onoff = 1};
-        file_release(&waiting->file);
-    }
-}
-
 static void endpoint_release(struct file *file)
 {
     struct endpoint *const socket = (struct endpoint *)file;
-    struct endpoint **link = &file->computer->sockets;
 
-    while (*link != socket)
-        link = &(*link)->next;
-    *link = socket->next;
+    *socket->link = socket->next;
+    if (socket->next != NULL)
+        socket->next->link = socket->link;
     backlog_drop(socket);
-    connection_close(socket);
+    if (socket->protocol->release != NULL)
+        socket->protocol->release(socket);
+    octo_assert(socket->binding == NULL);
+    octo_assert(socket->followers == 0);
     byte_queue_clear(file->computer->model, &socket->received);
 }
 
-const struct file_kind endpoint_kind = {"socket",        S_IFSOCK,       endpoint_read,
-                                        endpoint_write,  endpoint_ready, endpoint_unread,
-                                        endpoint_release};
+const struct file_kind endpoint_kind = {.name = "socket",
+                                        .type = S_IFSOCK,
+                                        .read = endpoint_read,
+                                        .write = endpoint_write,
+                                        .ready = endpoint_ready,
+                                        .unread = endpoint_unread,
+                                        .release = endpoint_release};
 
 /* ---- Making sockets -------------------------------------------------------------------------- */
 
-static int64_t socket_check(struct thread *thread, int domain, int type, int protocol)
+static int64_t refuse_number(struct thread *thread, int error, const char *what, int number)
 {
-    if (domain == AF_INET6)
-        return model_refuse(thread, EAFNOSUPPORT, "IPv6");
-    if (domain == AF_NETLINK)
-        return protocol == NETLINK_ROUTE
-                   ? 0
-                   : model_refuse(thread, EPROTONOSUPPORT, "a protocol of netlink");
-    if (domain != AF_INET && domain != AF_UNIX)
-        return model_refuse(thread, EAFNOSUPPORT, "a family of sockets");
-    if (type == SOCK_RAW)
+    char name[48];
+
+    (void)snprintf(name, sizeof name, "%s %d", what, number);
+    return model_refuse(thread, error, name);
+}
+
+static int64_t family_refuse(struct thread *thread, int domain)
+{
+    static const char *const names[] = {[AF_KEY] = "AF_KEY",
+                                        [AF_RDS] = "AF_RDS",
+                                        [AF_CAN] = "AF_CAN",
+                                        [AF_TIPC] = "AF_TIPC",
+                                        [AF_BLUETOOTH] = "AF_BLUETOOTH",
+                                        [AF_ALG] = "AF_ALG",
+                                        [AF_VSOCK] = "AF_VSOCK",
+                                        [AF_XDP] = "AF_XDP"};
+
+    if (domain <= AF_UNSPEC || domain >= AF_MAX)
+        return -EAFNOSUPPORT;
+    if (domain == AF_PACKET)
         return -EPERM;
-    if (type != SOCK_STREAM && type != SOCK_DGRAM && (type != SOCK_SEQPACKET || domain != AF_UNIX))
-        return -ESOCKTNOSUPPORT;
-    return protocol == 0 || (domain == AF_INET &&
-                             protocol == (type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP))
-               ? 0
-               : -EPROTONOSUPPORT;
+    if ((size_t)domain < sizeof names / sizeof names[0] && names[domain] != NULL)
+        return model_refuse(thread, EAFNOSUPPORT, names[domain]);
+    return refuse_number(thread, EAFNOSUPPORT, "the family of sockets", domain);
 }
 
-int64_t call_socket(struct thread *thread, const uint64_t *arg)
+static int64_t inet_protocol_check(struct thread *thread, int type, int protocol)
 {
-    const int domain = (int)arg[0], type = (int)arg[1] & ~TYPE_FLAGS;
-    const int64_t error = socket_check(thread, domain, type, (int)arg[2]);
-
-    if (error != 0)
-        return error;
-    struct endpoint *const socket = endpoint_create(
-        thread->computer, domain, domain == AF_NETLINK ? SOCK_DGRAM : type, (int)arg[1]);
-    socket->process = thread->process->id;
-    if (domain == AF_NETLINK) {
-        const struct sockaddr_nl own = {.nl_family = AF_NETLINK,
-                                        .nl_pid = (uint32_t)socket->process};
-        memcpy(socket->local.as.bytes, &own, socket->local.size = sizeof own);
-    }
-    return descriptor_add(thread->process, &socket->file, (int)arg[1]);
-}
-
-int64_t call_socketpair(struct thread *thread, const uint64_t *arg)
-{
-    const int type = (int)arg[1] & ~TYPE_FLAGS;
-    const int64_t error =
-        (int)arg[0] != AF_UNIX ? -EOPNOTSUPP : socket_check(thread, AF_UNIX, type, (int)arg[2]);
-
-    if (error != 0)
-        return error;
-    struct endpoint *const a = endpoint_create(thread->computer, AF_UNIX, type, (int)arg[1]);
-    struct endpoint *const b = endpoint_create(thread->computer, AF_UNIX, type, (int)arg[1]);
-    a->process = b->process = thread->process->id;
-    connection_join(a, b);
-    return descriptors_pair(thread, (struct file *const[]){&a->file, &b->file}, (int)arg[1],
-                            arg[3]);
-}
-
-int64_t call_bind(struct thread *thread, const uint64_t *arg)
-{
-    struct address address;
-    int error;
-    struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
-
-    if (socket == NULL || (error = address_read(thread, arg[1], arg[2], &address)) != 0)
-        return error;
-    return endpoint_bind(thread, socket, &address);
-}
-
-/* The backlog has no limit. */
-int64_t call_listen(struct thread *thread, const uint64_t *arg)
-{
-    int error;
-    struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
-
-    if (socket == NULL || socket->type == SOCK_DGRAM)
-        return socket == NULL ? error : -EOPNOTSUPP;
-    if (socket->state > SOCKET_LISTENING || (socket->domain == AF_UNIX && !socket->bound))
+    if (protocol < 0 || protocol >= IPPROTO_MAX)
         return -EINVAL;
-    if (socket->domain == AF_INET && socket->state == SOCKET_NEW) {
-        const struct endpoint *const other =
-            endpoint_at(thread->computer, SOCK_STREAM, &socket->local, &socket->local);
-        if (endpoint_source(socket, &socket->local).size == 0 ||
-            (other != NULL && endpoint_option(socket, SOL_SOCKET, SO_REUSEPORT) == 0))
-            return -EADDRINUSE;
-    }
-    socket->state = SOCKET_LISTENING;
+    if (type == SOCK_RAW)
+        return protocol == 0 ? -EPROTONOSUPPORT : -EPERM;
+    if (protocol == IPPROTO_SCTP)
+        return model_refuse(thread, EPROTONOSUPPORT, "IPPROTO_SCTP");
+    if (type != SOCK_STREAM && type != SOCK_DGRAM)
+        return -ESOCKTNOSUPPORT;
+    if (type == SOCK_STREAM && protocol == IPPROTO_MPTCP)
+        return model_refuse(thread, EPROTONOSUPPORT, "IPPROTO_MPTCP");
+    if (type == SOCK_DGRAM && protocol == IPPROTO_UDPLITE)
+        return model_refuse(thread, EPROTONOSUPPORT, "IPPROTO_UDPLITE");
+    if (type == SOCK_DGRAM && (protocol == IPPROTO_ICMP || protocol == IPPROTO_ICMPV6))
+        return model_refuse(thread, EACCES, "IPPROTO_ICMP");
+    if (protocol != 0 && protocol != (type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP))
+        return -EPROTONOSUPPORT;
     return 0;
 }
 
-static int64_t endpoint_wait(struct thread *thread, const struct endpoint *socket,
-                             uint64_t timeout_ns, int otherwise)
+static int64_t socket_check(struct thread *thread, int domain, int type, int protocol)
+{
+    if (type < 0 || type > SOCK_PACKET)
+        return -EINVAL;
+    if (domain == AF_INET || domain == AF_INET6)
+        return inet_protocol_check(thread, type, protocol);
+    if (domain != AF_UNIX && domain != AF_NETLINK)
+        return family_refuse(thread, domain);
+    if (domain == AF_UNIX && protocol != 0 && protocol != PF_UNIX)
+        return -EPROTONOSUPPORT;
+    if (type != SOCK_DGRAM && type != SOCK_RAW &&
+        (domain == AF_NETLINK || (type != SOCK_STREAM && type != SOCK_SEQPACKET)))
+        return -ESOCKTNOSUPPORT;
+    if (domain == AF_NETLINK && protocol == NETLINK_SOCK_DIAG)
+        return model_refuse(thread, EPROTONOSUPPORT, "NETLINK_SOCK_DIAG");
+    if (domain == AF_NETLINK && protocol != NETLINK_ROUTE)
+        return refuse_number(thread, EPROTONOSUPPORT, "the protocol of netlink", protocol);
+    return 0;
+}
+
+static struct endpoint *socket_create(const struct thread *thread, int domain, int type)
+{
+    const int bare = type & ~TYPE_FLAGS;
+    struct endpoint *const socket =
+        endpoint_create(thread->computer, domain, bare == SOCK_RAW ? SOCK_DGRAM : bare, type);
+
+    socket->process = thread->process->id;
+    return socket;
+}
+
+int64_t call_socket(struct thread *thread, int domain, int type, int protocol)
+{
+    const int64_t error = socket_check(thread, domain, type & ~TYPE_FLAGS, protocol);
+
+    if (error != 0)
+        return error;
+    return descriptor_add(thread->process, &socket_create(thread, domain, type)->file, type);
+}
+
+int64_t call_socketpair(struct thread *thread, int domain, int type, int protocol, guest_ptr pair)
+{
+    const int64_t error = socket_check(thread, domain, type & ~TYPE_FLAGS, protocol);
+
+    if (error != 0)
+        return error;
+    if (domain != AF_UNIX)
+        return -EOPNOTSUPP;
+    struct endpoint *const a = socket_create(thread, domain, type);
+    struct endpoint *const b = socket_create(thread, domain, type);
+    unix_join(a, b);
+    return descriptors_pair(thread, (struct file *const[]){&a->file, &b->file}, type, pair);
+}
+
+/* ---- Addresses and connections --------------------------------------------------------------- */
+
+int64_t call_bind(struct thread *thread, int descriptor, guest_ptr name, int size)
+{
+    struct address address;
+    int error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+
+    if (socket == NULL || (error = address_read(thread, name, size, &address)) != 0)
+        return error;
+    return socket->protocol->bind(thread, socket, &address);
+}
+
+int64_t call_connect(struct thread *thread, int descriptor, guest_ptr name, int size)
+{
+    struct address address;
+    int error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+
+    if (socket == NULL || (error = address_read(thread, name, size, &address)) != 0)
+        return error;
+    if (address.size < sizeof(sa_family_t))
+        return -EINVAL;
+    return socket->protocol->connect(thread, socket, &address);
+}
+
+int64_t call_listen(struct thread *thread, int descriptor, uint32_t backlog)
+{
+    int error;
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+
+    if (socket == NULL)
+        return error;
+    if (socket->type == SOCK_DGRAM)
+        return -EOPNOTSUPP;
+    if (socket->state != SOCKET_NEW && socket->state != SOCKET_LISTENING)
+        return -EINVAL;
+    if (socket->state == SOCKET_NEW && (error = socket->protocol->listen(socket)) != 0)
+        return error;
+    socket->state = SOCKET_LISTENING;
+    socket->process = thread->process->id;
+    socket->backlog_max = (uint32_t)octo_min_u64(backlog, BACKLOG_MAX);
+    computer_wake(thread->computer, NULL);
+    return 0;
+}
+
+int64_t endpoint_wait(struct thread *thread, const struct endpoint *socket, enum wait wait,
+                      uint64_t timeout_ns, int otherwise)
 {
     if ((socket->file.flags & O_NONBLOCK) != 0)
         return otherwise;
     thread_timeout(thread, timeout_ns != 0 ? timeout_ns : OCTO_NEVER);
-    return thread_wait(thread, WAIT_FILE, INTERRUPT_MAY_RESTART, otherwise);
+    return thread_wait(thread, wait, INTERRUPT_MAY_RESTART, otherwise);
 }
 
-int64_t call_accept4(struct thread *thread, const uint64_t *arg)
+int64_t call_accept4(struct thread *thread, int descriptor, guest_ptr name, guest_ptr size,
+                     int flags)
 {
     int error;
-    struct endpoint *const listener = endpoint_of(thread, arg[0], &error);
+    struct endpoint *const listener = endpoint_of(thread, descriptor, &error);
 
-    if (listener == NULL || listener->state != SOCKET_LISTENING || ((int)arg[3] & ~TYPE_FLAGS) != 0)
-        return listener == NULL ? error : listener->type == SOCK_DGRAM ? -EOPNOTSUPP : -EINVAL;
+    if (listener == NULL)
+        return error;
+    if ((flags & ~TYPE_FLAGS) != 0)
+        return -EINVAL;
+    if (listener->type == SOCK_DGRAM)
+        return -EOPNOTSUPP;
+    if (listener->state != SOCKET_LISTENING)
+        return -EINVAL;
     struct endpoint *const socket = listener->backlog;
+    if (socket == NULL && listener->input_ended && (listener->file.flags & O_NONBLOCK) == 0)
+        return -EINVAL;
     if (socket == NULL)
-        return endpoint_wait(thread, listener, listener->file.receive_timeout_ns, -EAGAIN);
-    if ((error = address_write(thread, &socket->remote, arg[1], arg[2])) != 0)
+        return endpoint_wait(thread, listener, WAIT_FILE, listener->file.receive_timeout_ns,
+                             -EAGAIN);
+    if (name != 0 && (error = address_write(thread, &socket->remote, name, size)) != 0) {
+        file_release(&backlog_pop(listener)->file);
         return error;
-    const int descriptor = descriptor_add(thread->process, &socket->file, (int)arg[3]);
-    if (descriptor < 0)
-        return descriptor;
-    listener->backlog = socket->next_waiting;
-    socket->file.flags |= (int)arg[3] & O_NONBLOCK;
-    file_release(&socket->file);
-    return descriptor;
-}
-
-CALL_AS(accept, accept4, arg[0], arg[1], arg[2], 0)
-
-/* ---- Connecting ------------------------------------------------------------------------------ */
-
-static int unix_connect(struct thread *thread, struct endpoint *socket,
-                        const struct address *address)
-{
-    struct endpoint *target;
-    const int error = endpoint_named(thread, address, &target);
-
-    if (error != 0 || target->type != socket->type)
-        return error != 0 ? error : -EPROTOTYPE;
-    if (socket->type == SOCK_DGRAM) {
-        socket->remote = *address;
-        socket->state = SOCKET_CONNECTED;
-        return 0;
     }
-    if (target->state != SOCKET_LISTENING)
-        return -ECONNREFUSED;
-    connection_join(socket, endpoint_queue(target, &target->local, &socket->local));
-    return 0;
+    const int accepted = descriptor_add(thread->process, &socket->file, flags);
+    if (accepted < 0)
+        return accepted;
+    socket->file.flags |= flags & O_NONBLOCK;
+    file_release(&backlog_pop(listener)->file);
+    return accepted;
 }
 
-static int inet_connect(struct endpoint *socket, const struct address *address)
+int64_t call_accept(struct thread *thread, int descriptor, guest_ptr name, guest_ptr size)
 {
-    struct computer *const target = computer_at(socket->file.computer, address);
-    const struct address source = target != NULL ? endpoint_source(socket, address) : socket->local;
-
-    if (target == NULL || source.size == 0)
-        return target == NULL ? -ENETUNREACH : -EADDRNOTAVAIL;
-    socket->local = source;
-    socket->remote = address_host(address) == INADDR_ANY
-                         ? address_inet(INADDR_LOOPBACK, address_port(address))
-                         : *address;
-    socket->state = socket->type == SOCK_DGRAM ? SOCKET_CONNECTED : SOCKET_CONNECTING;
-    if (socket->type == SOCK_STREAM)
-        connection_dial(socket, target);
-    return 0;
+    return call_accept4(thread, descriptor, name, size, 0);
 }
 
-/* After a failed attempt, a TCP socket can be connected again. */
-static int64_t connect_result(struct thread *thread, struct endpoint *socket, int unfinished)
-{
-    if (socket->state == SOCKET_CONNECTING)
-        return endpoint_wait(thread, socket, socket->file.send_timeout_ns, unfinished);
-    const bool confirmed = socket->confirmed;
-    socket->confirmed = socket->confirmed || socket->state == SOCKET_CONNECTED;
-    if (socket->confirmed)
-        return confirmed ? -EISCONN : 0;
-    const int error = endpoint_error(socket);
-    connection_close(socket);
-    socket->state = SOCKET_NEW;
-    socket->input_ended = socket->output_ended = false;
-    return error != 0 ? error : -ECONNABORTED;
-}
-
-int64_t call_connect(struct thread *thread, const uint64_t *arg)
-{
-    struct address address;
-    int error;
-    struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
-
-    if (socket == NULL || (error = address_read(thread, arg[1], arg[2], &address)) != 0)
-        return error;
-    if (address.as.family == AF_UNSPEC && !has_connection(socket)) {
-        socket->state = SOCKET_NEW;
-        return 0;
-    }
-    if (address.as.family != socket->domain || socket->domain == AF_NETLINK)
-        return address.as.family != socket->domain ? -EAFNOSUPPORT : 0;
-    if (has_connection(socket) && socket->state != SOCKET_NEW)
-        return socket->state == SOCKET_LISTENING
-                   ? -EISCONN
-                   : connect_result(thread, socket, thread->retry ? -EINPROGRESS : -EALREADY);
-    if (socket->domain == AF_UNIX)
-        return unix_connect(thread, socket, &address);
-    if ((error = inet_connect(socket, &address)) != 0 || socket->type == SOCK_DGRAM)
-        return error;
-    return (socket->file.flags & O_NONBLOCK) != 0 ? -EINPROGRESS
-                                                  : connect_result(thread, socket, -EINPROGRESS);
-}
-
-int64_t call_shutdown(struct thread *thread, const uint64_t *arg)
+int64_t call_shutdown(struct thread *thread, int descriptor, uint32_t how)
 {
     int error;
-    struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
-    const uint32_t how = (uint32_t)arg[1];
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
 
-    if (socket == NULL || how > SHUT_RDWR)
-        return socket == NULL ? error : -EINVAL;
-    const bool open = socket->state == SOCKET_CONNECTED &&
-                      !(socket->domain == AF_INET && socket->input_ended && socket->output_ended);
-    const bool listened = socket->state == SOCKET_LISTENING;
-    if (listened && how != SHUT_WR) {
-        socket->state = SOCKET_NEW;
-        backlog_drop(socket);
-    } else if (socket->state == SOCKET_CONNECTED || socket->type == SOCK_DGRAM) {
-        if (how != SHUT_RD && !socket->output_ended)
-            connection_shutdown(socket);
-        socket->output_ended |= how != SHUT_RD;
-        socket->input_ended |= how != SHUT_WR;
-    }
+    if (socket == NULL)
+        return error;
+    if (how > SHUT_RDWR)
+        return -EINVAL;
+    error = socket->protocol->shutdown(socket, how != SHUT_WR, how != SHUT_RD);
     file_changed(&socket->file, POLLIN | POLLOUT);
-    return open || listened ? 0 : -ENOTCONN;
+    return error;
 }
 
-int64_t call_getsockname(struct thread *thread, const uint64_t *arg)
+int64_t call_getsockname(struct thread *thread, int descriptor, guest_ptr name, guest_ptr size)
 {
     int error;
-    const struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
+    const struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
 
-    return socket == NULL ? error : address_write(thread, &socket->local, arg[1], arg[2]);
+    return socket == NULL ? error : address_write(thread, &socket->local, name, size);
 }
 
-int64_t call_getpeername(struct thread *thread, const uint64_t *arg)
+int64_t call_getpeername(struct thread *thread, int descriptor, guest_ptr name, guest_ptr size)
 {
     int error;
-    const struct endpoint *const socket = endpoint_of(thread, arg[0], &error);
+    const struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
 
-    return socket == NULL ? error
-           : socket->state != SOCKET_CONNECTED
-               ? -ENOTCONN
-               : address_write(thread, &socket->remote, arg[1], arg[2]);
+    if (socket == NULL)
+        return error;
+    if (socket->state != SOCKET_CONNECTED ||
+        (socket->protocol == &tcp_protocol && endpoint_tcp_state(socket) == TCP_CLOSE))
+        return -ENOTCONN;
+    return address_write(thread, socket->peer != NULL ? &socket->peer->local : &socket->remote,
+                         name, size);
 }

@@ -50,5 +50,9 @@ void test_futexes(void);
 void test_tcp(void);
 void test_unix(void);
 void test_udp(void);
+void test_tcp_limits(void);
+void test_options(void);
+void test_datagrams(void);
+void test_unix_names(void);
 
 #endif

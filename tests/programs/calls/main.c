@@ -47,13 +47,27 @@ int main(int count, char **words)
     static const struct {
         const char *name;
         void (*run)(void);
-    } families[] = {
-        {"processes", test_processes}, {"signals", test_signals}, {"frames", test_frames},
-        {"time", test_time},           {"threads", test_threads}, {"pipes", test_pipes},
-        {"polling", test_polling},     {"paths", test_paths},     {"permissions", test_permissions},
-        {"files", test_files},         {"names", test_names},     {"memory", test_memory},
-        {"maps", test_maps},           {"futexes", test_futexes}, {"tcp", test_tcp},
-        {"unix", test_unix},           {"udp", test_udp}};
+    } families[] = {{"processes", test_processes},
+                    {"signals", test_signals},
+                    {"frames", test_frames},
+                    {"time", test_time},
+                    {"threads", test_threads},
+                    {"pipes", test_pipes},
+                    {"polling", test_polling},
+                    {"paths", test_paths},
+                    {"permissions", test_permissions},
+                    {"files", test_files},
+                    {"names", test_names},
+                    {"memory", test_memory},
+                    {"maps", test_maps},
+                    {"futexes", test_futexes},
+                    {"tcp", test_tcp},
+                    {"unix", test_unix},
+                    {"udp", test_udp},
+                    {"tcp-limits", test_tcp_limits},
+                    {"options", test_options},
+                    {"datagrams", test_datagrams},
+                    {"unix-names", test_unix_names}};
 
     setvbuf(stdout, NULL, _IOLBF, 0);
     umask(022);
