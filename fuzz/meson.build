@@ -5,6 +5,7 @@ wal_host = files('wal_host.c')
 fuzzers = {
   'answer': files('fuzz_answer.c', 'replay.c', '../tools/load/answer.c'),
   'calls': files('fuzz_calls.c', 'replay.c'),
+  'dns': files('fuzz_dns.c', 'replay.c', '../sim/programs/linux/dns_message.c'),
   'history': files('fuzz_history.c', 'replay.c'),
   'frames': files('fuzz_frames.c', 'replay.c'),
   'message': files('fuzz_message.c'),

@@ -319,6 +319,8 @@ test('programs-calls', python, args: [runner, files('programs/test_calls.py'), m
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-network', python, args: [runner, files('programs/test_network.py'), meson.project_build_root(),
   'Simulated'], depends: octo_sim, suite: 'cli', kwargs: usual)
+test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson.project_build_root()],
+  depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-processor', python, args: [runner, files('programs/test_processor.py'), meson.project_build_root()],

@@ -153,6 +153,8 @@ static uint32_t nodes_for(const struct octo_world *world, enum octo_fault fault)
     const bool impairs = fault == OCTO_FAULT_DISK_ROT_DOUBLE || fault == OCTO_FAULT_DISK_WIPE ||
                          fault == OCTO_FAULT_DISK_SWAP;
 
+    if (fault == OCTO_FAULT_LOOK_UP_FAILED && world->options.host == OCTO_SIM_HOST_PROGRAMS)
+        return world->options.node_count + 1; /* Their clients look up names too. */
     return impairs ? world->swarm.founders : world->options.node_count;
 }
 

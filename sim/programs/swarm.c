@@ -24,6 +24,7 @@ enum {
     ITEM_WRITE_ERROR,
     ITEM_SYNC_ERROR,
     ITEM_DAMAGE,
+    ITEM_LOOK_UP,
 };
 
 /* A kind that the scenario turns on has to occur. Every second window forces one, and every window
@@ -63,6 +64,7 @@ static void rates_draw(struct octo_world *world)
     swarm->delay_ppm = (uint32_t)swarm_scaled(world, ITEM_DELAY_RATE, 250, 8000);
     swarm->reset_ppm = (uint32_t)swarm_scaled(world, ITEM_RESET, 250, 8000);
     swarm->terminate_ppm = (uint32_t)swarm_scaled(world, ITEM_TERMINATE, 4000, 32000);
+    swarm->look_up_ppm = (uint32_t)swarm_scaled(world, ITEM_LOOK_UP, 20000, 320000);
 }
 
 /* A program that works alone ends soon, and nothing else has to notice its failures. */

@@ -143,6 +143,12 @@ static bool is_error(enum octo_fault fault)
            fault == OCTO_FAULT_DISK_DEAD || fault == OCTO_FAULT_DISK_STAYS_FULL;
 }
 
+/* These occur only if the scenario names them. */
+static bool is_on_request(enum octo_fault fault)
+{
+    return is_error(fault) || fault_is_permanent(fault) || fault == OCTO_FAULT_LOOK_UP_FAILED;
+}
+
 /* Reads a list of fault kinds, separated by commas or spaces. */
 static bool survives_read(const struct apply *apply, const char *text, struct programs *programs)
 {
@@ -152,10 +158,10 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
         while (fault < OCTO_FAULT_COUNT && (strncmp(octo_fault_text(fault), text, size) != 0 ||
                                             octo_fault_text(fault)[size] != '\0'))
             fault++;
-        if (!is_error(fault) && !fault_is_permanent(fault))
-            return value_refuse(
-                apply, "some of disk-write-error, disk-sync-error, disk-full, "
-                       "disk-rot and disk-unreadable, or permanent faults such as node-deaf");
+        if (!is_on_request(fault))
+            return value_refuse(apply, "some of disk-write-error, disk-sync-error, disk-full, "
+                                       "disk-rot and disk-unreadable, or permanent faults such as "
+                                       "node-deaf, or look-up-failed");
         programs->survives[fault] = true;
     }
     return true;
@@ -259,7 +265,7 @@ bool programs_survive(const struct octo_sim_options *options, enum octo_fault fa
     if (options->io_error_ppm > 0 &&
         (fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR))
         return true;
-    if (is_error(fault) || fault_is_permanent(fault))
+    if (is_on_request(fault))
         return is_asked(&options->tuning, fault) || programs_of(options)->survives[fault];
     if (is_of_power(fault))
         return programs_have_disks(options);

@@ -313,6 +313,10 @@ static int64_t dial(struct thread *thread, struct endpoint *socket, const struct
     if (!port_choose(socket, &remote))
         return -EADDRNOTAVAIL;
     port_connect(socket, source, remote);
+    if (dns_is_at(remote)) {
+        dns_connect(socket);
+        return 0;
+    }
     const struct computer *const target = computer_at(from, remote.host);
     const struct computer *const to = target != NULL ? target : from;
     const struct octo_key key = {.purpose = OCTO_DECIDE_STREAM,
@@ -346,6 +350,7 @@ static void connection_reset(struct endpoint *socket)
 static void disconnect(struct endpoint *socket)
 {
     connection_reset(socket);
+    dns_close(socket);
     socket->state = SOCKET_NEW;
     backlog_drop(socket);
     byte_queue_clear(socket->file.computer->model, &socket->received);
@@ -435,6 +440,10 @@ static int64_t tcp_write(struct endpoint *socket, struct transfer *transfer)
     if (socket->output_ended || socket->state != SOCKET_CONNECTED)
         return -EPIPE;
     const size_t size = octo_min_u64(space_of(socket), transfer->size);
+    if (socket->dns != NULL) {
+        dns_write(socket, transfer->bytes, size);
+        return (int64_t)size;
+    }
     if (memory_check(transfer->thread) != 0)
         return CALL_SETTLED;
     socket_write(world_of(socket), stream, transfer->bytes, (uint32_t)size);
@@ -473,6 +482,7 @@ static int tcp_shutdown(struct endpoint *socket, bool input, bool output)
         return -ENOTCONN;
     socket->input_ended |= input;
     socket->output_ended |= output;
+    dns_shutdown(socket);
     if (output && stream != NULL) {
         socket_shutdown(world_of(socket), stream);
         socket_tcp_settle(world_of(socket), stream->stream);
@@ -514,6 +524,7 @@ int64_t socket_linger(struct thread *thread)
 
 static void tcp_release(struct endpoint *socket)
 {
+    dns_close(socket);
     if (close_resets(socket))
         connection_reset(socket);
     struct binding *const binding = socket->binding;

@@ -222,6 +222,8 @@ void linux_item(struct linux_model *model, const struct octo_item *item)
         timers_item(model->computers[item->subject]);
     else if (item->kind == ITEM_STREAM)
         timer_item(model->world, item);
+    else if (item->kind == ITEM_DNS)
+        dns_item(model, item);
     else
         datagram_item(model, item);
 }

@@ -27,6 +27,7 @@ typedef uint64_t guest_ptr;
 #define DESCRIPTORS_MAX 65536u
 #define PATH_BYTES      4096u
 #define NAME_BYTES      16u
+#define DNS_HOST        0x0a000235u /* 10.0.2.53 */
 #define SCRATCH_BYTES   (256u << 10)
 
 /* These results of a call are no results for the program. */
@@ -36,7 +37,13 @@ typedef uint64_t guest_ptr;
     (INT64_MIN + 2) /* The thread has its registers, or it or the run has ended. \
                      */
 
-enum model_item { ITEM_STREAM = LINUX_ITEM_TIMER, ITEM_THREAD, ITEM_TIMERS, ITEM_DATAGRAM };
+enum model_item {
+    ITEM_STREAM = LINUX_ITEM_TIMER,
+    ITEM_THREAD,
+    ITEM_TIMERS,
+    ITEM_DATAGRAM,
+    ITEM_DNS
+};
 
 /* These are the purposes of model_draw. */
 enum draw {
@@ -56,6 +63,7 @@ enum mount {
     MOUNT_VAR_TMP,
     MOUNT_SHM,
     MOUNT_HOST_NAME,
+    MOUNT_HOSTS,
     MOUNT_OUTPUT,
     MOUNTS
 };
@@ -85,6 +93,8 @@ struct computer {
     struct ports *ports;
     struct membership *memberships;
     struct epoll *epolls;
+    octo_time_ns dns_faulty_until; /* Its queries fail or wait until then. */
+    bool dns_fails;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
     uint16_t next_port;
     uint32_t dialed[LINUX_COMPUTERS],

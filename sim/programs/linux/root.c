@@ -2,6 +2,8 @@
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
 
+_Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
+
 #define ZEROS_10 " 0 0 0 0 0 0 0 0 0 0"
 _Static_assert(CORES == 2 && MEMORY_BYTES == 4194304ull << 10 && TRACER_USER == 1000,
                "the texts have these numbers");
@@ -9,8 +11,8 @@ _Static_assert(CORES == 2 && MEMORY_BYTES == 4194304ull << 10 && TRACER_USER == 
 static const char *const texts[][2] = {
     {"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nocto:x:1000:1000:octo:/octo/work:/bin/sh\n"},
     {"etc/group", "root:x:0:\nocto:x:1000:\n"},
-    {"etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"},
-    {"etc/resolv.conf", "nameserver 127.0.0.1\n"},
+    {"etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"},
+    {"etc/resolv.conf", "nameserver 10.0.2.53\n"},
     {"etc/host.conf", "multi on\n"},
     {"etc/machine-id", "0c700c700c700c700c700c700c700c70\n"},
     {"etc/timezone", "Etc/UTC\n"},
@@ -34,8 +36,8 @@ static const char *const links[][2] = {
     {"proc/thread-self", "self"},      {"etc/localtime", "/usr/share/zoneinfo/Etc/UTC"},
 };
 
-static const char *const mount_paths[MOUNTS] = {"octo/work", "tmp",          "var/tmp",
-                                                "dev/shm",   "etc/hostname", &LINUX_OUTPUT[1]};
+static const char *const mount_paths[MOUNTS] = {
+    "octo/work", "tmp", "var/tmp", "dev/shm", "etc/hostname", "etc/hosts", &LINUX_OUTPUT[1]};
 
 /* Adds an inode. The directories above it are the host's if it has them, and otherwise new. */
 static struct inode *add(struct linux_model *model, const char *path, uint32_t mode)
@@ -62,19 +64,6 @@ static bool text_fill(struct inode *inode, const char *text)
     inode->opened = 1;
     inode->handle = handle < 0 ? NO_HANDLE : handle;
     return handle >= 0 && storage_write(handle, 0, text, inode->size) == (int64_t)inode->size;
-}
-
-static bool hosts_add(struct linux_model *model)
-{
-    char text[32 * (LINUX_COMPUTERS + 1)] = "127.0.0.1 localhost\n";
-
-    for (uint32_t i = 0; i < LINUX_COMPUTERS; i++) {
-        const struct computer *const computer = model->computers[i];
-        if (computer != NULL)
-            (void)snprintf(text + strlen(text), sizeof text - strlen(text), "10.0.%u.%u %s\n",
-                           computer->address >> 8 & 0xff, computer->address & 0xff, computer->name);
-    }
-    return text_fill(add(model, "etc/hosts", S_IFREG | 0644), text);
 }
 
 static void folder_add(struct linux_model *model, const char *path, const char *host_path)
@@ -144,6 +133,16 @@ static bool text_mount(struct computer *computer, enum mount mount, const char *
     return text_fill(computer->mounts[mount], text);
 }
 
+/* The DNS server has the names of the other computers. */
+static bool hosts_mount(struct computer *computer)
+{
+    char text[64];
+
+    (void)snprintf(text, sizeof text, "127.0.0.1 localhost\n10.0.%u.%u %s\n",
+                   computer->address >> 8 & 0xff, computer->address & 0xff, computer->name);
+    return text_mount(computer, MOUNT_HOSTS, text);
+}
+
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size)
 {
     struct inode *const output = model->computers[computer]->mounts[MOUNT_OUTPUT];
@@ -178,7 +177,7 @@ bool root_create(struct linux_model *model)
     model->root->number = ++model->own_inodes;
     directory_keep(model, model->root);
     specials_add(model);
-    bool made = hosts_add(model) && processor_files(model, text_add_fixed);
+    bool made = processor_files(model, text_add_fixed);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         made = made && text_fill(add(model, texts[i][0], S_IFREG | 0644), texts[i][1]);
     for (uint32_t i = 0; made && i < LINUX_COMPUTERS; i++) {
@@ -188,7 +187,7 @@ bool root_create(struct linux_model *model)
             continue;
         root_mount(computer);
         (void)snprintf(line, sizeof line, "%s\n", computer->name);
-        made = text_mount(computer, MOUNT_HOST_NAME, line) &&
+        made = text_mount(computer, MOUNT_HOST_NAME, line) && hosts_mount(computer) &&
                (!model->settings.keeps_output || text_mount(computer, MOUNT_OUTPUT, ""));
     }
     return made;

@@ -74,6 +74,7 @@ struct endpoint {
     uint32_t memberships;                     /* It is in so many multicast groups. */
     enum interface_index multicast_interface; /* 0: the default */
     uint32_t multicast_host;
+    struct dns_stream *dns; /* NULL unless it has a connection to the DNS server */
 
     /* Unix */
     bool named;
@@ -240,6 +241,18 @@ void multicast_leave_all(struct endpoint *socket);
 /* multicast_reaches says whether a socket takes a group's datagrams from an interface. */
 bool multicast_reaches(const struct endpoint *socket, uint64_t group,
                        enum interface_index interface);
+
+/* ---- dns.c ---- */
+
+bool dns_is_at(struct inet address);
+void dns_datagram(struct computer *computer, struct inet from, const uint8_t *bytes, size_t size);
+/* These stand in for the stream of a TCP socket that connects to the server. The last two ignore
+ * other sockets. */
+void dns_connect(struct endpoint *socket);
+void dns_write(struct endpoint *socket, const uint8_t *bytes, size_t size);
+void dns_shutdown(struct endpoint *socket);
+void dns_close(struct endpoint *socket);
+void dns_item(struct linux_model *model, const struct octo_item *item);
 
 /* ---- unix.c ---- */
 

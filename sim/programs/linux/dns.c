@@ -1,0 +1,208 @@
+/* The DNS server, on UDP and TCP. It knows the names and addresses of the computers. It is no
+ * computer itself: no partition hides it, and its only fault is look-up-failed. */
+#include "sim/faults/exempt.h"
+#include "sim/programs/linux/dns_message.h"
+#include "sim/programs/linux/sockets.h"
+#include "sim/world/vacuous.h"
+
+#define DNS_PORT     53u
+#define ANSWER_NS    (200 * US)
+#define FAILURE_NS   (100 * OCTO_MS)   /* This covers the retries of a resolver. */
+#define SLOW_NS      (8 * OCTO_SECOND) /* at most; resolvers usually wait 5 s for each attempt */
+#define LENGTH_BYTES 2u                /* before each message on a connection */
+#define QUERIES_MAX  1000u             /* It closes a connection after so many. */
+
+/* In the order of the words of `how=` in a plan. */
+enum look_up_fault { LOOK_UP_FAILS, LOOK_UP_SLOW };
+
+struct dns_stream {
+    struct endpoint *socket; /* NULL: it has been closed */
+    uint32_t queries, unanswered;
+    size_t size;
+    uint8_t bytes[LENGTH_BYTES + UINT16_MAX]; /* the query that has begun to arrive */
+};
+
+struct dns_answer {
+    struct computer *computer;
+    struct dns_stream *stream; /* NULL: it is a datagram */
+    struct inet to;
+    size_t size; /* without the length */
+    uint8_t bytes[LENGTH_BYTES + DNS_ANSWER_BYTES];
+};
+
+bool dns_is_at(struct inet address)
+{
+    return address.host == DNS_HOST && address.port == DNS_PORT;
+}
+
+/* ---- Answers --------------------------------------------------------------------------------- */
+
+static size_t hosts_list(const struct linux_model *model, struct dns_host hosts[LINUX_COMPUTERS])
+{
+    size_t count = 0;
+
+    hosts[count++] = (struct dns_host){"localhost", INADDR_LOOPBACK};
+    for (uint32_t i = 1; i < LINUX_COMPUTERS; i++) {
+        if (model->computers[i] != NULL)
+            hosts[count++] =
+                (struct dns_host){model->computers[i]->name, model->computers[i]->address};
+    }
+    return count;
+}
+
+static void harm_record(const struct computer *computer, octo_time_ns until)
+{
+    struct octo_world *const world = computer->model->world;
+
+    if (computer->node != 0) {
+        harms_add(world, computer->node, HARM_LINK, until);
+        return;
+    }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        harms_link(world, 0, id, until);
+}
+
+/* A fault hits all queries of the computer for a while. Resolvers ask several times for one name,
+ * and would hide the failure of a single query. */
+static void fault_decide(struct computer *computer, uint32_t address)
+{
+    struct octo_world *const world = computer->model->world;
+    const uint32_t ppm = world->swarm.look_up_ppm;
+    struct octo_key key = {.purpose = OCTO_DECIDE_LOOK_UP,
+                           .actor = computer->actor,
+                           .incarnation = computer->incarnation,
+                           .identity = {address}};
+    uint64_t bits;
+
+    if (ppm == 0)
+        return;
+    key.attempt = world_attempt(world, &key);
+    if (world_faults_off(world) || world->now < computer->dns_faulty_until ||
+        !world_chance(world, &key, ppm, vacuous_fault_due(world, OCTO_FAULT_LOOK_UP_FAILED), &bits))
+        return;
+    const int64_t how = world_value_in(world, VALUE_HOW, (int64_t)octo_range(octo_mix(bits), 2),
+                                       LOOK_UP_FAILS, LOOK_UP_SLOW);
+    const octo_time_ns lasts =
+        how == LOOK_UP_FAILS
+            ? FAILURE_NS
+            : world_value(world, VALUE_DELAY, octo_range(octo_mix(~bits), SLOW_NS));
+    computer->dns_fails = how == LOOK_UP_FAILS;
+    computer->dns_faulty_until = world->now + lasts;
+    record_fault(world, OCTO_FAULT_LOOK_UP_FAILED, computer->actor, 0, (uint64_t)how);
+    harm_record(computer, computer->dns_faulty_until);
+}
+
+/* Returns the answer, which is on its way, or NULL if there is none. */
+static struct dns_answer *query_take(struct computer *computer, const uint8_t *bytes, size_t size)
+{
+    struct linux_model *const model = computer->model;
+    struct dns_host hosts[LINUX_COMPUTERS];
+    struct dns_query query;
+    octo_time_ns leaves = model->world->now;
+
+    if (!dns_query_read(bytes, size, hosts, hosts_list(model, hosts), &query))
+        return NULL;
+    fault_decide(computer, query.host != NULL ? query.host->address : 0);
+    if (leaves < computer->dns_faulty_until && computer->dns_fails)
+        query.code = DNS_SERVER_FAILURE;
+    else
+        leaves = octo_max_u64(leaves, computer->dns_faulty_until);
+    struct dns_answer *const answer = model_alloc(model, sizeof *answer);
+    answer->computer = computer;
+    answer->size = dns_answer_write(&query, answer->bytes + LENGTH_BYTES);
+    answer->bytes[0] = (uint8_t)(answer->size >> 8);
+    answer->bytes[1] = (uint8_t)answer->size;
+    world_at_named(model->world, leaves + ANSWER_NS, ITEM_DNS, 0, (uintptr_t)answer,
+                   octo_mix(model->serial++) | 1);
+    return answer;
+}
+
+void dns_datagram(struct computer *computer, struct inet from, const uint8_t *bytes, size_t size)
+{
+    struct dns_answer *const answer = query_take(computer, bytes, size);
+
+    if (answer != NULL)
+        answer->to = from;
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+/* Ends the server's side if nothing more will be asked or answered. */
+static void stream_settle(struct linux_model *model, struct dns_stream *stream)
+{
+    struct endpoint *const socket = stream->socket;
+
+    if (stream->unanswered > 0)
+        return;
+    if (socket == NULL) {
+        model_free(model, stream);
+    } else if (socket->output_ended || stream->queries == QUERIES_MAX) {
+        socket->input_ended = socket->finished = true;
+        file_changed(&socket->file, POLLIN | POLLOUT);
+    }
+}
+
+void dns_connect(struct endpoint *socket)
+{
+    octo_assert(socket->dns == NULL);
+    socket->dns = model_alloc(socket->file.computer->model, sizeof *socket->dns);
+    socket->dns->socket = socket;
+    socket->state = SOCKET_CONNECTED;
+    file_changed(&socket->file, POLLOUT);
+}
+
+void dns_write(struct endpoint *socket, const uint8_t *bytes, size_t size)
+{
+    struct dns_stream *const stream = socket->dns;
+
+    for (size_t i = 0; i < size && stream->queries < QUERIES_MAX; i++) {
+        octo_assert(stream->size < sizeof stream->bytes);
+        stream->bytes[stream->size++] = bytes[i];
+        const size_t length = (size_t)stream->bytes[0] << 8 | stream->bytes[1];
+        if (stream->size < LENGTH_BYTES + length)
+            continue;
+        struct dns_answer *const answer =
+            query_take(socket->file.computer, stream->bytes + LENGTH_BYTES, length);
+        stream->size = 0;
+        stream->queries++;
+        if (answer != NULL) {
+            answer->stream = stream;
+            stream->unanswered++;
+        }
+    }
+    stream_settle(socket->file.computer->model, stream);
+}
+
+void dns_shutdown(struct endpoint *socket)
+{
+    if (socket->dns != NULL)
+        stream_settle(socket->file.computer->model, socket->dns);
+}
+
+void dns_close(struct endpoint *socket)
+{
+    if (socket->dns == NULL)
+        return;
+    socket->dns->socket = NULL;
+    stream_settle(socket->file.computer->model, socket->dns);
+    socket->dns = NULL;
+}
+
+void dns_item(struct linux_model *model, const struct octo_item *item)
+{
+    struct dns_answer *const answer = (struct dns_answer *)(uintptr_t)item->token;
+    struct dns_stream *const stream = answer->stream;
+
+    if (stream == NULL) {
+        datagram_deliver(answer->computer, (struct inet){DNS_HOST, DNS_PORT}, answer->to,
+                         answer->bytes + LENGTH_BYTES, answer->size);
+    } else {
+        if (stream->socket != NULL)
+            message_deliver(stream->socket,
+                            chunk_create(model, answer->bytes, LENGTH_BYTES + answer->size), NULL);
+        octo_assert(stream->unanswered > 0);
+        stream->unanswered--;
+        stream_settle(model, stream);
+    }
+    model_free(model, answer);
+}

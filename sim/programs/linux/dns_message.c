@@ -1,0 +1,147 @@
+/* A message, with its numbers in network order:
+ *
+ *     0   ID              2   flags and code    4   count of questions
+ *     6   of answers      8   of authorities    10  of additional records
+ *     12  a name, as labels with a length each and an empty one last; its type; its class
+ *
+ * Whatever follows the question, such as a record of EDNS, is ignored. */
+#include "sim/programs/linux/dns_message.h"
+
+#include "kernel/kernel.h"
+
+#include <stdio.h>
+
+#define NAME_BYTES_MAX  255u
+#define LABEL_BYTES_MAX 63u
+#define LIFE_SECONDS    5u
+
+enum { TYPE_A = 1, TYPE_PTR = 12, TYPE_ANY = 255, CLASS_INTERNET = 1 };
+enum {
+    FLAG_ANSWER = 0x8000,
+    FLAG_OPERATION = 0x7800,
+    FLAG_AUTHORITATIVE = 0x0400,
+    FLAG_RECURSION_DESIRED = 0x0100,
+    FLAG_RECURSION_AVAILABLE = 0x0080,
+    NAME_POINTER = 0xc000
+};
+
+static uint16_t word_at(const uint8_t *bytes)
+{
+    return (uint16_t)(bytes[0] << 8 | bytes[1]);
+}
+
+static uint8_t *word_put(uint8_t *at, size_t word)
+{
+    at[0] = (uint8_t)(word >> 8);
+    at[1] = (uint8_t)word;
+    return at + 2;
+}
+
+/* Returns the size of a name, or 0 if it is malformed. The first name of a message has nothing that
+ * it could point to, so a pointer is malformed too. */
+static size_t name_size(const uint8_t *name, size_t size)
+{
+    for (size_t at = 0; at < size && at < NAME_BYTES_MAX; at += 1u + name[at]) {
+        if (name[at] == 0)
+            return at + 1;
+        if (name[at] > LABEL_BYTES_MAX)
+            return 0;
+    }
+    return 0;
+}
+
+/* Compares a well-formed name, in any case, with a text that has dots between its labels. */
+static bool name_is(const uint8_t *name, const char *text)
+{
+    for (; *name != 0; name += 1u + *name) {
+        if (strcspn(text, ".") != *name)
+            return false;
+        for (size_t i = 1; i <= *name; i++, text++) {
+            const int lower = name[i] >= 'A' && name[i] <= 'Z' ? name[i] - 'A' + 'a' : name[i];
+            if (lower != *text)
+                return false;
+        }
+        text += *text == '.';
+    }
+    return *text == '\0';
+}
+
+static bool name_is_address(const uint8_t *name, uint32_t address)
+{
+    char text[sizeof "255.255.255.255.in-addr.arpa"];
+
+    (void)snprintf(text, sizeof text, "%u.%u.%u.%u.in-addr.arpa", address & 0xff,
+                   address >> 8 & 0xff, address >> 16 & 0xff, address >> 24);
+    return name_is(name, text);
+}
+
+static enum dns_code question_read(struct dns_query *query, size_t size,
+                                   const struct dns_host *hosts, size_t count)
+{
+    const uint8_t *const name = query->bytes + DNS_HEADER_BYTES;
+    const size_t name_bytes = name_size(name, size - DNS_HEADER_BYTES);
+
+    if ((word_at(query->bytes + 2) & FLAG_OPERATION) != 0)
+        return DNS_NOT_IMPLEMENTED;
+    if (word_at(query->bytes + 4) != 1 || name_bytes == 0 ||
+        DNS_HEADER_BYTES + name_bytes + 4 > size)
+        return DNS_FORMAT_ERROR;
+    query->size += name_bytes + 4;
+    query->type = word_at(name + name_bytes);
+    if (word_at(name + name_bytes + 2) != CLASS_INTERNET)
+        return DNS_REFUSED;
+    for (size_t i = 0; i < count; i++) {
+        query->reverse = name_is_address(name, hosts[i].address);
+        if (query->reverse || name_is(name, hosts[i].name)) {
+            query->host = &hosts[i];
+            return DNS_NO_ERROR;
+        }
+    }
+    return name[0] == 0 ? DNS_NO_ERROR : DNS_NO_SUCH_NAME; /* The root exists. */
+}
+
+bool dns_query_read(const uint8_t *bytes, size_t size, const struct dns_host *hosts, size_t count,
+                    struct dns_query *query)
+{
+    if (size < DNS_HEADER_BYTES || (word_at(bytes + 2) & FLAG_ANSWER) != 0)
+        return false;
+    *query = (struct dns_query){.bytes = bytes, .size = DNS_HEADER_BYTES};
+    query->code = question_read(query, size, hosts, count);
+    octo_assert(query->size <= size);
+    return true;
+}
+
+static uint8_t *record_put(uint8_t *at, const struct dns_query *query)
+{
+    const struct dns_host *const host = query->host;
+    const size_t label = strlen(host->name);
+
+    octo_assert(label <= LABEL_BYTES_MAX);
+    at = word_put(at, NAME_POINTER | DNS_HEADER_BYTES);
+    at = word_put(at, query->reverse ? TYPE_PTR : TYPE_A);
+    at = word_put(at, CLASS_INTERNET);
+    at = word_put(word_put(at, 0), LIFE_SECONDS);
+    if (!query->reverse)
+        return word_put(word_put(word_put(at, 4), host->address >> 16), host->address);
+    at = word_put(at, label + 2);
+    *at++ = (uint8_t)label;
+    memcpy(at, host->name, label + 1);
+    return at + label + 1;
+}
+
+size_t dns_answer_write(const struct dns_query *query, uint8_t answer[DNS_ANSWER_BYTES])
+{
+    const uint32_t repeated = word_at(query->bytes + 2) & (FLAG_OPERATION | FLAG_RECURSION_DESIRED);
+    const bool has_record =
+        query->code == DNS_NO_ERROR && query->host != NULL &&
+        (query->type == TYPE_ANY || query->type == (query->reverse ? TYPE_PTR : TYPE_A));
+
+    octo_assert(query->size <= DNS_HEADER_BYTES + NAME_BYTES_MAX + 4);
+    memcpy(answer, query->bytes, query->size);
+    uint8_t *at = word_put(answer + 2, repeated | FLAG_ANSWER | FLAG_AUTHORITATIVE |
+                                           FLAG_RECURSION_AVAILABLE | query->code);
+    at = word_put(at, query->size > DNS_HEADER_BYTES);
+    at = word_put(at, has_record);
+    memset(at, 0, 4);
+    return has_record ? (size_t)(record_put(answer + query->size, query) - answer) : query->size;
+}
