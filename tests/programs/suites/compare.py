@@ -170,7 +170,7 @@ def native_results(suite):
 
 
 def listed_differences():
-    """Returns the patterns of differences.txt. Each stands for SUITE:TEST in both modes, or for SUITE:TEST@disk."""
+    """Returns the patterns of differences.txt, which describes them."""
     lines = (HERE / "differences.txt").read_text().splitlines()
     return [word for line in lines if line.startswith(" ") for word in line.split()]
 
@@ -185,12 +185,14 @@ def compare(suite, mode, native):
     names = [name for name, (outcome, _) in native.items() if outcome == "pass" and is_chosen(suite.name, name)]
     if OPTIONS.failed:
         names = [name for name in names if results.get(name, [""])[0] != "pass"]
-    results.update(run_tests(suite, mode, names))
+    omitted = [name for name in names if is_listed(f"!{suite.name}:{name}", mode)]
+    results.update(dict.fromkeys(omitted, ["no verdict", "it is not run"]))
+    results.update(run_tests(suite, mode, [name for name in names if name not in omitted]))
     stored(suite, mode).write_text(json.dumps(results, indent=1))
     counts, report = collections.Counter(results[name][0] for name in names), ""
     for name in names:
         (outcome, text), test = results[name], f"{suite.name}:{name}"
-        if (outcome == "pass") == is_listed(test, mode):
+        if name not in omitted and (outcome == "pass") == is_listed(test, mode):
             counts["unexpected"] += 1
             report += (f"{test} ({mode}): passes, but differences.txt lists it\n" if outcome == "pass" else
                        f"{test} ({mode}): {outcome}\n" + "".join(f"    {line}\n" for line in text.splitlines()))
