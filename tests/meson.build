@@ -308,6 +308,7 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
     'linux-processor': ['programs/processor.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
+      'programs/calls/resources.c',
       'programs/calls/maps.c', 'programs/calls/futexes.c',
       'programs/calls/paths.c',
       'programs/calls/frames.c',

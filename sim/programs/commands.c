@@ -598,6 +598,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
         if (run->computers[id].stop_by != 0 && world->now >= run->computers[id].stop_by)
             node_stopped(world, id, "it is killed, because it has not stopped after SIGTERM");
     }
+    linux_clocks_look(run->model);
     terminate_maybe(world, item->token);
     node_checks_look(world);
     if (!world->over)

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #define STATUS_BYTES 48u
+#define LACKS_BYTES  (2 * LINUX_LACKED_BYTES + 64)
 #define REFUSED_NS   (500 * OCTO_MS)   /* An exit may be due to a refusal this long before it. */
 #define EXCEPTION_NS (5 * OCTO_SECOND) /* The same holds for an exception. */
 
@@ -68,32 +69,45 @@ void exit_describe(const struct octo_world *world, const struct linux_exit *exit
     (void)snprintf(text, size, "%s %s%s%s", who, how, *line != '\0' ? ": " : "", line);
 }
 
+/* Writes what a computer has asked for in vain just now. False: no call was refused. Missing
+ * files alone do not count, because many programs look for some that they do not need. */
+static bool lacks_describe(const struct octo_world *world, uint32_t computer,
+                           char text[LACKS_BYTES])
+{
+    const struct linux_model *const model = run_of(world)->model;
+    const octo_time_ns since = world->now - octo_min_u64(world->now, REFUSED_NS);
+    char calls[LINUX_LACKED_BYTES], files[LINUX_LACKED_BYTES];
+    const bool refused = linux_lacked(model, computer, since, false, calls);
+    const bool missed = linux_lacked(model, computer, since, true, files);
+
+    (void)snprintf(text, LACKS_BYTES, "was refused what is not simulated: %s%s%s", calls,
+                   missed ? "; and did not find " : "", files);
+    return refused;
+}
+
 /* A program that needs what the model lacks fails at its first start, and that is no violation. */
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
                 enum octo_property property, const char *who)
 {
     const struct programs_run *const run = run_of(world);
     const char *const line = run->computers[exit->computer].last_line;
-    const char *const refused = linux_refused(run->model, exit->computer,
-                                              world->now - octo_min_u64(world->now, REFUSED_NS));
     const char *const signal =
         WIFSIGNALED(exit->status) ? sigabbrev_np(WTERMSIG(exit->status)) : NULL;
-    char how[STATUS_BYTES];
+    char how[STATUS_BYTES], lacked[LACKS_BYTES];
 
     status_describe(exit, how);
     output_trace(world, exit->computer, "exit", "%s %s", who, how);
     output_trace(world, exit->computer, "cites", "output");
     const bool restarted =
         exit->computer <= LINUX_CLIENT && world->hosts[exit->computer].incarnation > 1;
-    const bool lacks = *refused != '\0' && !restarted && property == OCTO_PROPERTY_CRASH &&
+    const bool lacks = lacks_describe(world, exit->computer, lacked) && !restarted &&
+                       property == OCTO_PROPERTY_CRASH &&
                        (signal == NULL || WTERMSIG(exit->status) == SIGABRT);
     const char *const name = linux_name(run->model, exit->computer);
     const struct exception *const exception = exception_of(world, exit->computer);
     char why[VERDICT_REPORT_BYTES];
     if (lacks) {
-        (void)snprintf(why, sizeof why,
-                       "%s on %s %s after it was refused what is not simulated: %s; %s%s", who,
-                       name, how, refused,
+        (void)snprintf(why, sizeof why, "%s on %s %s after it %s; %s%s", who, name, how, lacked,
                        exception != NULL ? "it reports "
                        : *line != '\0'   ? "its last line: "
                                          : "it has printed nothing",

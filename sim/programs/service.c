@@ -17,6 +17,18 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     computers[computer].heard_event = world->events;
 }
 
+void service_refused(struct octo_world *world, const char *what, const char *program)
+{
+    char name[OBSERVATION_NAME_BYTES];
+
+    (void)snprintf(name, sizeof name, "%.45s (%s)", what, program);
+    for (char *at = name; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~')
+            *at = '?';
+    }
+    observations_add(&run_of(world)->reached, OBSERVED_REFUSAL, name, 1);
+}
+
 octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since)
 {
     const struct computer_state *const state = &run_of(world)->computers[computer];

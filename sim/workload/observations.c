@@ -25,7 +25,7 @@ static int compare(const struct observation *a, const struct observation *b)
 
     if (a->kind != b->kind)
         return a->kind < b->kind ? -1 : 1;
-    if (a->kind != OBSERVED_PROBE && size != other)
+    if (a->kind >= OBSERVED_FIRST_WARNING && size != other)
         return size < other ? -1 : 1;
     return strcmp(a->name, b->name);
 }
@@ -58,14 +58,14 @@ void observations_add(struct observations *all, enum observation_kind kind, cons
                       uint64_t count)
 {
     struct observation item = {.kind = kind};
-    uint32_t probes;
+    uint32_t names;
     bool found;
 
     (void)snprintf(item.name, sizeof item.name, "%s", name);
     uint32_t at = place_of(all, &item, &found);
-    (void)observations_of(all, OBSERVED_PROBE, &probes);
-    if (!found && kind == OBSERVED_PROBE && probes >= OBSERVED_PROBES_MAX) {
-        item = (struct observation){.kind = kind, .name = OBSERVED_OTHER_PROBES};
+    (void)observations_of(all, kind, &names);
+    if (!found && kind < OBSERVED_FIRST_WARNING && names >= OBSERVED_NAMES_MAX) {
+        item = (struct observation){.kind = kind, .name = OBSERVED_OTHERS};
         at = place_of(all, &item, &found);
     }
     if (!found && all->count == OBSERVATIONS_MAX) /* only from a damaged database */

@@ -1,19 +1,20 @@
-/* What a run of programs shows besides its verdict: the probes that they print, and what the run
- * left untested. Private to sim/ and to the farm. */
+/* What a run of programs shows besides its verdict: the probes that they print, what they were
+ * refused, and what the run left untested. Private to sim/ and to the farm. */
 #ifndef OCTO_SIM_WORKLOAD_OBSERVATIONS_H
 #define OCTO_SIM_WORKLOAD_OBSERVATIONS_H
 
 #include <stdint.h>
 
 #define OBSERVATION_NAME_BYTES 64u
-#define OBSERVED_PROBES_MAX    128u
-#define OBSERVATIONS_MAX       288u       /* The probes leave space for all computers and faults. */
-#define OBSERVED_OTHER_PROBES  "(others)" /* counts the probes beyond OBSERVED_PROBES_MAX */
+#define OBSERVED_NAMES_MAX     128u       /* of probes, and of refusals */
+#define OBSERVATIONS_MAX       417u       /* Those leave space for all computers and faults. */
+#define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
 /* clang-format off */
 #define OBSERVATION_KINDS(K) \
     K(PROBE, "probes", "probes reached") \
+    K(REFUSAL, "refused_calls", "calls and options that were refused") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
@@ -28,10 +29,13 @@ enum observation_kind {
         OBSERVATION_KIND_COUNT,
 };
 
+/* The kinds before this one count occurrences. The others are warnings, and count runs. */
+#define OBSERVED_FIRST_WARNING OBSERVED_IDLE_CLIENT
+
 struct observation {
     enum observation_kind kind;
-    char name[OBSERVATION_NAME_BYTES]; /* of a probe, a computer or a fault */
-    uint64_t count;                    /* the hits of a probe; for other kinds, the runs */
+    char name[OBSERVATION_NAME_BYTES]; /* of a probe, a call, a computer or a fault */
+    uint64_t count;
 };
 
 /* This has no pointers, because processes share it. A zeroed one is empty. The items are sorted by

@@ -114,7 +114,7 @@ class Verdicts(Runs):
 class Limits(Runs):
     def test_limits_are_undecided(self):
         for node, why in {
-                self.python("call", "import ctypes; ctypes.CDLL(None).syscall(163, 0)"): "acct",
+                self.python("call", "import ctypes; ctypes.CDLL(None).syscall(163, 0)"): "not simulated: acct",
                 self.python("option", "import socket; socket.socket().setsockopt(1, 42, 1)"): "SO_PEEK_OFF",
                 self.python("output", "while True: print('x' * 60000)"): "256 MiB of output",
                 self.python("family", "import socket; socket.socket(socket.AF_VSOCK)"): "AF_VSOCK",
@@ -123,6 +123,18 @@ class Limits(Runs):
             with self.subTest(node):
                 self.scenario(node=node, client=WORKS, clients=1)
                 self.expect("undecided", why)
+
+    def test_refusals_are_counted_by_name(self):
+        self.scenario(client=WORKS, clients=1, node=self.python("asks", """
+import ctypes, time
+c = ctypes.CDLL(None)
+c.syscall(163, 0), c.syscall(163, 0), c.syscall(999), c.prctl(22, 1), c.fcntl(1, 1025), c.ioctl(1, 0x540E, 0)
+time.sleep(999)
+"""))
+        run = self.run_seed()
+        self.assertEqual(run["verdict"], "ok", run["why"])
+        for name, count in {"acct": 2, "number 999": 1, "PR_SET_SECCOMP": 1, "F_GETLEASE": 1, "TIOCSCTTY": 1}.items():
+            self.assertEqual(run["refused_calls"].get(f"{name} (python3)"), count, run["refused_calls"])
 
     def test_what_programs_cannot_suffer_is_refused(self):
         for more in "faults:\n  disk-wipe: on\n", "faults:\n  disk-swap: on\n", "faults:\n  disk-read-error: on\n":
@@ -211,6 +223,30 @@ while True:
         print(*gaps)
 """), more="steps:\n  - at 500ms pause n1 for 2s\n  - at 3s step clock of n1 by -5s\n")
         self.assertEqual(self.output("n1"), "2 2\n0 -5\n")
+
+    def test_timers_follow_a_step_of_the_clock(self):
+        self.scenario(client=WORKS, time="3s", node=self.python("steps", """
+import ctypes, errno, os, threading, time
+c = ctypes.CDLL(None)
+def wait(name, flags):
+    timer = c.timerfd_create(0, 0)
+    c.timerfd_settime(timer, flags, (ctypes.c_long * 4)(0, 0, 50 + (int(time.time()) if flags else 0), 0), None)
+    try:
+        os.read(timer, 8)
+        print(name, "expires")
+    except OSError as error:
+        print(name, errno.errorcode[error.errno])
+for timer in ("relative", 0), ("absolute", 1), ("cancelled", 3):
+    threading.Thread(target=wait, args=timer).start()
+time.sleep(999)
+"""), more="steps:\n  - at 1s step clock of n1 by -5s\n  - at 2s step clock of n1 by 100s\n")
+        self.assertEqual(self.output("n1"), "cancelled ECANCELED\nabsolute expires\n")
+
+    def test_the_monotonic_clock_starts_again_only_after_a_power_loss(self):
+        node = self.python("uptime", "import time; print(int(time.monotonic())); time.sleep(999)")
+        self.scenario(client=WORKS, time="6s", node=node, more="steps:\n  - at 1s kill n1\n  - at 2s start n1\n"
+                      "  - at 3s power off n1\n  - at 4s start n1\n")
+        self.assertEqual(self.output("n1"), "1\n3\n1\n")
 
     def test_a_partition_delays_tcp_and_drops_udp(self):
         self.scenario(nodes=2, client=WORKS, time="4s", more="steps:\n  - at 1s cut n1 to n2 for 2s\n",

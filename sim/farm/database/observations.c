@@ -62,7 +62,7 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
     for (uint32_t i = 0; i < summary->scenario_count; i++) {
         scenario_read(store, summary->scenarios[i].name, &one);
         observations_merge(&summary->observations, &one);
-        for (enum observation_kind kind = OBSERVED_PROBE + 1;
+        for (enum observation_kind kind = OBSERVED_FIRST_WARNING;
              out != NULL && kind < OBSERVATION_KIND_COUNT; kind++) {
             uint32_t count;
             (void)observations_of(&one, kind, &count);

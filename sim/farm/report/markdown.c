@@ -286,8 +286,10 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
     put_unused(out, summary);
     put_former(out, store);
     put_table(out, "Scenarios", summary, farm_report_scenarios);
-    if (farm_report_has_probes(summary))
+    if (farm_report_has(summary, OBSERVED_PROBE))
         put_table(out, "Probes", summary, farm_report_probes);
+    if (farm_report_has(summary, OBSERVED_REFUSAL))
+        put_table(out, "Refused calls", summary, farm_report_refusals);
     if (summary->cases.count != 0)
         put_table(out, "Checks", summary, farm_cases_print);
 }

@@ -146,21 +146,22 @@ static void put_map(const struct map *map)
     fputs("</svg>\n</div>\n</section>\n", map->page->out);
 }
 
-static void put_probes(const struct farm_page *page)
+static void put_counts(const struct farm_page *page, enum observation_kind kind, const char *title,
+                       const char *explanation)
 {
     uint32_t count;
-    const struct observation *const probes =
-        observations_of(&page->summary->observations, OBSERVED_PROBE, &count);
+    const struct observation *const items =
+        observations_of(&page->summary->observations, kind, &count);
 
     if (count == 0)
         return;
-    farm_page_section(page, "probes", "Probes", "How often the programs have reached each probe.");
+    farm_page_section(page, observation_key(kind), title, explanation);
     fputs("<dl class=\"facts\">\n", page->out);
     for (uint32_t i = 0; i < count; i++) {
         fputs("<dt>", page->out);
-        farm_markup(page->out, probes[i].name);
+        farm_markup(page->out, items[i].name);
         fputs("</dt><dd>", page->out);
-        farm_page_count(page->out, probes[i].count);
+        farm_page_count(page->out, items[i].count);
         fputs("</dd>\n", page->out);
     }
     fputs("</dl>\n</section>\n", page->out);
@@ -180,6 +181,8 @@ void farm_page_coverage(const struct farm_page *page)
         if (kind != FARM_EXCUSES && map.count > 0)
             put_map(&map);
     }
-    put_probes(page);
+    put_counts(page, OBSERVED_PROBE, "Probes", "How often the programs have reached each probe.");
+    put_counts(page, OBSERVED_REFUSAL, "Refused calls",
+               "How often each program got the error of a Linux without a call or option.");
     free(coverage);
 }

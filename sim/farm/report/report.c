@@ -33,17 +33,22 @@ void farm_report_scenarios(FILE *out, const struct farm_summary *summary)
     }
 }
 
-bool farm_report_has_probes(const struct farm_summary *summary)
+bool farm_report_has(const struct farm_summary *summary, enum observation_kind kind)
 {
     uint32_t count;
 
-    (void)observations_of(&summary->observations, OBSERVED_PROBE, &count);
+    (void)observations_of(&summary->observations, kind, &count);
     return count > 0;
 }
 
 void farm_report_probes(FILE *out, const struct farm_summary *summary)
 {
-    sim_observations_probes(out, &summary->observations, 0);
+    sim_observations_table(out, &summary->observations, OBSERVED_PROBE, 0);
+}
+
+void farm_report_refusals(FILE *out, const struct farm_summary *summary)
+{
+    sim_observations_table(out, &summary->observations, OBSERVED_REFUSAL, 0);
 }
 
 static void print_skipped(FILE *out, const struct farm_summary *summary)
@@ -169,9 +174,12 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     /* The failures of a user's own state machine come before the kernel's counters. */
     if (is_own)
         print_all_failures(out, store);
-    if (farm_report_has_probes(summary)) {
+    for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_WARNING; kind++) {
+        if (!farm_report_has(summary, kind))
+            continue;
         fputc('\n', out);
-        farm_report_probes(out, summary);
+        sim_observations_table(out, &summary->observations, kind, 0);
+        farm_report_refusals(out, summary);
     }
     for (size_t i = 0; i < FARM_KIND_COUNT; i++)
         print_counts(out, summary, farm_kind_order[i], &counts[farm_kind_order[i]]);

@@ -12,8 +12,9 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
 /* farm_report_scenarios prints the table of the scenarios, with their unmet requirements. */
 void farm_report_scenarios(FILE *out, const struct farm_summary *summary);
 
-/* These are about the probes that programs have printed. */
-bool farm_report_has_probes(const struct farm_summary *summary);
+/* These are about the probes that programs have printed, and the calls that they were refused. */
+bool farm_report_has(const struct farm_summary *summary, enum observation_kind kind);
 void farm_report_probes(FILE *out, const struct farm_summary *summary);
+void farm_report_refusals(FILE *out, const struct farm_summary *summary);
 
 #endif

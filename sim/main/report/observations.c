@@ -18,7 +18,8 @@ void sim_observations_list(FILE *out, const struct observations *all, enum obser
 
 void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs)
 {
-    for (enum observation_kind kind = OBSERVED_PROBE + 1; kind < OBSERVATION_KIND_COUNT; kind++) {
+    for (enum observation_kind kind = OBSERVED_FIRST_WARNING; kind < OBSERVATION_KIND_COUNT;
+         kind++) {
         uint32_t count;
         (void)observations_of(all, kind, &count);
         if (count == 0)
@@ -29,15 +30,24 @@ void sim_observations_warn(FILE *out, const struct observations *all, uint64_t r
     }
 }
 
-void sim_observations_probes(FILE *out, const struct observations *all, int indent)
+void sim_observations_table(FILE *out, const struct observations *all, enum observation_kind kind,
+                            int indent)
 {
     uint32_t count;
-    const struct observation *const items = observations_of(all, OBSERVED_PROBE, &count);
+    const struct observation *const items = observations_of(all, kind, &count);
+    const int columns = kind == OBSERVED_REFUSAL ? 40 : 22;
 
     if (count > 0)
-        fprintf(out, "%*s%s\n", indent, "", observation_heading(OBSERVED_PROBE));
+        fprintf(out, "%*s%s\n", indent, "", observation_heading(kind));
     for (uint32_t i = 0; i < count; i++)
-        fprintf(out, "%*s%-22s %14" PRIu64 "\n", indent + 2, "", items[i].name, items[i].count);
+        fprintf(out, "%*s%-*s %14" PRIu64 "\n", indent + 2, "", columns, items[i].name,
+                items[i].count);
+}
+
+void sim_observations_tables(FILE *out, const struct observations *all, int indent)
+{
+    for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_WARNING; kind++)
+        sim_observations_table(out, all, kind, indent);
 }
 
 void sim_observations_json(struct octo_json *object, const struct observations *all)

@@ -11,7 +11,10 @@ void sim_observations_warn(FILE *out, const struct observations *all, uint64_t r
 /* sim_observations_list prints the text of one such line. */
 void sim_observations_list(FILE *out, const struct observations *all, enum observation_kind kind,
                            uint64_t runs);
-void sim_observations_probes(FILE *out, const struct observations *all, int indent);
+/* These print the counts of probes or of refusals, or both tables. */
+void sim_observations_table(FILE *out, const struct observations *all, enum observation_kind kind,
+                            int indent);
+void sim_observations_tables(FILE *out, const struct observations *all, int indent);
 
 /* sim_observations_json adds a map from names to counts for each kind. */
 void sim_observations_json(struct octo_json *object, const struct observations *all);

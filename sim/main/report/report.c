@@ -246,7 +246,7 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         counter_rows(program, outcome);
     else
         sim_summary_print(program->out, outcome);
-    sim_observations_probes(program->out, &outcome->observations, 2);
+    sim_observations_tables(program->out, &outcome->observations, 2);
     if (passed && !runs_octo(program))
         check_rows(program, result->engine_checks);
     else if (passed && !counters)
@@ -424,7 +424,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         sum_probes(program, sums);
     }
     sum_own_probes(program, sums);
-    sim_observations_probes(program->out, &sums->observations, 2);
+    sim_observations_tables(program->out, &sums->observations, 2);
     case_rows(program, &sums->cases);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);

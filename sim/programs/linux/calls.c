@@ -4,8 +4,7 @@
 #include <inttypes.h>
 #include <sys/syscall.h>
 
-#define NEWEST_KNOWN SYS_epoll_pwait2 /* Programs expect that a Linux may lack later calls. */
-#define ERRNO_MAX    4095
+#define ERRNO_MAX 4095
 
 /* BY_COUNT picks from the choices after a list of one to six parameters. */
 #define BY_COUNT(a, b, c, d, e, f, choice, ...) choice
@@ -26,7 +25,6 @@
 #define CALL(name, ...)            ENTER(name, COUNT(__VA_ARGS__), REGISTERS(__VA_ARGS__))
 #define BARE(name)                 ENTER(name, 0, (thread))
 #define VARIADIC(name, count, ...) ENTER(name, count, REGISTERS(__VA_ARGS__))
-#define OLD(name, count)           ENTER(name, count, (thread, r))
 #define SAME(name, other)
 #define GIVES(name, result)
 #define LACKS(name)
@@ -38,43 +36,48 @@
 
 static const struct row {
     int64_t (*perform)(struct thread *thread, const uint64_t *registers);
-    const char *lacking; /* its name, if it fails with ENOSYS */
     int result;
     uint8_t count; /* of the arguments that it always has */
     bool known;
-} rows[NEWEST_KNOWN + 1] = {
+} rows[] = {
 #define SAME(name, other) \
     [SYS_##name] = {.perform = enter_##other, .count = COUNT_##other, .known = true},
 #define BARE(name)          SAME(name, name)
 #define CALL(name, ...)     SAME(name, name)
 #define VARIADIC(name, ...) SAME(name, name)
-#define OLD(name, count)    SAME(name, name)
 #define GIVES(name, value)  [SYS_##name] = {.result = (value), .known = true},
-#define LACKS(name)         [SYS_##name] = {.lacking = #name, .known = true},
+#define LACKS(name)         [SYS_##name] = {.known = false},
 #include "sim/programs/linux/calls.def"
 };
 
-static uint32_t call_argument_count(const struct thread *thread)
+static const struct row *row_of(const struct thread *thread)
 {
-    return thread->call.number <= NEWEST_KNOWN ? rows[thread->call.number].count : 0;
+    static const struct row unknown;
+
+    return thread->call.number < sizeof rows / sizeof rows[0] ? &rows[thread->call.number]
+                                                              : &unknown;
 }
 
 int64_t call_perform(struct thread *thread)
 {
     const uint64_t number = thread->call.number;
+    const struct row *const row = row_of(thread);
 
     model_of(thread)->path[0] = '\0';
-    if (number > NEWEST_KNOWN)
-        return model_refuse(thread, ENOSYS, "a system call that is newer than Linux 5.11");
-    const struct row *const row = &rows[number];
-    if (!row->known)
-        return model_undecided(thread, "makes the system call %s, which is not simulated",
-                               tracer_call_name(number));
-    if (row->lacking != NULL) /* The C library tries these two in every process. */
-        return number == SYS_rseq || number == SYS_clone3
-                   ? -ENOSYS
-                   : model_refuse(thread, ENOSYS, row->lacking);
-    return row->perform != NULL ? row->perform(thread, thread->call.arguments) : row->result;
+    if (row->perform != NULL) {
+        const int64_t result = row->perform(thread, thread->call.arguments);
+        const char *const path = model_of(thread)->path;
+        if (result == -ENOENT &&
+            (strncmp(path, "/proc/", 6) == 0 || strncmp(path, "/sys/", 5) == 0))
+            model_misses(thread, path);
+        return result;
+    }
+    if (row->known && row->result >= 0)
+        return row->result;
+    /* The C library tries these two in every process, and needs neither. */
+    if (number == SYS_rseq || number == SYS_clone3)
+        return -ENOSYS;
+    return model_refuse(thread, row->known ? -row->result : ENOSYS, tracer_call_name(number));
 }
 
 static void call_trace(const struct thread *thread, int64_t result)
@@ -85,7 +88,7 @@ static void call_trace(const struct thread *thread, int64_t result)
     text_begin(model->world, thread->computer->node, "call", &line);
     text_add(&line, "%s %s[%d] %s(", thread->computer->name, thread->name, thread->id,
              tracer_call_name(thread->call.number));
-    for (uint32_t i = 0; i < call_argument_count(thread); i++)
+    for (uint32_t i = 0; i < row_of(thread)->count; i++)
         text_add(&line, "%s%#" PRIx64, i > 0 ? ", " : "", thread->call.arguments[i]);
     if (result == CALL_SETTLED || result == CALL_RESTARTS)
         text_add(&line, ")%s", result == CALL_RESTARTS ? " is restarted" : "");
@@ -111,7 +114,7 @@ void call_record(struct thread *thread, int64_t result)
                                    (uint64_t)thread->computer->number << 32 | (uint32_t)thread->id,
                                world->now);
     world->hash = record_chain(world->hash, thread->call.address, (uint64_t)result);
-    for (uint32_t i = 0; i < call_argument_count(thread); i++)
+    for (uint32_t i = 0; i < row_of(thread)->count; i++)
         world->hash = record_chain(world->hash, thread->call.arguments[i], i);
     if (model->settings.traces_calls && text_watched(world))
         call_trace(thread, result);

@@ -1,19 +1,19 @@
-/* Open files, the descriptors that refer to them, and the calls that apply to every kind. */
+/* Open files, and the descriptors that refer to them. */
 #include "sim/programs/linux/calls.h"
 
 #include <linux/close_range.h>
-#include <linux/fs.h>
-#include <sys/ioctl.h>
 
-#define STATUS_FLAGS \
-    (O_ASYNC | O_APPEND | O_NONBLOCK | O_DIRECT | O_NOATIME) /* F_SETFL changes these. */
+#define TABLE_LEAST   64u
 #define OPENING_FLAGS (O_CLOEXEC | O_CREAT | O_EXCL | O_NOCTTY | O_TRUNC)
 
 void *file_create(struct computer *computer, const struct file_kind *kind, size_t size, int flags)
 {
     struct file *const file = model_alloc(computer->model, size);
 
-    *file = (struct file){.kind = kind, .computer = computer, .flags = flags & ~OPENING_FLAGS};
+    *file = (struct file){.kind = kind,
+                          .computer = computer,
+                          .flags = flags & ~OPENING_FLAGS,
+                          .number = ++computer->model->file_numbers};
     return file;
 }
 
@@ -25,10 +25,37 @@ void file_release(struct file *file)
     if (--file->references > 0)
         return;
     epoll_forget(file);
+    octo_assert(file->watchers == 0);
+    file->flags &= ~O_ASYNC;
     locks_drop(file, file);
     if (file->kind->release != NULL)
         file->kind->release(file);
     model_free(model, file);
+}
+
+/* Linux signals space for output only after a write has found none, which the model does not
+ * track. Such a signal must therefore not end a process that has no handler. */
+static void owner_signal(const struct file *file, uint32_t events)
+{
+    const struct f_owner_ex owner = file->async.owner;
+    const bool input = (events & POLLIN) != 0;
+    siginfo_t info = signal_info(SIGIO, SI_KERNEL, 0);
+    struct thread *const thread =
+        owner.type == F_OWNER_TID ? thread_find(file->computer, owner.pid) : NULL;
+
+    if (file->async.signal != 0) {
+        info = signal_info(file->async.signal, input ? POLL_IN : POLL_OUT, 0);
+        info.si_band = input ? POLLIN | POLLRDNORM : POLLOUT | POLLWRNORM | POLLWRBAND;
+        info.si_fd = file->async.descriptor;
+    }
+    for (struct process *process = file->computer->processes; process != NULL;
+         process = process->next) {
+        const bool owns = (owner.type == F_OWNER_PID && process->id == owner.pid) ||
+                          (owner.type == F_OWNER_PGRP && process->group == owner.pid) ||
+                          (thread != NULL && thread->process == process);
+        if (owns && (input || process->actions[info.si_signo].handler != (uintptr_t)SIG_DFL))
+            signal_post(process, thread, &info);
+    }
 }
 
 void file_changed(struct file *file, uint32_t events)
@@ -36,15 +63,8 @@ void file_changed(struct file *file, uint32_t events)
     file->edges_in += (events & POLLIN) != 0;
     file->edges_out += (events & POLLOUT) != 0;
     computer_wake(file->computer, file);
-    if ((file->flags & O_ASYNC) == 0)
-        return;
-    for (struct process *process = file->computer->processes; process != NULL;
-         process = process->next) {
-        const siginfo_t info = signal_info(SIGIO, SI_KERNEL, 0);
-        /* Without a handler, the signal would close files that the caller is using. */
-        if (process->id == file->owner && process->actions[SIGIO].handler != (uintptr_t)SIG_DFL)
-            signal_process(process, &info);
-    }
+    if ((file->flags & O_ASYNC) != 0 && events != 0)
+        owner_signal(file, events);
 }
 
 uint32_t file_ready(struct file *file, const struct thread *thread)
@@ -80,6 +100,7 @@ static void descriptor_close(struct process *process, uint32_t descriptor)
     if (file == NULL)
         return;
     process->descriptors[descriptor].file = NULL;
+    process->first_free = (uint32_t)octo_min_u64(process->first_free, descriptor);
     locks_drop(file, process);
     file_release(file);
 }
@@ -89,8 +110,11 @@ static void descriptor_set(struct process *process, uint32_t descriptor, struct 
 {
     struct linux_model *const model = process->computer->model;
 
+    octo_assert(descriptor < DESCRIPTORS_MAX);
     if (descriptor >= process->descriptor_count) {
-        const uint32_t count = (uint32_t)octo_align_up(descriptor + 1, 64);
+        uint32_t count = TABLE_LEAST;
+        while (count <= descriptor)
+            count *= 2;
         struct descriptor *const table = model_alloc(model, count * sizeof *table);
         if (process->descriptors != NULL)
             memcpy(table, process->descriptors, process->descriptor_count * sizeof *table);
@@ -103,9 +127,12 @@ static void descriptor_set(struct process *process, uint32_t descriptor, struct 
     process->descriptors[descriptor] = (struct descriptor){file, closes_on_exec};
 }
 
-static int descriptor_add_from(struct process *process, uint32_t descriptor, struct file *file,
-                               bool closes_on_exec)
+int descriptor_add_from(struct process *process, uint32_t lowest, struct file *file,
+                        bool closes_on_exec)
 {
+    while (descriptor_file(process, process->first_free) != NULL)
+        process->first_free++;
+    uint32_t descriptor = (uint32_t)octo_max_u64(lowest, process->first_free);
     while (descriptor_file(process, descriptor) != NULL)
         descriptor++;
     if (descriptor >= process->limits[RLIMIT_NOFILE].rlim_cur) {
@@ -152,32 +179,34 @@ void descriptors_close(struct process *process, bool exec)
     if (exec)
         return;
     model_free(process->computer->model, process->descriptors);
+    process->descriptors = NULL;
     process->descriptor_count = 0;
 }
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-int64_t call_close(struct thread *thread, const uint64_t *arg)
+int64_t call_close(struct thread *thread, uint32_t descriptor)
 {
     if (thread->retry)
         return socket_linger(thread);
-    if (descriptor_file(thread->process, arg[0]) == NULL)
+    if (descriptor_file(thread->process, descriptor) == NULL)
         return -EBADF;
-    const bool lingers = socket_lingers(descriptor_file(thread->process, arg[0])) &&
-                         call_file(thread, arg[0]) != NULL;
-    descriptor_close(thread->process, (uint32_t)arg[0]);
+    const bool lingers = socket_lingers(descriptor_file(thread->process, descriptor)) &&
+                         call_file(thread, descriptor) != NULL;
+    descriptor_close(thread->process, descriptor);
     return lingers ? socket_linger(thread) : 0;
 }
 
-int64_t call_close_range(struct thread *thread, const uint64_t *arg)
+int64_t call_close_range(struct thread *thread, uint32_t first, uint32_t last, uint32_t flags)
 {
     struct process *const process = thread->process;
 
-    if ((uint32_t)arg[0] > (uint32_t)arg[1])
+    if (first > last || (flags & ~(CLOSE_RANGE_CLOEXEC | CLOSE_RANGE_UNSHARE)) != 0)
         return -EINVAL;
-    for (uint32_t i = (uint32_t)arg[0]; i <= (uint32_t)arg[1] && i < process->descriptor_count;
-         i++) {
-        if ((arg[2] & CLOSE_RANGE_CLOEXEC) != 0)
+    if ((flags & CLOSE_RANGE_UNSHARE) != 0 && process->threads->next != NULL)
+        return model_refuse(thread, EINVAL, "CLOSE_RANGE_UNSHARE");
+    for (uint32_t i = first; i <= last && i < process->descriptor_count; i++) {
+        if ((flags & CLOSE_RANGE_CLOEXEC) != 0)
             process->descriptors[i].closes_on_exec = true;
         else
             descriptor_close(process, i);
@@ -185,128 +214,28 @@ int64_t call_close_range(struct thread *thread, const uint64_t *arg)
     return 0;
 }
 
-int64_t call_dup(struct thread *thread, const uint64_t *arg)
+int64_t call_dup(struct thread *thread, uint32_t descriptor)
 {
-    struct file *const file = descriptor_file(thread->process, arg[0]);
+    struct file *const file = descriptor_file(thread->process, descriptor);
 
     return file == NULL ? -EBADF : descriptor_add(thread->process, file, 0);
 }
 
-int64_t call_dup3(struct thread *thread, const uint64_t *arg)
+int64_t call_dup3(struct thread *thread, uint32_t from, uint32_t to, int flags)
 {
-    struct file *const file = descriptor_file(thread->process, arg[0]);
-    const uint32_t to = (uint32_t)arg[1];
+    struct file *const file = descriptor_file(thread->process, from);
 
-    if ((uint32_t)arg[0] == to || ((int)arg[2] & ~O_CLOEXEC) != 0)
+    if (from == to || (flags & ~O_CLOEXEC) != 0)
         return -EINVAL;
     if (file == NULL || to >= thread->process->limits[RLIMIT_NOFILE].rlim_cur)
         return -EBADF;
-    descriptor_set(thread->process, to, file, (int)arg[2] != 0);
+    descriptor_set(thread->process, to, file, flags != 0);
     return to;
 }
 
-int64_t call_dup2(struct thread *thread, const uint64_t *arg)
+int64_t call_dup2(struct thread *thread, uint32_t from, uint32_t to)
 {
-    if ((int)arg[0] == (int)arg[1])
-        return descriptor_file(thread->process, arg[0]) != NULL ? (int)arg[0] : -EBADF;
-    return call_dup3(thread, (const uint64_t[]){arg[0], arg[1], 0});
-}
-
-static int64_t flags_set(struct file *file, int flags)
-{
-    file->flags = (file->flags & ~STATUS_FLAGS) | (flags & STATUS_FLAGS);
-    return 0;
-}
-
-int64_t call_fcntl(struct thread *thread, const uint64_t *arg)
-{
-    struct process *const process = thread->process;
-    struct file *const file = call_file(thread, arg[0]);
-    const int command = (int)arg[1];
-
-    if (file == NULL)
-        return -EBADF;
-    switch (command) {
-    case F_DUPFD:
-    case F_DUPFD_CLOEXEC:
-        if ((uint32_t)arg[2] >= process->limits[RLIMIT_NOFILE].rlim_cur)
-            return -EINVAL;
-        return descriptor_add_from(process, (uint32_t)arg[2], file, command == F_DUPFD_CLOEXEC);
-    case F_GETFD:
-        return process->descriptors[(uint32_t)arg[0]].closes_on_exec;
-    case F_SETFD:
-        process->descriptors[(uint32_t)arg[0]].closes_on_exec = (arg[2] & FD_CLOEXEC) != 0;
-        return 0;
-    case F_GETFL:
-        return file->flags;
-    case F_SETFL:
-        return flags_set(file, (int)arg[2]);
-    case F_GETLK:
-    case F_SETLK:
-    case F_SETLKW:
-    case F_OFD_GETLK:
-    case F_OFD_SETLK:
-    case F_OFD_SETLKW:
-        return locks_control(thread, file, command, arg[2]);
-    case F_GETPIPE_SZ:
-    case F_SETPIPE_SZ:
-        return pipe_capacity(file, command == F_SETPIPE_SZ ? (uint32_t)arg[2] : 0);
-    case F_GETOWN:
-        return file->owner;
-    case F_SETOWN:
-        file->owner = (int)arg[2];
-        return file->owner < 0
-                   ? model_undecided(thread,
-                                     "asks for SIGIO for a process group, which is not simulated")
-                   : 0;
-    case F_GET_SEALS:
-    case F_ADD_SEALS:
-        return -EINVAL;
-    case F_SET_RW_HINT:
-        return 0;
-    default:
-        return model_undecided(thread, "calls fcntl with the command %d, which is not simulated",
-                               command);
-    }
-}
-
-static int64_t unread_write(struct thread *thread, const struct file *file, uint64_t address)
-{
-    if (file->kind->unread == NULL)
-        return -ENOTTY;
-    return guest_write(thread, address,
-                       &(int){(int)octo_min_u64(file->kind->unread(file), INT32_MAX)}, sizeof(int));
-}
-
-/* A request that a kind of file does not know fails with ENOTTY, as on Linux. */
-int64_t call_ioctl(struct thread *thread, const uint64_t *arg)
-{
-    struct file *const file = descriptor_file(thread->process, arg[0]);
-    const uint32_t request = (uint32_t)arg[1];
-    int on;
-
-    if (file == NULL)
-        return -EBADF;
-    switch (request) {
-    case FIOCLEX:
-    case FIONCLEX:
-        thread->process->descriptors[(uint32_t)arg[0]].closes_on_exec = request == FIOCLEX;
-        return 0;
-    case FIONBIO:
-    case FIOASYNC:
-        if (guest_read(thread, arg[2], &on, sizeof on) != 0)
-            return -EFAULT;
-        const int flag = request == FIONBIO ? O_NONBLOCK : O_ASYNC;
-        return flags_set(file, on != 0 ? file->flags | flag : file->flags & ~flag);
-    case FIONREAD:
-        return unread_write(thread, file, arg[2]);
-    case FICLONE:
-    case FICLONERANGE:
-        return -EOPNOTSUPP;
-    default:
-        if (file->kind == &terminal_kind)
-            return terminal_control(thread, request, arg[2]);
-        return file->kind->type == S_IFSOCK ? socket_control(thread, file, request, arg[2])
-                                            : -ENOTTY;
-    }
+    if (from == to)
+        return descriptor_file(thread->process, from) != NULL ? (int64_t)from : -EBADF;
+    return call_dup3(thread, from, to, 0);
 }

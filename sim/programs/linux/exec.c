@@ -89,6 +89,7 @@ static void process_renew(struct thread *thread, struct inode *program, const ch
     const char *const slash = strrchr(path, '/');
 
     process->program = program;
+    process->execed = true;
     (void)snprintf(process->name, sizeof process->name, "%.15s", slash != NULL ? slash + 1 : path);
     memcpy(thread->name, process->name, sizeof thread->name);
     thread->id = process->id;

@@ -74,8 +74,12 @@ struct file {
     const struct file_kind *kind;
     struct computer *computer;
     uint32_t references;
-    int flags;                    /* O_ */
-    int owner;                    /* With O_ASYNC, this process gets SIGIO. */
+    int flags;       /* O_ */
+    uint64_t number; /* It shows this inode number if it has no inode. */
+    struct {
+        struct f_owner_ex owner; /* With O_ASYNC, it gets `signal`, or SIGIO if that is 0. */
+        int signal, descriptor;
+    } async;
     uint32_t watchers;            /* items of epoll */
     uint64_t edges_in, edges_out; /* These count the events for edge-triggered watchers. */
     uint64_t receive_timeout_ns, send_timeout_ns; /* 0: none */
@@ -103,6 +107,8 @@ struct file *descriptor_file(const struct process *process, uint64_t descriptor)
 struct file *call_file(struct thread *thread, uint64_t descriptor);
 /* descriptor_add returns the lowest free descriptor, or -EMFILE. It heeds O_CLOEXEC. */
 int descriptor_add(struct process *process, struct file *file, int flags);
+int descriptor_add_from(struct process *process, uint32_t lowest, struct file *file,
+                        bool closes_on_exec);
 /* descriptors_pair adds two files and writes their descriptors to the program. */
 int descriptors_pair(struct thread *thread, struct file *const files[2], int flags,
                      uint64_t address);
@@ -154,8 +160,11 @@ int64_t byte_queue_read(struct byte_queue *queue, struct transfer *transfer, boo
 int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
 /* pipe_input makes computer->input, and returns the other end. */
 struct file *pipe_input(struct computer *computer);
-/* pipe_capacity sets the capacity of a pipe unless `wanted` is 0, and returns it or -EBADF. */
-int64_t pipe_capacity(struct file *file, uint32_t wanted);
+/* These return the capacity of a pipe, or a negative errno. */
+int64_t pipe_capacity(const struct file *file);
+int64_t pipe_resize(struct file *file, uint32_t wanted);
+/* ioctl_refuse is model_refuse with the name of a request. */
+int64_t ioctl_refuse(const struct thread *thread, int error, uint32_t request);
 /* socket_lingers says whether closing a file has to wait because of SO_LINGER. socket_linger is
  * that wait, for thread->file, and returns 0 or CALL_WAITS. */
 bool socket_lingers(const struct file *file);

@@ -2,58 +2,80 @@
 #include "sim/programs/linux/calls.h"
 
 #include <linux/capability.h>
-#include <sched.h>
-#include <sys/prctl.h>
+#include <sys/personality.h>
+#include <sys/random.h>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 
-#define USUAL_PRIORITY 20 /* getpriority returns 20 minus the niceness. */
+#define RANDOM_BYTES_MAX (32u << 20) /* in one call */
 
-int64_t call_uname(struct thread *thread, const uint64_t *arg)
+int64_t call_uname(struct thread *thread, guest_ptr names)
 {
-    struct utsname names = {"Linux", "", "6.1.0", "#1 SMP", "x86_64", "(none)"};
+    struct utsname own = {"Linux", "", LINUX_RELEASE, "#1 SMP", "x86_64", "(none)"};
 
-    memcpy(names.nodename, thread->computer->name, sizeof thread->computer->name);
-    return guest_write(thread, arg[0], &names, sizeof names);
+    memcpy(own.nodename, thread->computer->name, sizeof thread->computer->name);
+    return guest_write(thread, names, &own, sizeof own);
 }
 
-int64_t call_sysinfo(struct thread *thread, const uint64_t *arg)
+int64_t call_sysinfo(struct thread *thread, guest_ptr facts)
 {
     struct sysinfo info;
 
     memset(&info, 0, sizeof info);
-    info.uptime = (long)(computer_clock(thread->computer) / OCTO_SECOND);
+    info.uptime = (long)((computer_clock(thread->computer) + OCTO_SECOND - 1) / OCTO_SECOND);
     info.totalram = info.freeram = MEMORY_BYTES;
-    info.procs = 1;
+    info.procs = (uint16_t)thread->computer->thread_count;
     info.mem_unit = 1;
-    return guest_write(thread, arg[0], &info, sizeof info);
+    return guest_write(thread, facts, &info, sizeof info);
 }
 
-int64_t call_getrandom(struct thread *thread, const uint64_t *arg)
+int64_t call_getrandom(struct thread *thread, guest_ptr buffer, size_t size, uint32_t flags)
 {
-    const size_t size = octo_min_u64(arg[1], SCRATCH_BYTES);
+    const uint32_t sources = GRND_RANDOM | GRND_INSECURE;
+    uint8_t *const bytes = model_of(thread)->scratch;
+    size_t done = 0;
 
-    model_random(thread->computer, model_of(thread)->scratch, size);
-    return guest_write(thread, arg[0], model_of(thread)->scratch, size) != 0 ? -EFAULT
-                                                                             : (int64_t)size;
+    if ((flags & ~(sources | GRND_NONBLOCK)) != 0 || (flags & sources) == sources)
+        return -EINVAL;
+    while (done < octo_min_u64(size, RANDOM_BYTES_MAX)) {
+        const size_t piece = octo_min_u64(size - done, SCRATCH_BYTES);
+        model_random(thread->computer, bytes, piece);
+        if (guest_write(thread, buffer + done, bytes, piece) != 0)
+            return done > 0 ? (int64_t)done : -EFAULT;
+        done += piece;
+    }
+    return (int64_t)done;
+}
+
+/* Addresses are never random, so programs that ask for that have it. */
+int64_t call_personality(struct thread *thread, uint32_t persona)
+{
+    const uint32_t old = thread->process->options.personality;
+
+    if (persona == UINT32_MAX)
+        return old;
+    if ((persona & ~(uint32_t)ADDR_NO_RANDOMIZE) != 0)
+        return model_refuse(thread, EINVAL, "personality");
+    thread->process->options.personality = persona;
+    return old;
 }
 
 /* ---- The user -------------------------------------------------------------------------------- */
 
-int64_t call_getuid(struct thread *thread, const uint64_t *arg)
+int64_t call_getresuid(struct thread *thread, guest_ptr real, guest_ptr effective, guest_ptr saved)
 {
-    (void)thread;
-    (void)arg;
-    return TRACER_USER;
+    const uint32_t id = TRACER_USER;
+
+    if (guest_write(thread, real, &id, sizeof id) != 0 ||
+        guest_write(thread, effective, &id, sizeof id) != 0)
+        return -EFAULT;
+    return guest_write(thread, saved, &id, sizeof id);
 }
 
-int64_t call_getresuid(struct thread *thread, const uint64_t *arg)
+int64_t call_getgroups(struct thread *thread, int count)
 {
-    for (uint32_t i = 0; i < 3; i++) {
-        if (guest_write(thread, arg[i], &(uint32_t){TRACER_USER}, sizeof(uint32_t)) != 0)
-            return -EFAULT;
-    }
-    return 0;
+    (void)thread;
+    return count < 0 ? -EINVAL : 0;
 }
 
 /* The user and its group have one ID, and no privilege to change it. */
@@ -81,152 +103,46 @@ int64_t call_setreuid(struct thread *thread, uint32_t real, uint32_t effective)
     return call_setresuid(thread, real, effective, UINT32_MAX);
 }
 
-int64_t call_capget(struct thread *thread, const uint64_t *arg)
+/* Returns how many sets of 32 capabilities the header asks for, or a negative errno. */
+static int capability_sets(const struct thread *thread, guest_ptr address)
 {
-    static const struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3];
-    uint32_t version;
+    struct __user_cap_header_struct header;
 
-    if (guest_read(thread, arg[0], &version, sizeof version) != 0)
+    if (guest_read(thread, address, &header, sizeof header) != 0)
         return -EFAULT;
-    if (version == _LINUX_CAPABILITY_VERSION_3)
-        return guest_write_if(thread, arg[1], none, sizeof none);
-    (void)guest_write(thread, arg[0], &(uint32_t){_LINUX_CAPABILITY_VERSION_3}, sizeof version);
-    return arg[1] == 0 ? 0 : -EINVAL;
-}
-
-/* ---- Limits ---------------------------------------------------------------------------------- */
-
-void limits_init(struct process *process)
-{
-    for (uint32_t i = 0; i < RLIM_NLIMITS; i++)
-        process->limits[i] = (struct rlimit){RLIM_INFINITY, RLIM_INFINITY};
-    process->limits[RLIMIT_STACK].rlim_cur = TRACER_STACK_BYTES;
-    process->limits[RLIMIT_CORE].rlim_cur = 0;
-    process->limits[RLIMIT_NOFILE] = (struct rlimit){DESCRIPTORS_MAX, DESCRIPTORS_MAX};
-}
-
-/* Only the limit on descriptors has an effect. */
-int64_t call_prlimit64(struct thread *thread, const uint64_t *arg)
-{
-    struct process *const process = process_find(thread, (int)arg[0]);
-    const uint32_t resource = (uint32_t)arg[1];
-
-    if (process == NULL || resource >= RLIM_NLIMITS)
-        return process == NULL ? -ESRCH : -EINVAL;
-    const struct rlimit old = process->limits[resource];
-    struct rlimit limit = old;
-    if (arg[2] != 0 && guest_read(thread, arg[2], &limit, sizeof limit) != 0)
-        return -EFAULT;
-    if (limit.rlim_cur > limit.rlim_max || limit.rlim_max > old.rlim_max)
-        return limit.rlim_cur > limit.rlim_max ? -EINVAL : -EPERM;
-    process->limits[resource] = limit;
-    return guest_write_if(thread, arg[3], &old, sizeof old);
-}
-
-int64_t call_getrlimit(struct thread *thread, const uint64_t *arg)
-{
-    return call_prlimit64(thread, (const uint64_t[]){0, arg[0], 0, arg[1]});
-}
-
-int64_t call_setrlimit(struct thread *thread, const uint64_t *arg)
-{
-    return call_prlimit64(thread, (const uint64_t[]){0, arg[0], arg[1], 0});
-}
-
-/* ---- Scheduling ------------------------------------------------------------------------------ */
-
-int64_t call_sched_getaffinity(struct thread *thread, const uint64_t *arg)
-{
-    const uint64_t cores = (1u << CORES) - 1;
-
-    if ((uint32_t)arg[1] < sizeof cores)
+    if (header.version != _LINUX_CAPABILITY_VERSION_1 &&
+        header.version != _LINUX_CAPABILITY_VERSION_2 &&
+        header.version != _LINUX_CAPABILITY_VERSION_3) {
+        header.version = _LINUX_CAPABILITY_VERSION_3;
+        (void)guest_write(thread, address, &header.version, sizeof header.version);
         return -EINVAL;
-    return guest_write(thread, arg[2], &cores, sizeof cores) != 0 ? -EFAULT : (int64_t)sizeof cores;
-}
-
-int64_t call_getcpu(struct thread *thread, const uint64_t *arg)
-{
-    (void)guest_write_if(thread, arg[1], &(uint32_t){0}, sizeof(uint32_t));
-    return guest_write_if(thread, arg[0], &(uint32_t){0}, sizeof(uint32_t));
-}
-
-int64_t call_getpriority(struct thread *thread, const uint64_t *arg)
-{
-    (void)thread;
-    (void)arg;
-    return USUAL_PRIORITY;
-}
-
-int64_t call_sched_getparam(struct thread *thread, const uint64_t *arg)
-{
-    return guest_write(thread, arg[1], &(struct sched_param){0}, sizeof(struct sched_param));
-}
-
-/* ---- prctl ----------------------------------------------------------------------------------- */
-
-static int64_t name_set(struct thread *thread, uint64_t address)
-{
-    char name[NAME_BYTES] = "";
-
-    if (guest_string(thread, address, name, sizeof name - 1) == -EFAULT)
-        return -EFAULT;
-    memset(thread->name, 0, sizeof thread->name);
-    memcpy(thread->name, name, strlen(name));
-    return 0;
-}
-
-int64_t call_prctl(struct thread *thread, const uint64_t *arg)
-{
-    struct process *const process = thread->process;
-
-    switch ((int)arg[0]) {
-    case PR_SET_NAME:
-        return name_set(thread, arg[1]);
-    case PR_GET_NAME:
-        return guest_write(thread, arg[1], thread->name, sizeof thread->name);
-    case PR_SET_PDEATHSIG:
-        if (arg[1] > SIGNALS)
-            return -EINVAL;
-        process->parent_death_signal = (int)arg[1];
-        return 0;
-    case PR_GET_PDEATHSIG:
-        return guest_write(thread, arg[1], &process->parent_death_signal, sizeof(int));
-    case PR_SET_CHILD_SUBREAPER:
-        process->reaps_orphans = arg[1] != 0;
-        return 0;
-    case PR_GET_DUMPABLE:
-    case PR_GET_NO_NEW_PRIVS:
-    case PR_GET_THP_DISABLE:
-        return 1;
-    case PR_SET_DUMPABLE: /* These change nothing that a program can observe here. */
-    case PR_SET_NO_NEW_PRIVS:
-    case PR_SET_THP_DISABLE:
-    case PR_SET_TIMERSLACK:
-    case PR_SET_KEEPCAPS:
-    case PR_SET_PTRACER:
-    case PR_CAPBSET_READ:
-    case PR_GET_SECCOMP:
-    case PR_GET_SECUREBITS:
-    case PR_GET_KEEPCAPS:
-    case PR_MCE_KILL:
-        return 0;
-    case PR_GET_TIMERSLACK:
-        return 50000;
-    case PR_GET_CHILD_SUBREAPER:
-        return guest_write(thread, arg[1], &(int){process->reaps_orphans}, sizeof(int));
-    case PR_SET_MM:
-    case PR_SET_SECUREBITS:
-    case PR_CAPBSET_DROP:
-        return -EPERM;
-    case PR_SET_VMA: /* These depend on the kernel's configuration. */
-    case PR_SET_SECCOMP:
-    case PR_CAP_AMBIENT:
-    case PR_GET_SPECULATION_CTRL:
-    case PR_SET_SPECULATION_CTRL:
-    case PR_GET_TID_ADDRESS:
-        return -EINVAL;
-    default:
-        return model_undecided(thread, "calls prctl with the option %d, which is not simulated",
-                               (int)arg[0]);
     }
+    if (header.pid != 0 && thread_find(thread->computer, header.pid) == NULL)
+        return -ESRCH;
+    return header.version == _LINUX_CAPABILITY_VERSION_1 ? 1 : _LINUX_CAPABILITY_U32S_3;
+}
+
+static const struct __user_cap_data_struct no_capabilities[_LINUX_CAPABILITY_U32S_3];
+
+int64_t call_capget(struct thread *thread, guest_ptr header, guest_ptr data)
+{
+    const int sets = capability_sets(thread, header);
+
+    if (data == 0 && sets != -EFAULT) /* The program only asks for the version. */
+        return 0;
+    if (sets < 0)
+        return sets;
+    return guest_write(thread, data, no_capabilities, (size_t)sets * sizeof *no_capabilities);
+}
+
+int64_t call_capset(struct thread *thread, guest_ptr header, guest_ptr data)
+{
+    struct __user_cap_data_struct wanted[_LINUX_CAPABILITY_U32S_3] = {0};
+    const int sets = capability_sets(thread, header);
+
+    if (sets < 0)
+        return sets;
+    if (guest_read(thread, data, wanted, (size_t)sets * sizeof *wanted) != 0)
+        return -EFAULT;
+    return memcmp(wanted, no_capabilities, sizeof wanted) == 0 ? 0 : -EPERM;
 }

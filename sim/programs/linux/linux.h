@@ -55,6 +55,8 @@ struct linux_observer {
     void (*received)(struct octo_world *world, uint32_t computer, uint32_t sender);
     /* This says whether Octo has written a file of the host, which listings then leave out. */
     bool (*is_output)(const char *path);
+    /* A program has got the error of a Linux that lacks the call or option `what`. */
+    void (*refused)(struct octo_world *world, const char *what, const char *program);
 };
 
 struct linux_settings {
@@ -76,6 +78,8 @@ void linux_destroy(struct linux_model *model);
 
 /* linux_item handles one of the model's items. */
 void linux_item(struct linux_model *model, const struct octo_item *item);
+/* linux_clocks_look lets nodes whose threads all wait notice a step of their wall clock. */
+void linux_clocks_look(struct linux_model *model);
 
 /* linux_start runs a shell command on a computer that has no processes. It makes the run undecided
  * if that is impossible. */
@@ -116,11 +120,14 @@ bool linux_disk_failed(const struct linux_model *model, uint32_t computer);
 struct fs_volume *linux_volume(const struct linux_model *model, uint32_t node);
 bool linux_rot(struct linux_model *model, const struct octo_plan_line *line);
 
-/* linux_name returns "n2" or "c1". linux_refused names the latest call or option that the model has
- * begun to refuse on a computer at `since` or later, as a Linux without that feature would, or
- * returns "". */
+/* linux_name returns "n2" or "c1". */
 const char *linux_name(const struct linux_model *model, uint32_t computer);
-const char *linux_refused(const struct linux_model *model, uint32_t computer, octo_time_ns since);
+/* linux_lacked lists the calls and options that processes of a computer were first refused at
+ * `since` or later, the latest first. With `files`, it lists the files of /proc and /sys that they
+ * did not find. It returns false if there are none. */
+#define LINUX_LACKED_BYTES 128u
+bool linux_lacked(const struct linux_model *model, uint32_t number, octo_time_ns since, bool files,
+                  char text[LINUX_LACKED_BYTES]);
 
 /* ---- Inspection (inspect.c) ------------------------------------------------------------------ */
 

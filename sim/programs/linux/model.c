@@ -62,6 +62,35 @@ char *model_string(struct linux_model *model, const char *text)
     return memcpy(model_alloc(model, strlen(text) + 1), text, strlen(text) + 1);
 }
 
+void string_append(struct linux_model *model, struct byte_string *string, const void *bytes,
+                   size_t size)
+{
+    if (string->size + size >= string->capacity) {
+        string->capacity = 2 * (string->size + size) + 256;
+        char *const grown = model_alloc(model, string->capacity);
+        if (string->size > 0)
+            memcpy(grown, string->bytes, string->size);
+        model_free(model, string->bytes);
+        string->bytes = grown;
+    }
+    memcpy(string->bytes + string->size, bytes, size);
+    string->size += size;
+    string->bytes[string->size] = '\0';
+}
+
+void string_add(struct linux_model *model, struct byte_string *string, const char *format, ...)
+{
+    char *text;
+    va_list list;
+
+    va_start(list, format);
+    const int size = vasprintf(&text, format, list);
+    va_end(list);
+    octo_assert(size >= 0);
+    string_append(model, string, text, (size_t)size);
+    free(text);
+}
+
 /* ---- Chance and limits ----------------------------------------------------------------------- */
 
 uint64_t model_draw(const struct computer *computer, enum draw purpose, uint64_t a, uint64_t b)
@@ -99,14 +128,6 @@ int64_t model_undecided(const struct thread *thread, const char *format, ...)
     va_end(list);
     world->engine->checks->undecided(world, why);
     return CALL_SETTLED;
-}
-
-int64_t model_refuse(const struct thread *thread, int error, const char *what)
-{
-    if (thread->computer->refused != what)
-        thread->computer->refused_at = model_of(thread)->world->now;
-    thread->computer->refused = what;
-    return -error;
 }
 
 /* ---- The memory of programs ------------------------------------------------------------------ */
@@ -168,6 +189,16 @@ static bool computer_add(struct linux_model *model, uint32_t number)
     computer->clock = tracer_clock(model->tracer);
     model->computers[number] = computer;
     return computer->clock != NULL;
+}
+
+void computer_halt(struct computer *computer)
+{
+    octo_assert(computer->node != 0);
+    octo_assert(computer->processes == NULL);
+    computer->halted = true;
+    computer->boots++;
+    computer->cpu_ns = 0;
+    computer->next_id = FIRST_ID;
 }
 
 struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings)
@@ -273,9 +304,9 @@ static void command_run(struct linux_model *model, uint32_t number, const char *
     linux_input_end(model, number);
     computer->incarnation++;
     computer->draws = 0;
-    computer->refused = NULL;
+    computer->lack_count = 0;
     computer->disk_failed = false;
-    computer->clock->monotonic_ns = 0; /* The world may have given the host another clock. */
+    (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);
     memset(computer->datagrams, 0, sizeof computer->datagrams);
     struct tracee *const tracee = shell_spawn(computer, command);
@@ -311,12 +342,15 @@ void linux_kill(struct linux_model *model, uint32_t number)
     struct computer *const computer = model->computers[number];
 
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        process->parent_death_signal = 0;
+        process->parent_death_signal = process->exit_signal = 0;
         memory_hash_add(process);
     }
     for (struct process *process = computer->processes; process != NULL; process = process->next)
         process_exit(process, SIGKILL, false);
     octo_assert(computer->processes == NULL);
+    octo_assert(computer->process_count == 0);
+    octo_assert(computer->thread_count == 0);
+    octo_assert(computer->queued_signals == 0);
 }
 
 bool linux_runs(const struct linux_model *model, uint32_t computer)
@@ -333,11 +367,4 @@ void linux_wipe(struct linux_model *model, uint32_t computer)
 const char *linux_name(const struct linux_model *model, uint32_t computer)
 {
     return model->computers[computer]->name;
-}
-
-const char *linux_refused(const struct linux_model *model, uint32_t computer, octo_time_ns since)
-{
-    const char *const refused = model->computers[computer]->refused;
-
-    return refused != NULL && model->computers[computer]->refused_at >= since ? refused : "";
 }

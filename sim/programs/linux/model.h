@@ -29,6 +29,14 @@ typedef uint64_t guest_ptr;
 #define NAME_BYTES      16u
 #define DNS_HOST        0x0a000235u /* 10.0.2.53 */
 #define SCRATCH_BYTES   (256u << 10)
+#define LINUX_RELEASE   "6.1.0"
+#define ALL_CORES       ((1u << CORES) - 1)
+#define INIT_ID         1 /* That process is root's, and programs cannot see it. */
+#define CAPABILITY_LAST 40u
+#define SLACK_NS        (50 * US) /* A timeout ends this much late, unless the thread says otherwise. */
+#define TICK_NS         (10 * OCTO_MS) /* the unit of times and of /proc */
+#define LACKS_KEPT      32u
+#define LACK_NAME_BYTES 96u
 
 /* These results of a call are no results for the program. */
 #define CALL_WAITS    INT64_MIN
@@ -68,6 +76,14 @@ enum mount {
     MOUNTS
 };
 
+/* This is a call or an option that was refused, or a missing file of /proc or /sys. */
+struct lack {
+    char name[LACK_NAME_BYTES];
+    octo_time_ns at;
+    int process;
+    bool file;
+};
+
 struct computer {
     struct linux_model *model;
     uint32_t number;
@@ -78,6 +94,13 @@ struct computer {
     uint32_t incarnation; /* This counts the calls of linux_start. */
     uint64_t draws;
     struct shared_clock *clock;
+    uint64_t clock_base_ns;     /* The monotonic clock is so much behind the host's, modulo 2^64. */
+    uint32_t clock_incarnation; /* of the host, when that was set */
+    octo_time_ns clock_read_at;
+    bool halted;     /* It has lost power, and its clock has not started again. */
+    uint32_t boots;  /* before the present one */
+    uint64_t cpu_ns; /* of all processes since the boot */
+    uint32_t thread_count, queued_signals;
     struct process *processes; /* by ID, with zombies */
     uint32_t process_count;
     int next_id;
@@ -99,8 +122,8 @@ struct computer {
     uint16_t next_port;
     uint32_t dialed[LINUX_COMPUTERS],
         datagrams[LINUX_COMPUTERS]; /* by target, in this incarnation */
-    const char *refused;
-    octo_time_ns refused_at; /* for the first time in a row */
+    struct lack lacks[LACKS_KEPT];  /* the latest of this incarnation, as a ring */
+    uint32_t lack_count;
 };
 
 struct descriptor {
@@ -142,25 +165,36 @@ struct byte_string {
     size_t size, capacity;
 };
 
+/* A child inherits these settings of prctl. */
+struct process_options {
+    bool dumpable, keeps_capabilities, no_new_privileges, no_huge_pages;
+    uint32_t personality;
+};
+
 struct process {
     struct process *next, *parent; /* The parent is NULL if it is init. */
     struct computer *computer;
     struct thread *threads; /* by ID; NULL: it is a zombie */
     struct thread *vfork_parent;
+    const struct thread *parent_thread; /* parent_death_signal is sent when this one ends. */
     int id, group, session;
     int status; /* as wait gives it; 0 while a live process has nothing to report */
     int exit_signal, parent_death_signal;
-    bool first, stopped, reaps_orphans;
+    bool first, stopped, reaps_orphans, leads_session, execed;
+    struct process_options options;
     char name[NAME_BYTES];
     struct inode *program, *directory;
     uint32_t umask;
     struct descriptor *descriptors;
-    uint32_t descriptor_count;
+    uint32_t descriptor_count, first_free; /* No descriptor below first_free is free. */
     struct signal_action actions[SIGNALS + 1];
     struct pending_signal *pending;
     struct address_space *space; /* NULL: it is a zombie */
     struct rlimit limits[RLIM_NLIMITS];
-    uint64_t calls;
+    uint64_t started_ns;              /* on the monotonic clock */
+    uint64_t cpu_ns, children_cpu_ns; /* The latter counts those that it has waited for. */
+    bool has_cpu_timers;
+    int next_timer;
     struct byte_string lines[2]; /* that it has begun to print, by `errors` of the file */
 };
 
@@ -175,6 +209,13 @@ enum wait {
 /* This is what a signal with a handler does to a call that waits. */
 enum interruption { INTERRUPT_FAILS, INTERRUPT_MAY_RESTART, INTERRUPT_NEVER };
 
+/* A new thread or process inherits these. */
+struct thread_options {
+    int nice, policy;
+    uint16_t io_priority;
+    uint64_t cores, slack_ns;
+};
+
 struct thread {
     struct thread *next;
     struct process *process; /* NULL: it has ended */
@@ -186,6 +227,9 @@ struct thread {
     uint64_t steps;       /* its calls and other stops */
     uint64_t clear_id_at; /* set_tid_address */
     guest_ptr robust_list;
+    uint64_t idle_polls; /* its latest calls in a row that found nothing and did not wait */
+    uint64_t cpu_ns;
+    struct thread_options options;
 
     octo_time_ns wake, queued; /* virtual: when it runs next, and the time of its item */
     uint64_t token;            /* of that item */
@@ -198,6 +242,8 @@ struct thread {
     /* The present call */
     struct stop call;
     bool retry;
+    bool found_nothing; /* It is a poll without a timeout, and nothing is ready. */
+    bool continued;     /* Its process has been stopped and continued during the call. */
     enum wait wait;
     uint64_t deadline; /* on its computer's clock, or OCTO_NEVER */
     bool deadline_is_wall;
@@ -221,6 +267,7 @@ struct linux_model {
     struct tree *tree;
     struct inode *root, *inodes, *mount_points[MOUNTS];
     uint64_t own_inodes, stored_bytes;
+    uint64_t file_numbers; /* the latest of struct file */
     uint64_t memory_hash;
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */
@@ -239,6 +286,15 @@ static inline struct linux_model *model_of(const struct thread *thread)
 void *model_alloc(struct linux_model *model, size_t size) __attribute__((returns_nonnull));
 void model_free(struct linux_model *model, void *memory);
 char *model_string(struct linux_model *model, const char *text);
+/* These append to a string, which they keep terminated. The caller frees string->bytes. */
+void string_append(struct linux_model *model, struct byte_string *string, const void *bytes,
+                   size_t size);
+__attribute__((format(printf, 3, 4))) void string_add(struct linux_model *model,
+                                                      struct byte_string *string,
+                                                      const char *format, ...);
+
+/* computer_halt follows a loss of power. The clock and the process IDs then start again. */
+void computer_halt(struct computer *computer);
 
 uint64_t model_draw(const struct computer *computer, enum draw purpose, uint64_t a, uint64_t b);
 void model_random(struct computer *computer, uint8_t *bytes, size_t size);
@@ -247,8 +303,6 @@ void model_random(struct computer *computer, uint8_t *bytes, size_t size);
  * message follows the name of the thread's program and computer. */
 __attribute__((format(printf, 2, 3))) int64_t model_undecided(const struct thread *thread,
                                                               const char *format, ...);
-/* model_refuse returns -error, and notes that Linux lacks the feature `what`, a constant. */
-int64_t model_refuse(const struct thread *thread, int error, const char *what);
 
 /* These return 0 or -EFAULT. What is written to a program enters the trace hash. guest_write_if
  * ignores the address 0. guest_string also returns -ENAMETOOLONG. */
@@ -257,6 +311,28 @@ int guest_write(const struct thread *thread, uint64_t address, const void *bytes
 int guest_write_if(const struct thread *thread, uint64_t address, const void *bytes, size_t size);
 int guest_string(const struct thread *thread, uint64_t address, char *text, size_t size);
 void model_hash(struct linux_model *model, const void *bytes, size_t size);
+
+/* ---- refusals.c ------------------------------------------------------------------------------ */
+
+/* A table of these ends with a name that is NULL. */
+struct named_number {
+    uint32_t number;
+    const char *name;
+};
+#define NAMED(constant)                 \
+    {                                   \
+        (uint32_t)(constant), #constant \
+    }
+
+/* number_name returns NULL if the table does not have the number. */
+const char *number_name(const struct named_number *names, uint32_t number);
+/* model_refuse returns -error, as a Linux without the feature `what` would, and tells the user.
+ * model_refuse_number takes the name from a table, or else makes one such as "KIND 0x2a". */
+int64_t model_refuse(const struct thread *thread, int error, const char *what);
+int64_t model_refuse_number(const struct thread *thread, int error,
+                            const struct named_number *names, const char *kind, uint32_t number);
+/* model_misses notes that a file of /proc or /sys was not found. */
+void model_misses(const struct thread *thread, const char *path);
 
 /* ---- scheduler.c ----------------------------------------------------------------------------- */
 
@@ -282,16 +358,38 @@ uint64_t computer_clock(struct computer *computer);
 uint64_t computer_wall(struct computer *computer);
 /* computer_reaches returns the virtual time at which the monotonic clock shows `clock`. */
 octo_time_ns computer_reaches(struct computer *computer, uint64_t clock);
-bool clock_is_wall(uint64_t id);
+
+enum clock_kind { CLOCK_KIND_MONOTONIC = 1, CLOCK_KIND_WALL, CLOCK_KIND_CPU };
+
+struct clock_source {
+    enum clock_kind kind;
+    struct process *process; /* whose CPU time it shows */
+    struct thread *thread;   /* NULL: that of all its threads */
+};
+
+/* clock_find returns false if there is no clock with this ID. clock_check_timers returns 0, or the
+ * negative errno for a clock that cannot be waited for. */
+bool clock_find(struct thread *thread, int id, struct clock_source *source);
+int clock_check_timers(int id);
+uint64_t clock_read(struct computer *computer, const struct clock_source *source);
+/* thread_charge adds to a thread's CPU time. guest_write_usage ignores the address 0. */
+void thread_charge(struct thread *thread, uint64_t ns);
+int guest_write_usage(const struct thread *thread, guest_ptr address, uint64_t cpu_ns);
+
 /* guest_time reads a timespec, or a timeval if `unit` is US. The address 0 gives OCTO_NEVER. */
-int guest_time(const struct thread *thread, uint64_t address, uint64_t unit, uint64_t *ns);
-int guest_write_time(const struct thread *thread, uint64_t address, uint64_t unit, uint64_t ns);
+int guest_time(const struct thread *thread, guest_ptr address, uint64_t unit, uint64_t *ns);
+int guest_write_time(const struct thread *thread, guest_ptr address, uint64_t unit, uint64_t ns);
 /* thread_time_left returns the time until the deadline of its call. */
 uint64_t thread_time_left(struct thread *thread);
 
 /* ---- timers.c -------------------------------------------------------------------------------- */
 
 void timers_item(struct computer *computer);
+void timers_wall_stepped(struct computer *computer);
+/* timers_cpu_check expires the timers on the CPU time of a process, which may end by that. */
+void timers_cpu_check(struct process *process);
+/* timers_forget stops the timers on the CPU time of a thread that ends. */
+void timers_forget(const struct thread *thread);
 /* timers_drop deletes the timers of a process. Those of setitimer survive exec. */
 void timers_drop(struct process *process, bool exec);
 
@@ -300,6 +398,11 @@ void timers_drop(struct process *process, bool exec);
 /* These send a signal. A process may end by it at once. */
 void signal_process(struct process *process, const siginfo_t *info);
 void signal_thread(struct thread *thread, const siginfo_t *info);
+/* signal_post sends a signal to a process, or to one of its threads, that cannot end it before it
+ * next runs. */
+void signal_post(struct process *process, struct thread *thread, const siginfo_t *info);
+/* signal_of_timer returns the pending signal of a POSIX timer, or NULL. */
+siginfo_t *signal_of_timer(struct pending_signal *pending, int id);
 siginfo_t signal_info(int number, int code, int sender);
 /* signal_fault handles a signal that an instruction has caused. */
 void signal_fault(struct thread *thread, const siginfo_t *info);
@@ -307,9 +410,11 @@ void signal_fault(struct thread *thread, const siginfo_t *info);
 void signals_deliver(struct thread *thread);
 /* signal_interrupting returns the action of a signal that the thread has to handle, or NULL. */
 const struct signal_action *signal_interrupting(const struct thread *thread);
+/* signals_reassign wakes the threads that can take a signal that is pending for their process. */
+void signals_reassign(const struct process *process);
 /* signals_mask_call replaces the mask for the present call, unless `address` is 0. */
-int signals_mask_call(struct thread *thread, uint64_t address, uint64_t size);
-void signals_drop(struct linux_model *model, struct pending_signal **list);
+int signals_mask_call(struct thread *thread, guest_ptr address, uint64_t size);
+void signals_drop(struct computer *computer, struct pending_signal **list);
 
 /* ---- processes.c ----------------------------------------------------------------------------- */
 
@@ -328,7 +433,7 @@ void process_stop(struct process *process, int signal);
 /* process_release_parent lets a parent return from vfork. */
 void process_release_parent(struct process *process);
 
-/* ---- futexes.c, maps.h, identity.c ----------------------------------------------------------- */
+/* ---- futexes.c, maps.h, resources.c ---------------------------------------------------------- */
 
 /* futex_wake_shared wakes one thread that waits at an address without FUTEX_PRIVATE_FLAG. */
 void futex_wake_shared(struct thread *thread, guest_ptr address);
@@ -350,6 +455,8 @@ void pages_guard(struct thread *thread);
 bool pages_fault(struct thread *thread, siginfo_t *info);
 void segments_drop(struct computer *computer);
 void limits_init(struct process *process);
+/* limits_cpu_check signals a process that has used up its CPU time, which may end it. */
+void limits_cpu_check(struct process *process);
 
 /* ---- processor.c ----------------------------------------------------------------------------- */
 

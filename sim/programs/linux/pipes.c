@@ -50,8 +50,10 @@ static int64_t pipe_read(struct file *file, struct transfer *transfer)
 {
     struct pipe *const pipe = pipe_of(file);
 
-    if (pipe->queue.size == 0 || transfer->size == 0)
-        return pipe->open[WRITERS] == 0 || transfer->size == 0 ? 0 : -EAGAIN;
+    if (transfer->size == 0)
+        return 0;
+    if (pipe->queue.size == 0)
+        return pipe->open[WRITERS] == 0 ? 0 : -EAGAIN;
     const bool full = pipe->queue.size + ATOMIC_BYTES > pipe->capacity;
     const int64_t size = byte_queue_read(&pipe->queue, transfer, false);
     if (full)
@@ -64,8 +66,11 @@ static int64_t pipe_write(struct file *file, struct transfer *transfer)
     struct pipe *const pipe = pipe_of(file);
     const size_t size = octo_min_u64(transfer->size, pipe->capacity - pipe->queue.size);
 
-    if (transfer->size == 0 || pipe->open[READERS] == 0)
-        return transfer->size == 0 ? 0 : -EPIPE;
+    octo_assert(pipe->queue.size <= pipe->capacity);
+    if (transfer->size == 0)
+        return 0;
+    if (pipe->open[READERS] == 0)
+        return -EPIPE;
     if (size < octo_min_u64(transfer->size, ATOMIC_BYTES))
         return -EAGAIN;
     byte_queue_add(&pipe->queue, chunk_create(file->computer->model, transfer->bytes, size));
@@ -107,6 +112,8 @@ static void pipe_release(struct file *file)
     }
     if (pipe->files != NULL)
         return;
+    octo_assert(pipe->open[READERS] == 0);
+    octo_assert(pipe->open[WRITERS] == 0);
     if (file->inode != NULL)
         file->inode->pipe = NULL;
     byte_queue_clear(file->computer->model, &pipe->queue);
@@ -131,6 +138,8 @@ static struct file *pipe_join(struct computer *computer, struct pipe **at, int f
         pipe->open[side] += is_of(&end->file, side);
         pipe->opened[side] += is_of(&end->file, side);
     }
+    if (pipe->files != NULL)
+        end->file.number = pipe->files->file.number;
     end->next = pipe->files;
     pipe->files = end;
     return &end->file;
@@ -157,38 +166,46 @@ int64_t pipe_open(struct thread *thread, struct inode *inode, int flags)
     return descriptor_add(thread->process, thread->file, flags);
 }
 
-int64_t pipe_capacity(struct file *file, uint32_t wanted)
+int64_t pipe_capacity(const struct file *file)
+{
+    return file->kind == &pipe_kind ? (int64_t)pipe_of(file)->capacity : -EBADF;
+}
+
+int64_t pipe_resize(struct file *file, uint32_t wanted)
 {
     size_t capacity = ATOMIC_BYTES;
 
-    if (file->kind != &pipe_kind || wanted > PIPE_BYTES_MAX)
-        return file->kind != &pipe_kind ? -EBADF : -EPERM;
+    if (file->kind != &pipe_kind)
+        return -EBADF;
+    if (wanted > 1u << 31)
+        return -EINVAL;
+    if (wanted > PIPE_BYTES_MAX)
+        return -EPERM;
     struct pipe *const pipe = pipe_of(file);
     while (capacity < wanted)
         capacity *= 2;
-    if (wanted != 0 && capacity < pipe->queue.size)
+    if (capacity < pipe->queue.size)
         return -EBUSY;
-    pipe->capacity = wanted != 0 ? capacity : pipe->capacity;
-    return (int64_t)pipe->capacity;
+    pipe->capacity = capacity;
+    side_changed(pipe, WRITERS, POLLOUT);
+    return (int64_t)capacity;
 }
 
-int64_t call_pipe2(struct thread *thread, const uint64_t *arg)
+int64_t call_pipe2(struct thread *thread, guest_ptr ends, int flags)
 {
-    const int flags = (int)arg[1];
-
-    if ((flags & O_DIRECT) != 0)
-        return model_undecided(thread, "makes a pipe of packets, which is not simulated");
-    if ((flags & ~(O_CLOEXEC | O_NONBLOCK)) != 0)
+    if ((flags & ~(O_CLOEXEC | O_NONBLOCK | O_DIRECT)) != 0)
         return -EINVAL;
+    if ((flags & O_DIRECT) != 0)
+        return model_refuse(thread, EINVAL, "O_DIRECT for a pipe");
     struct pipe *pipe = NULL;
     struct file *const reader = pipe_join(thread->computer, &pipe, O_RDONLY | flags);
     struct file *const writer = pipe_join(thread->computer, &pipe, O_WRONLY | flags);
-    return descriptors_pair(thread, (struct file *const[]){reader, writer}, flags, arg[0]);
+    return descriptors_pair(thread, (struct file *const[]){reader, writer}, flags, ends);
 }
 
-int64_t call_pipe(struct thread *thread, const uint64_t *arg)
+int64_t call_pipe(struct thread *thread, guest_ptr ends)
 {
-    return call_pipe2(thread, (const uint64_t[]){arg[0], 0});
+    return call_pipe2(thread, ends, 0);
 }
 
 /* ---- The input of a command ------------------------------------------------------------------ */
@@ -232,8 +249,10 @@ static int64_t counter_read(struct file *file, struct transfer *transfer)
     struct counter *const counter = (struct counter *)file;
     const uint64_t value = counter->semaphore ? 1 : counter->count;
 
-    if (transfer->size < sizeof value || counter->count == 0)
-        return transfer->size < sizeof value ? -EINVAL : -EAGAIN;
+    if (transfer->size < sizeof value)
+        return -EINVAL;
+    if (counter->count == 0)
+        return -EAGAIN;
     memcpy(transfer->bytes, &value, sizeof value);
     counter->count -= value;
     file_changed(file, POLLOUT);
@@ -247,8 +266,10 @@ static int64_t counter_write(struct file *file, struct transfer *transfer)
 
     if (transfer->size == sizeof value)
         memcpy(&value, transfer->bytes, sizeof value);
+    if (value == UINT64_MAX)
+        return -EINVAL;
     if (value >= UINT64_MAX - counter->count)
-        return value == UINT64_MAX ? -EINVAL : -EAGAIN;
+        return -EAGAIN;
     counter->count += value;
     file_changed(file, POLLIN);
     return sizeof value;
@@ -265,20 +286,18 @@ static uint32_t counter_ready(struct file *file, const struct thread *thread)
 static const struct file_kind counter_kind = {
     .name = "eventfd", .read = counter_read, .write = counter_write, .ready = counter_ready};
 
-int64_t call_eventfd2(struct thread *thread, const uint64_t *arg)
+int64_t call_eventfd2(struct thread *thread, uint32_t count, int flags)
 {
-    const int flags = (int)arg[1];
-
     if ((flags & ~(EFD_CLOEXEC | EFD_NONBLOCK | EFD_SEMAPHORE)) != 0)
         return -EINVAL;
     struct counter *const counter = file_create(thread->computer, &counter_kind, sizeof *counter,
                                                 O_RDWR | (flags & O_NONBLOCK));
-    counter->count = (uint32_t)arg[0];
+    counter->count = count;
     counter->semaphore = (flags & EFD_SEMAPHORE) != 0;
     return descriptor_add(thread->process, &counter->file, flags);
 }
 
-int64_t call_eventfd(struct thread *thread, const uint64_t *arg)
+int64_t call_eventfd(struct thread *thread, uint32_t count)
 {
-    return call_eventfd2(thread, (const uint64_t[]){arg[0], 0});
+    return call_eventfd2(thread, count, 0);
 }

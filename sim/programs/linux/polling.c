@@ -5,19 +5,22 @@
 
 #define ALWAYS_REPORTED (POLLERR | POLLHUP)
 #define WANTS_INPUT     (EPOLLIN | EPOLLRDNORM | EPOLLRDHUP | EPOLLPRI)
-#define NESTING_MAX     4u
-#define EVENTS_MAX      1024
+#define MAY_BE_EXCLUSIVE \
+    (EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET | EPOLLEXCLUSIVE)
+#define NESTING_MAX 4u
+#define EVENTS_MAX  1024
 
-static uint64_t milliseconds(uint64_t argument)
+static uint64_t milliseconds(int timeout)
 {
-    return (int)argument < 0 ? OCTO_NEVER : (uint32_t)argument * OCTO_MS;
+    return timeout < 0 ? OCTO_NEVER : (uint32_t)timeout * OCTO_MS;
 }
 
 /* A call that does not wait is not interrupted either. */
 static int64_t readiness_wait(struct thread *thread, enum wait wait, uint64_t ns)
 {
     thread_timeout(thread, ns);
-    return !thread->retry && ns == 0 && !thread->restores_mask
+    thread->found_nothing = !thread->retry && ns == 0;
+    return thread->found_nothing && !thread->restores_mask
                ? 0
                : thread_wait(thread, wait, INTERRUPT_FAILS, 0);
 }
@@ -27,7 +30,7 @@ static int64_t readiness_wait(struct thread *thread, enum wait wait, uint64_t ns
 struct watch {
     struct watch *next;
     struct file *file; /* without a reference */
-    int descriptor;
+    uint32_t descriptor;
     struct epoll_event event;
     bool disabled, fresh;         /* after a one-shot event; not reported since it was set */
     uint64_t edges_in, edges_out; /* when it was last reported */
@@ -78,6 +81,7 @@ static void watch_remove(struct watch **link)
     struct watch *const watch = *link;
 
     *link = watch->next;
+    octo_assert(watch->file->watchers > 0);
     watch->file->watchers--;
     model_free(watch->file->computer->model, watch);
 }
@@ -110,19 +114,19 @@ void epoll_forget(struct file *file)
     }
 }
 
-int64_t call_epoll_create1(struct thread *thread, const uint64_t *arg)
+int64_t call_epoll_create1(struct thread *thread, int flags)
 {
-    if (((int)arg[0] & ~EPOLL_CLOEXEC) != 0)
+    if ((flags & ~EPOLL_CLOEXEC) != 0)
         return -EINVAL;
     struct epoll *const epoll = file_create(thread->computer, &epoll_kind, sizeof *epoll, O_RDWR);
     epoll->next = thread->computer->epolls;
     thread->computer->epolls = epoll;
-    return descriptor_add(thread->process, &epoll->file, (int)arg[0]);
+    return descriptor_add(thread->process, &epoll->file, flags);
 }
 
-int64_t call_epoll_create(struct thread *thread, const uint64_t *arg)
+int64_t call_epoll_create(struct thread *thread, int size)
 {
-    return (int)arg[0] <= 0 ? -EINVAL : call_epoll_create1(thread, &(uint64_t){0});
+    return size <= 0 ? -EINVAL : call_epoll_create1(thread, 0);
 }
 
 static bool would_loop(const struct file *added, const struct file *set, uint32_t depth)
@@ -136,40 +140,56 @@ static bool would_loop(const struct file *added, const struct file *set, uint32_
     return false;
 }
 
-int64_t call_epoll_ctl(struct thread *thread, const uint64_t *arg)
+/* An exclusive watch may wake more than one waiter, and here it wakes all. */
+static int watch_check(const struct file *set, const struct file *file, int operation,
+                       uint32_t events)
 {
-    struct file *const set = descriptor_file(thread->process, arg[0]), *const file =
-                                                                           descriptor_file(
-                                                                               thread->process,
-                                                                               arg[2]);
-    const int operation = (int)arg[1];
-    struct epoll_event event;
-
-    if (set == NULL || file == NULL || file->kind->ready == NULL)
-        return set == NULL || file == NULL ? -EBADF : -EPERM;
+    if (set == NULL || file == NULL || set->kind == &path_kind || file->kind == &path_kind)
+        return -EBADF;
+    if (file->kind->ready == NULL)
+        return -EPERM;
     if (set->kind != &epoll_kind || set == file || operation < EPOLL_CTL_ADD ||
         operation > EPOLL_CTL_MOD)
         return -EINVAL;
+    if ((events & EPOLLEXCLUSIVE) != 0 &&
+        (operation == EPOLL_CTL_MOD || file->kind == &epoll_kind ||
+         (events & ~(uint32_t)MAY_BE_EXCLUSIVE) != 0))
+        return -EINVAL;
+    return operation == EPOLL_CTL_ADD && would_loop(file, set, 0) ? -ELOOP : 0;
+}
+
+int64_t call_epoll_ctl(struct thread *thread, uint32_t epoll, int operation, uint32_t descriptor,
+                       guest_ptr wanted)
+{
+    struct file *const set = descriptor_file(thread->process, epoll);
+    struct file *const file = descriptor_file(thread->process, descriptor);
+    struct epoll_event event = {0};
+
+    if (operation != EPOLL_CTL_DEL && guest_read(thread, wanted, &event, sizeof event) != 0)
+        return -EFAULT;
+    const int error = watch_check(set, file, operation, event.events);
+    if (error != 0)
+        return error;
     struct watch **link = &((struct epoll *)set)->watches;
-    while (*link != NULL && ((*link)->file != file || (*link)->descriptor != (int)arg[2]))
+    while (*link != NULL && ((*link)->file != file || (*link)->descriptor != descriptor))
         link = &(*link)->next;
-    if ((*link != NULL) == (operation == EPOLL_CTL_ADD))
-        return *link != NULL ? -EEXIST : -ENOENT;
+    if (*link != NULL && operation == EPOLL_CTL_ADD)
+        return -EEXIST;
+    if (*link == NULL && operation != EPOLL_CTL_ADD)
+        return -ENOENT;
     if (operation == EPOLL_CTL_DEL) {
         watch_remove(link);
         return 0;
     }
-    if (guest_read(thread, arg[3], &event, sizeof event) != 0)
-        return -EFAULT;
-    if (would_loop(file, set, 0))
-        return -ELOOP;
     if (*link == NULL) {
         *link = model_alloc(model_of(thread), sizeof **link);
         file->watchers++;
+    } else if (((*link)->event.events & EPOLLEXCLUSIVE) != 0) {
+        return -EINVAL;
     }
     **link = (struct watch){.next = (*link)->next,
                             .file = file,
-                            .descriptor = (int)arg[2],
+                            .descriptor = descriptor,
                             .event = event,
                             .fresh = true};
     if (watch_events(*link, thread) != 0)
@@ -205,84 +225,116 @@ static int epoll_collect(struct epoll *epoll, const struct thread *thread,
     return count;
 }
 
-static int64_t epoll_await(struct thread *thread, const uint64_t *arg, uint64_t ns)
+/* Unlike poll and select, this fails if the process is stopped and continued. */
+static int64_t epoll_await(struct thread *thread, uint32_t epoll, guest_ptr events, int most,
+                           uint64_t ns)
 {
-    struct epoll_event events[EVENTS_MAX];
-    struct file *const set = call_file(thread, arg[0]);
+    struct epoll_event ready[EVENTS_MAX];
+    struct file *const set = call_file(thread, epoll);
 
-    if (set == NULL || set->kind != &epoll_kind || (int)arg[2] <= 0)
-        return set == NULL ? -EBADF : -EINVAL;
-    const int count = epoll_collect((struct epoll *)set, thread, events,
-                                    (int)arg[2] < EVENTS_MAX ? (int)arg[2] : EVENTS_MAX);
+    if (set == NULL)
+        return -EBADF;
+    if (set->kind != &epoll_kind || most <= 0 || most > INT32_MAX / (int)sizeof *ready)
+        return -EINVAL;
+    if (thread->continued)
+        return -EINTR;
+    const int count =
+        epoll_collect((struct epoll *)set, thread, ready, most < EVENTS_MAX ? most : EVENTS_MAX);
     if (count == 0)
         return readiness_wait(thread, WAIT_FILE, ns);
-    return guest_write(thread, arg[1], events, (size_t)count * sizeof *events) != 0 ? -EFAULT
-                                                                                    : count;
+    return guest_write(thread, events, ready, (size_t)count * sizeof *ready) != 0 ? -EFAULT : count;
 }
 
-int64_t call_epoll_wait(struct thread *thread, const uint64_t *arg)
+int64_t call_epoll_wait(struct thread *thread, uint32_t epoll, guest_ptr events, int most,
+                        int timeout)
 {
-    return epoll_await(thread, arg, milliseconds(arg[3]));
+    return epoll_await(thread, epoll, events, most, milliseconds(timeout));
 }
 
-int64_t call_epoll_pwait(struct thread *thread, const uint64_t *arg)
+int64_t call_epoll_pwait(struct thread *thread, uint32_t epoll, guest_ptr events, int most,
+                         int timeout, guest_ptr mask, size_t set_size)
 {
-    const int error = signals_mask_call(thread, arg[4], arg[5]);
+    const int error = signals_mask_call(thread, mask, set_size);
 
-    return error != 0 ? error : call_epoll_wait(thread, arg);
+    return error != 0 ? error : call_epoll_wait(thread, epoll, events, most, timeout);
+}
+
+/* Reads the timeout of a call, and sets its signal mask. Both matter only at its first attempt. */
+static int waiting_prepare(struct thread *thread, guest_ptr timeout, guest_ptr mask,
+                           size_t set_size, uint64_t *ns)
+{
+    *ns = 0;
+    const int error = thread->retry ? 0 : guest_time(thread, timeout, 1, ns);
+    return error != 0 ? error : signals_mask_call(thread, mask, set_size);
+}
+
+int64_t call_epoll_pwait2(struct thread *thread, uint32_t epoll, guest_ptr events, int most,
+                          guest_ptr timeout, guest_ptr mask, size_t set_size)
+{
+    uint64_t ns;
+    const int error = waiting_prepare(thread, timeout, mask, set_size, &ns);
+
+    return error != 0 ? error : epoll_await(thread, epoll, events, most, ns);
 }
 
 /* ---- poll and select ------------------------------------------------------------------------- */
 
-static int64_t poll_await(struct thread *thread, const uint64_t *arg, uint64_t ns)
+/* Returns the POLL bits of a descriptor. */
+static uint32_t descriptor_ready(const struct thread *thread, uint32_t descriptor)
 {
-    struct pollfd *const entries = (struct pollfd *)(void *)model_of(thread)->scratch;
-    const size_t count = (uint32_t)arg[1];
+    struct file *const file = descriptor_file(thread->process, descriptor);
+
+    return file == NULL || file->kind == &path_kind ? POLLNVAL : file_ready(file, thread);
+}
+
+static int64_t poll_await(struct thread *thread, guest_ptr polled, uint32_t count, uint64_t ns)
+{
+    struct linux_model *const model = model_of(thread);
+    struct pollfd *entries = (struct pollfd *)(void *)model->scratch;
+    const size_t size = count * sizeof *entries;
     int64_t result = 0;
 
-    if (count > SCRATCH_BYTES / sizeof *entries)
+    if (count > thread->process->limits[RLIMIT_NOFILE].rlim_cur)
         return -EINVAL;
-    if (guest_read(thread, arg[0], entries, count * sizeof *entries) != 0)
+    if (size > SCRATCH_BYTES)
+        model_free(model, entries = model_alloc(model, size));
+    if (guest_read(thread, polled, entries, size) != 0)
         return -EFAULT;
     for (struct pollfd *entry = entries; entry < entries + count; entry++) {
-        struct file *const file = descriptor_file(thread->process, (uint32_t)entry->fd);
-        entry->revents = (short)(entry->fd < 0  ? 0
-                                 : file == NULL ? POLLNVAL
-                                                : file_ready(file, thread) &
-                                                      ((uint16_t)entry->events | ALWAYS_REPORTED));
+        const uint32_t wanted = (uint16_t)entry->events | ALWAYS_REPORTED | POLLNVAL;
+        entry->revents =
+            (short)(entry->fd < 0 ? 0 : descriptor_ready(thread, (uint32_t)entry->fd) & wanted);
         result += entry->revents != 0;
     }
     if (result == 0 && (result = readiness_wait(thread, WAIT_COMPUTER, ns)) == CALL_WAITS)
         return result;
-    return guest_write(thread, arg[0], entries, count * sizeof *entries) != 0 ? -EFAULT : result;
+    return guest_write(thread, polled, entries, size) != 0 ? -EFAULT : result;
 }
 
-int64_t call_poll(struct thread *thread, const uint64_t *arg)
-{
-    return poll_await(thread, arg, milliseconds(arg[2]));
-}
-
-static int64_t select_await(struct thread *thread, const uint64_t *arg, uint64_t ns)
+/* The three sets are for reading, writing and exceptions. */
+static int64_t select_await(struct thread *thread, int limit, const guest_ptr addresses[3],
+                            uint64_t ns)
 {
     static const uint32_t wanted[3] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI};
     uint64_t sets[3][DESCRIPTORS_MAX / 64];
     const uint32_t count = (uint32_t)octo_min_u64(
-        (uint32_t)arg[0], octo_max_u64(thread->process->descriptor_count, 1024));
+        (uint32_t)limit, octo_max_u64(thread->process->descriptor_count, 1024));
     const size_t bytes = octo_align_up(count, 64) / 8;
     int64_t result = 0;
 
-    if ((int)arg[0] < 0)
+    octo_assert(bytes <= sizeof sets[0]);
+    if (limit < 0)
         return -EINVAL;
     for (uint32_t set = 0; set < 3; set++) {
-        if (arg[1 + set] != 0 && guest_read(thread, arg[1 + set], sets[set], bytes) != 0)
+        if (addresses[set] != 0 && guest_read(thread, addresses[set], sets[set], bytes) != 0)
             return -EFAULT;
-        for (uint32_t i = 0; arg[1 + set] != 0 && i < 8 * bytes; i++) {
+        for (uint32_t i = 0; addresses[set] != 0 && i < 8 * bytes; i++) {
             if ((sets[set][i / 64] >> i % 64 & 1) == 0)
                 continue;
-            struct file *const file = descriptor_file(thread->process, i);
-            if (file == NULL && i < count)
+            const uint32_t ready = i < count ? descriptor_ready(thread, i) : 0;
+            if (ready == POLLNVAL)
                 return -EBADF;
-            if (i < count && (file_ready(file, thread) & wanted[set]) != 0)
+            if ((ready & wanted[set]) != 0)
                 result++;
             else
                 sets[set][i / 64] &= ~(1ull << i % 64);
@@ -290,46 +342,60 @@ static int64_t select_await(struct thread *thread, const uint64_t *arg, uint64_t
     }
     if (result == 0 && (result = readiness_wait(thread, WAIT_COMPUTER, ns)) != 0)
         return result;
-    for (uint32_t set = 0; set < 3; set++)
-        (void)guest_write_if(thread, arg[1 + set], sets[set], bytes);
+    for (uint32_t set = 0; set < 3; set++) {
+        if (guest_write_if(thread, addresses[set], sets[set], bytes) != 0)
+            return -EFAULT;
+    }
     return result;
 }
 
-/* These calls read their timeout from memory, and leave there what remains of it. */
-static int64_t timed_await(struct thread *thread, const uint64_t *arg, uint64_t timeout,
-                           uint64_t unit,
-                           int64_t (*await)(struct thread *thread, const uint64_t *arg,
-                                            uint64_t ns))
+/* Leaves what remains of a timeout in the program's memory, and returns `result`. */
+static int64_t timeout_update(struct thread *thread, guest_ptr timeout, uint64_t unit,
+                              int64_t result)
 {
-    uint64_t ns = 0;
-    const int error = thread->retry ? 0 : guest_time(thread, timeout, unit, &ns);
-
-    if (error != 0)
-        return error;
-    const int64_t result = await(thread, arg, ns);
     if (result != CALL_WAITS && thread->deadline != OCTO_NEVER)
         (void)guest_write_time(thread, timeout, unit, thread_time_left(thread));
     return result;
 }
 
-int64_t call_ppoll(struct thread *thread, const uint64_t *arg)
+int64_t call_poll(struct thread *thread, guest_ptr entries, uint32_t count, int timeout)
 {
-    const int error = signals_mask_call(thread, arg[3], arg[4]);
-
-    return error != 0 ? error : timed_await(thread, arg, arg[2], 1, poll_await);
+    return poll_await(thread, entries, count, milliseconds(timeout));
 }
 
-int64_t call_select(struct thread *thread, const uint64_t *arg)
+int64_t call_ppoll(struct thread *thread, guest_ptr entries, uint32_t count, guest_ptr timeout,
+                   guest_ptr mask, size_t set_size)
 {
-    return timed_await(thread, arg, arg[4], US, select_await);
-}
+    uint64_t ns;
+    const int error = waiting_prepare(thread, timeout, mask, set_size, &ns);
 
-int64_t call_pselect6(struct thread *thread, const uint64_t *arg)
-{
-    uint64_t mask[2] = {0};
-    int error = arg[5] != 0 ? guest_read(thread, arg[5], mask, sizeof mask) : 0;
-
-    if (error != 0 || (error = signals_mask_call(thread, mask[0], mask[1])) != 0)
+    if (error != 0)
         return error;
-    return timed_await(thread, arg, arg[4], 1, select_await);
+    return timeout_update(thread, timeout, 1, poll_await(thread, entries, count, ns));
+}
+
+int64_t call_select(struct thread *thread, int limit, guest_ptr reading, guest_ptr writing,
+                    guest_ptr exceptions, guest_ptr timeout)
+{
+    const guest_ptr sets[3] = {reading, writing, exceptions};
+    uint64_t ns = 0;
+    const int error = thread->retry ? 0 : guest_time(thread, timeout, US, &ns);
+
+    if (error != 0)
+        return error;
+    return timeout_update(thread, timeout, US, select_await(thread, limit, sets, ns));
+}
+
+int64_t call_pselect6(struct thread *thread, int limit, guest_ptr reading, guest_ptr writing,
+                      guest_ptr exceptions, guest_ptr timeout, guest_ptr mask_and_size)
+{
+    const guest_ptr sets[3] = {reading, writing, exceptions};
+    uint64_t mask[2] = {0}, ns;
+
+    if (mask_and_size != 0 && guest_read(thread, mask_and_size, mask, sizeof mask) != 0)
+        return -EFAULT;
+    const int error = waiting_prepare(thread, timeout, mask[0], mask[1], &ns);
+    if (error != 0)
+        return error;
+    return timeout_update(thread, timeout, 1, select_await(thread, limit, sets, ns));
 }

@@ -1,14 +1,16 @@
-/* The life of processes and threads: clone, exit, wait, and process groups. */
+/* The life of processes and threads: clone, exit and wait. */
 #include "sim/programs/linux/calls.h"
 
 #include <sched.h>
 #include <sys/wait.h>
 
 #define THREAD_SHARES (CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD)
-#define CLONE_KNOWN                                                                               \
-    (THREAD_SHARES | CSIGNAL | CLONE_VFORK | CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID | \
-     CLONE_CHILD_CLEARTID | CLONE_CHILD_SETTID | CLONE_DETACHED | CLONE_UNTRACED)
-#define INIT_ID 1
+#define NAMESPACES                                                                                \
+    (CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER | CLONE_NEWPID | \
+     CLONE_NEWNET)
+#define WAIT_OPTIONS     (uint32_t)(WNOHANG | WSTOPPED | WCONTINUED | __WNOTHREAD | __WCLONE | __WALL)
+#define CONTINUED_STATUS 0xffff
+#define BY_PIDFD         3 /* as P_PID, in waitid */
 
 struct process *process_find(const struct thread *caller, int id)
 {
@@ -57,6 +59,8 @@ static struct thread *thread_add(struct process *process, struct tracee *tracee,
     memcpy(thread->name, process->name, sizeof thread->name);
     octo_assert(thread->slot < THREADS_MAX);
     model->threads[thread->slot] = thread;
+    thread->computer->thread_count++;
+    thread->options = (struct thread_options){.cores = ALL_CORES, .slack_ns = SLACK_NS};
     while (*link != NULL)
         link = &(*link)->next;
     *link = thread;
@@ -71,6 +75,7 @@ static struct process *process_add(struct computer *computer)
 
     process->computer = computer;
     process->id = process->group = process->session = computer->next_id++;
+    process->started_ns = computer_clock(computer);
     while (*link != NULL)
         link = &(*link)->next;
     computer->process_count++;
@@ -88,6 +93,7 @@ void process_first(struct computer *computer, struct tracee *tracee, bool piped)
     struct place shell;
 
     process->first = true;
+    process->options.dumpable = true;
     process->directory = computer->mounts[MOUNT_WORK];
     process->umask = 022;
     memcpy(process->name, "sh", sizeof "sh");
@@ -115,6 +121,7 @@ static struct process *process_copy(struct process *parent)
     child->program = parent->program;
     child->directory = parent->directory;
     child->umask = parent->umask;
+    child->options = parent->options;
     memcpy(child->name, parent->name, sizeof child->name);
     memcpy(child->actions, parent->actions, sizeof child->actions);
     memcpy(child->limits, parent->limits, sizeof child->limits);
@@ -122,16 +129,30 @@ static struct process *process_copy(struct process *parent)
     return child;
 }
 
-/* Returns CALL_SETTLED if the model cannot make such a child, and otherwise 0. */
-static int64_t clone_check(const struct thread *thread, uint64_t flags)
+/* Returns 0 if the model can make such a child, and otherwise the result of the call. */
+static int64_t clone_check(const struct thread *thread, uint32_t flags)
 {
-    const uint64_t shared = flags & THREAD_SHARES;
+    const struct computer *const computer = thread->computer;
+    const uint32_t shared = flags & THREAD_SHARES;
 
-    if ((flags & ~(uint64_t)CLONE_KNOWN) != 0 ||
-        (shared != THREAD_SHARES && (shared & ~(uint64_t)CLONE_VM) != 0))
-        return model_undecided(thread, "calls clone with the flags %#x, which are not simulated",
-                               (unsigned)flags);
-    if (shared != THREAD_SHARES && thread->computer->process_count >= PROCESSES_MAX)
+    if (((flags & CLONE_THREAD) != 0 && (flags & CLONE_SIGHAND) == 0) ||
+        ((flags & CLONE_SIGHAND) != 0 && (flags & CLONE_VM) == 0))
+        return -EINVAL;
+    if ((flags & NAMESPACES) != 0)
+        return model_refuse(thread, EPERM, "clone with namespaces");
+    if ((flags & CLONE_PIDFD) != 0)
+        return model_refuse(thread, EINVAL, "CLONE_PIDFD");
+    if ((flags & CLONE_PARENT) != 0)
+        return model_refuse(thread, EINVAL, "CLONE_PARENT");
+    if (shared != THREAD_SHARES && (shared & ~(uint32_t)CLONE_VM) != 0)
+        return model_refuse(thread, EINVAL, "CLONE_FILES, CLONE_FS or CLONE_SIGHAND alone");
+    uint64_t tasks = computer->thread_count;
+    for (const struct process *process = computer->processes; process != NULL;
+         process = process->next)
+        tasks += process->threads == NULL;
+    if (tasks >= thread->process->limits[RLIMIT_NPROC].rlim_cur)
+        return -EAGAIN;
+    if (shared != THREAD_SHARES && computer->process_count >= PROCESSES_MAX)
         return model_undecided(thread, "exceeds the limit of %u processes on a computer",
                                PROCESSES_MAX);
     if (free_slot(model_of(thread)) >= THREADS_MAX - LINUX_COMPUTERS)
@@ -140,55 +161,75 @@ static int64_t clone_check(const struct thread *thread, uint64_t flags)
     return 0;
 }
 
-/* The arguments are the flags, the stack, the two addresses for the ID, and the TLS. During vfork,
- * thread->progress is the ID of the child. */
-int64_t call_clone(struct thread *thread, const uint64_t *arg)
+static struct thread *child_add(struct thread *thread, struct tracee *tracee, uint32_t flags)
 {
-    const uint64_t flags = (uint32_t)arg[0];
-
-    if (thread->retry) {
-        const struct process *const child = process_find(thread, (int)thread->progress);
-        return child != NULL && child->vfork_parent == thread
-                   ? thread_wait(thread, WAIT_SLEEP, INTERRUPT_NEVER, 0)
-                   : (int64_t)thread->progress;
-    }
-    if (clone_check(thread, flags) != 0)
-        return CALL_SETTLED;
-    struct tracee *const tracee = tracer_clone(thread->tracee, flags, arg[1], arg[4]);
-    if (tracee == NULL)
-        return model_undecided(thread,
-                               "starts a thread or process, for which the host has no resources");
     const bool forks = (flags & CLONE_THREAD) == 0;
     struct process *const process = forks ? process_copy(thread->process) : thread->process;
     struct thread *const child =
         thread_add(process, tracee, forks ? process->id : thread->computer->next_id++);
+
     if (forks)
         space_inherit(process, thread->process, (flags & CLONE_VM) != 0);
     child->mask = thread->mask;
-    child->clear_id_at = (flags & CLONE_CHILD_CLEARTID) != 0 ? arg[3] : 0;
-    if ((flags & CLONE_PARENT_SETTID) != 0)
-        (void)guest_write(thread, arg[2], &child->id, sizeof child->id);
-    if ((flags & CLONE_CHILD_SETTID) != 0)
-        (void)guest_write(child, arg[3], &child->id, sizeof child->id);
-    if (forks)
+    child->options = thread->options;
+    child->options.policy &= ~SCHED_RESET_ON_FORK;
+    memcpy(child->name, thread->name, sizeof child->name);
+    if (forks) {
+        process->parent_thread = thread;
         process->exit_signal = (flags & CSIGNAL) <= SIGNALS ? (int)(flags & CSIGNAL) : 0;
-    if (!forks || (flags & CLONE_VFORK) == 0)
+    }
+    return child;
+}
+
+/* During vfork, thread->progress is the ID of the child. */
+static int64_t vfork_wait(struct thread *thread)
+{
+    const struct process *const child = process_find(thread, (int)thread->progress);
+
+    return child != NULL && child->vfork_parent == thread
+               ? thread_wait(thread, WAIT_SLEEP, INTERRUPT_NEVER, 0)
+               : (int64_t)thread->progress;
+}
+
+int64_t call_clone(struct thread *thread, uint32_t flags, guest_ptr stack, guest_ptr parent_id,
+                   guest_ptr child_id, guest_ptr tls)
+{
+    if (thread->retry)
+        return vfork_wait(thread);
+    const int64_t error = clone_check(thread, flags);
+    if (error != 0)
+        return error;
+    struct tracee *const tracee = tracer_clone(thread->tracee, flags, stack, tls);
+    if (tracee == NULL)
+        return model_undecided(thread,
+                               "starts a thread or process, for which the host has no resources");
+    struct thread *const child = child_add(thread, tracee, flags);
+    child->clear_id_at = (flags & CLONE_CHILD_CLEARTID) != 0 ? child_id : 0;
+    if ((flags & CLONE_PARENT_SETTID) != 0)
+        (void)guest_write(thread, parent_id, &child->id, sizeof child->id);
+    if ((flags & CLONE_CHILD_SETTID) != 0)
+        (void)guest_write(child, child_id, &child->id, sizeof child->id);
+    if ((flags & (CLONE_THREAD | CLONE_VFORK)) != CLONE_VFORK)
         return child->id;
-    process->vfork_parent = thread;
+    child->process->vfork_parent = thread;
     thread->progress = (uint64_t)child->id;
-    return thread_wait(thread, WAIT_SLEEP, INTERRUPT_NEVER, 0);
+    return vfork_wait(thread);
 }
 
-int64_t call_fork(struct thread *thread, const uint64_t *arg)
+int64_t call_fork(struct thread *thread)
 {
-    (void)arg;
-    return call_clone(thread, (const uint64_t[5]){SIGCHLD});
+    return call_clone(thread, SIGCHLD, 0, 0, 0, 0);
 }
 
-int64_t call_vfork(struct thread *thread, const uint64_t *arg)
+int64_t call_vfork(struct thread *thread)
 {
-    (void)arg;
-    return call_clone(thread, (const uint64_t[5]){SIGCHLD | CLONE_VM | CLONE_VFORK});
+    return call_clone(thread, SIGCHLD | CLONE_VM | CLONE_VFORK, 0, 0, 0, 0);
+}
+
+int64_t call_set_tid_address(struct thread *thread, guest_ptr address)
+{
+    thread->clear_id_at = address;
+    return thread->id;
 }
 
 void process_release_parent(struct process *process)
@@ -213,8 +254,11 @@ static void thread_remove(struct thread *thread)
         if (child->vfork_parent == thread)
             child->vfork_parent = NULL;
     }
+    octo_assert(model->threads[thread->slot] == thread);
     model->threads[thread->slot] = NULL;
-    signals_drop(model, &thread->pending);
+    thread->computer->thread_count--;
+    timers_forget(thread);
+    signals_drop(thread->computer, &thread->pending);
     map_syncs_drop(thread);
     thread->process = NULL;
     thread->file = NULL;
@@ -223,14 +267,34 @@ static void thread_remove(struct thread *thread)
     model_free(model, thread);
 }
 
+/* Linux sends the signal when the thread that made the child ends, although its process lives on.
+ */
+static void child_adopt(struct process *child, struct process *heir, int former)
+{
+    const siginfo_t info = signal_info(child->parent_death_signal, SI_USER, former);
+
+    child->parent = heir;
+    child->parent_thread = heir != NULL ? heir->threads : NULL;
+    if (info.si_signo != 0)
+        signal_process(child, &info);
+}
+
 void thread_end(struct thread *thread)
 {
+    struct process *const process = thread->process;
+
+    octo_assert(process->threads->next != NULL);
     (void)futexes_release(thread);
     if (thread->clear_id_at != 0 &&
         guest_write(thread, thread->clear_id_at, &(int){0}, sizeof(int)) == 0)
         futex_wake_shared(thread, thread->clear_id_at);
     tracer_exit(thread->tracee);
     thread_remove(thread);
+    for (struct process *child = process->computer->processes; child != NULL; child = child->next) {
+        if (child->parent_thread == thread)
+            child_adopt(child, process, process->id);
+    }
+    signals_reassign(process);
 }
 
 static void zombie_reap(struct process *process)
@@ -238,8 +302,11 @@ static void zombie_reap(struct process *process)
     struct computer *const computer = process->computer;
     struct process **link = &computer->processes;
 
-    while (*link != process)
+    octo_assert(process->threads == NULL);
+    while (*link != process) {
+        octo_assert(*link != NULL);
         link = &(*link)->next;
+    }
     *link = process->next;
     computer->process_count--;
     process->parent = NULL;
@@ -249,16 +316,18 @@ static void zombie_reap(struct process *process)
 static siginfo_t child_info(const struct process *child, int signal)
 {
     const int status = child->status;
-    siginfo_t info = signal_info(signal,
-                                 WIFCONTINUED(status) ? CLD_CONTINUED
-                                 : WIFSTOPPED(status) ? CLD_STOPPED
-                                 : WIFEXITED(status)  ? CLD_EXITED
-                                                      : CLD_KILLED,
-                                 child->id);
+    siginfo_t info = signal_info(signal, CLD_EXITED, child->id);
 
-    info.si_status = WIFCONTINUED(status)  ? SIGCONT
-                     : WIFSIGNALED(status) ? WTERMSIG(status)
-                                           : WEXITSTATUS(status);
+    info.si_status = WEXITSTATUS(status);
+    if (WIFCONTINUED(status)) {
+        info.si_code = CLD_CONTINUED;
+        info.si_status = SIGCONT;
+    } else if (WIFSTOPPED(status)) {
+        info.si_code = CLD_STOPPED;
+    } else if (WIFSIGNALED(status)) {
+        info.si_code = CLD_KILLED;
+        info.si_status = WTERMSIG(status);
+    }
     return info;
 }
 
@@ -266,11 +335,15 @@ void process_stop(struct process *process, int signal)
 {
     struct process *const parent = process->parent;
 
+    octo_assert(process->threads != NULL);
+    octo_assert(process->stopped == (signal == SIGCONT));
     process->stopped = signal != SIGCONT;
-    process->status = process->stopped ? W_STOPCODE(signal) : 0xffff;
+    process->status = process->stopped ? W_STOPCODE(signal) : CONTINUED_STATUS;
     for (struct thread *thread = process->threads; !process->stopped && thread != NULL;
-         thread = thread->next)
+         thread = thread->next) {
+        thread->continued = true;
         thread_wake(thread);
+    }
     const siginfo_t info = child_info(process, SIGCHLD);
     if (parent != NULL && (parent->actions[SIGCHLD].flags & SA_NOCLDSTOP) == 0)
         signal_process(parent, &info);
@@ -294,17 +367,16 @@ static void children_orphan(struct process *process)
 {
     struct process *heir = process->parent;
 
-    while (heir != NULL && !heir->reaps_orphans)
+    while (heir != NULL && (!heir->reaps_orphans || heir->threads == NULL))
         heir = heir->parent;
     for (struct process *child = process->computer->processes; child != NULL; child = child->next) {
-        const siginfo_t info = signal_info(child->parent_death_signal, SI_USER, process->id);
         if (child->parent != process)
             continue;
-        child->parent = heir;
-        if (child->threads == NULL)
+        const bool zombie = child->threads == NULL;
+        child->exit_signal = SIGCHLD;
+        child_adopt(child, heir, process->id);
+        if (zombie)
             parent_notify(child);
-        else if (info.si_signo != 0)
-            signal_process(child, &info);
     }
 }
 
@@ -328,7 +400,7 @@ void process_exit(struct process *process, int status, bool reported)
     descriptors_close(process, false);
     timers_drop(process, false);
     space_release(process);
-    signals_drop(model, &process->pending);
+    signals_drop(computer, &process->pending);
     process_release_parent(process);
     children_orphan(process);
     parent_notify(process);
@@ -338,41 +410,58 @@ void process_exit(struct process *process, int status, bool reported)
         model->settings.observer->exited(model->world, &exit);
 }
 
-int64_t call_exit_group(struct thread *thread, const uint64_t *arg)
+int64_t call_exit_group(struct thread *thread, uint8_t status)
 {
     memory_hash_add(thread->process);
-    process_exit(thread->process, (int)(arg[0] & 0xff) << 8, true);
+    process_exit(thread->process, W_EXITCODE(status, 0), true);
     return CALL_SETTLED;
 }
 
-int64_t call_exit(struct thread *thread, const uint64_t *arg)
+int64_t call_exit(struct thread *thread, uint8_t status)
 {
     if (thread->process->threads->next == NULL)
-        return call_exit_group(thread, arg);
+        return call_exit_group(thread, status);
     thread_end(thread);
     return CALL_SETTLED;
 }
 
 /* ---- Waiting for children -------------------------------------------------------------------- */
 
-/* `id` is as for wait4. It returns 0 and a child that has changed or NULL, or the result of the
- * call. */
-static int64_t child_await(struct thread *thread, int id, uint64_t options, struct process **found)
+/* `id` is as for wait4. */
+static bool is_awaited(const struct thread *thread, const struct process *child, int id,
+                       uint32_t options)
 {
-    const int group = id == 0 ? thread->process->group : -id;
+    if (child->parent != thread->process ||
+        ((options & __WNOTHREAD) != 0 && child->parent_thread != thread))
+        return false;
+    if ((options & __WALL) == 0 && (child->exit_signal != SIGCHLD) != ((options & __WCLONE) != 0))
+        return false;
+    if (id > 0)
+        return child->id == id;
+    return id == -1 || child->group == (id == 0 ? thread->process->group : -id);
+}
+
+/* Returns the option that asks for what a child has to report, or 0. */
+static uint32_t change_of(const struct process *child)
+{
+    if (child->threads == NULL)
+        return WEXITED;
+    if (child->status == 0)
+        return 0;
+    return child->stopped ? WSTOPPED : WCONTINUED;
+}
+
+/* Returns 0 and a child that has changed or NULL, or the result of the call. */
+static int64_t child_await(struct thread *thread, int id, uint32_t options, struct process **found)
+{
     bool any = false;
 
     for (*found = thread->computer->processes; *found != NULL; *found = (*found)->next) {
-        const struct process *const child = *found;
-        if (child->parent != thread->process ||
-            (id > 0 ? child->id != id : id != -1 && child->group != group))
+        if (!is_awaited(thread, *found, id, options))
             continue;
-        if ((options & (child->threads == NULL ? WEXITED
-                        : child->status == 0   ? 0
-                        : child->stopped       ? WSTOPPED
-                                               : WCONTINUED)) != 0)
+        if ((options & change_of(*found)) != 0)
             return 0;
-        any = true;
+        any |= (*found)->threads != NULL;
     }
     if (!any)
         return -ECHILD;
@@ -380,116 +469,64 @@ static int64_t child_await(struct thread *thread, int id, uint64_t options, stru
                                     : thread_wait(thread, WAIT_COMPUTER, INTERRUPT_MAY_RESTART, 0);
 }
 
+static uint64_t family_cpu_ns(const struct process *process)
+{
+    return process->cpu_ns + process->children_cpu_ns;
+}
+
 /* Each change is reported once. */
 static void change_take(struct process *child)
 {
-    if (child->threads == NULL)
-        zombie_reap(child);
-    else
-        child->status = 0;
+    child->status = 0;
+    if (child->threads != NULL)
+        return;
+    child->parent->children_cpu_ns += family_cpu_ns(child);
+    zombie_reap(child);
 }
 
-int64_t call_wait4(struct thread *thread, const uint64_t *arg)
+int64_t call_wait4(struct thread *thread, int id, guest_ptr status, uint32_t options,
+                   guest_ptr usage)
 {
-    static const struct rusage usage;
     struct process *found;
-    const int64_t result = child_await(thread, (int)arg[0], arg[2] | WEXITED, &found);
 
+    if ((options & ~WAIT_OPTIONS) != 0)
+        return -EINVAL;
+    if (id == INT32_MIN)
+        return -ESRCH;
+    const int64_t result = child_await(thread, id, options | WEXITED, &found);
     if (result != 0 || found == NULL)
         return result;
-    const int id = found->id, status = found->status;
+    const int change = found->status;
     change_take(found);
-    (void)guest_write_if(thread, arg[3], &usage, sizeof usage);
-    return guest_write_if(thread, arg[1], &status, sizeof status) != 0 ? -EFAULT : id;
+    if (guest_write_if(thread, status, &change, sizeof change) != 0 ||
+        guest_write_usage(thread, usage, family_cpu_ns(found)) != 0)
+        return -EFAULT;
+    return found->id;
 }
 
-int64_t call_waitid(struct thread *thread, const uint64_t *arg)
+int64_t call_waitid(struct thread *thread, uint32_t type, int id, guest_ptr about, uint32_t options,
+                    guest_ptr usage)
 {
-    static const struct rusage usage;
-    const uint32_t type = (uint32_t)arg[0];
     struct process *found;
 
-    if (type > P_PGID || (arg[3] & (WEXITED | WSTOPPED | WCONTINUED)) == 0)
+    if ((options & ~(WAIT_OPTIONS | WEXITED | WNOWAIT)) != 0 ||
+        (options & (WEXITED | WSTOPPED | WCONTINUED)) == 0)
         return -EINVAL;
-    const int64_t result = child_await(thread,
-                                       type == P_ALL   ? -1
-                                       : type == P_PID ? (int)arg[1]
-                                                       : -(int)arg[1],
-                                       arg[3], &found);
+    if (type == BY_PIDFD)
+        return model_refuse(thread, EINVAL, "P_PIDFD");
+    if (type > P_PGID || (type == P_PID && id <= 0) || (type == P_PGID && id < 0))
+        return -EINVAL;
+    if (type == P_PGID && id == INIT_ID)
+        return -ECHILD;
+    if (type != P_PID)
+        id = type == P_ALL ? -1 : -id;
+    const int64_t result = child_await(thread, id, options, &found);
     if (result != 0)
         return result;
     const siginfo_t info = found != NULL ? child_info(found, SIGCHLD) : signal_info(0, 0, 0);
-    if (found != NULL && (arg[3] & WNOWAIT) == 0)
+    if (found != NULL && (options & WNOWAIT) == 0)
         change_take(found);
-    (void)guest_write_if(thread, arg[4], &usage, sizeof usage);
-    return guest_write_if(thread, arg[2], &info, sizeof info);
-}
-
-/* ---- IDs ------------------------------------------------------------------------------------- */
-
-int64_t call_getpid(struct thread *thread, const uint64_t *arg)
-{
-    (void)arg;
-    return thread->process->id;
-}
-
-int64_t call_gettid(struct thread *thread, const uint64_t *arg)
-{
-    (void)arg;
-    return thread->id;
-}
-
-int64_t call_set_tid_address(struct thread *thread, const uint64_t *arg)
-{
-    thread->clear_id_at = arg[0];
-    return thread->id;
-}
-
-int64_t call_getppid(struct thread *thread, const uint64_t *arg)
-{
-    (void)arg;
-    return thread->process->parent != NULL ? thread->process->parent->id : INIT_ID;
-}
-
-int64_t call_getpgrp(struct thread *thread, const uint64_t *arg)
-{
-    (void)arg;
-    return thread->process->group;
-}
-
-int64_t call_getpgid(struct thread *thread, const uint64_t *arg)
-{
-    const struct process *const process = process_find(thread, (int)arg[0]);
-
-    return process != NULL ? process->group : -ESRCH;
-}
-
-int64_t call_getsid(struct thread *thread, const uint64_t *arg)
-{
-    const struct process *const process = process_find(thread, (int)arg[0]);
-
-    return process != NULL ? process->session : -ESRCH;
-}
-
-int64_t call_setpgid(struct thread *thread, const uint64_t *arg)
-{
-    struct process *const process = process_find(thread, (int)arg[0]);
-
-    if (process == NULL || (process != thread->process && process->parent != thread->process))
-        return -ESRCH;
-    if ((int)arg[1] < 0)
-        return -EINVAL;
-    process->group = (int)arg[1] != 0 ? (int)arg[1] : process->id;
-    return 0;
-}
-
-/* A command of the scenario is not a group's leader, as if a shell had started it. */
-int64_t call_setsid(struct thread *thread, const uint64_t *arg)
-{
-    struct process *const process = thread->process;
-
-    (void)arg;
-    if (process->group == process->id && !process->first)
-        return -EPERM;
-    return process->group = process->session = process->id;
+    if (found != NULL && guest_write_usage(thread, usage, family_cpu_ns(found)) != 0)
+        return -EFAULT;
+    return guest_write_if(thread, about, &info, sizeof info);
 }

@@ -5,11 +5,14 @@
 #include <inttypes.h>
 
 #define WAKE_NS       (40 * US)  /* A thread that is woken runs within this time. */
-#define SLACK_NS      (50 * US)  /* A timeout ends this much late, as on Linux. */
+#define CALL_CPU_NS   US         /* Each stop counts as this much CPU time. */
 #define PREEMPTION_NS (300 * US) /* at most */
 #define STREAK_STEPS  100u       /* A thread is preempted after so many stops in a row. */
 #define STREAK_NS     (100 * US)
 #define SPIN_NS       (5 * OCTO_MS)
+#define POLLS_FREE    1000u /* After so many idle polls, each takes POLL_NS more than the last. */
+#define POLL_NS       25u
+#define POLL_MOST_NS  OCTO_MS
 #define READINGS      2000 /* of the clock, after which a thread yields */
 #define EVENTS_MAX    20000000u
 #define TICKS_PER_NS  2u /* of the time-stamp counter */
@@ -85,6 +88,8 @@ int64_t thread_wait(struct thread *thread, enum wait wait, enum interruption int
     const struct signal_action *const action =
         interruption == INTERRUPT_NEVER ? NULL : signal_interrupting(thread);
 
+    octo_assert(wait != WAIT_NONE);
+    octo_assert(wait != WAIT_FILE || thread->file != NULL);
     if (action != NULL)
         return interruption == INTERRUPT_MAY_RESTART && (action->flags & SA_RESTART) != 0 &&
                        thread->deadline == OCTO_NEVER
@@ -95,7 +100,7 @@ int64_t thread_wait(struct thread *thread, enum wait wait, enum interruption int
         return timed_out;
     thread->wait = wait;
     if (left != OCTO_NEVER)
-        thread_sleep(thread, left + SLACK_NS + latency_ns(thread));
+        thread_sleep(thread, left + thread->options.slack_ns + latency_ns(thread));
     return CALL_WAITS;
 }
 
@@ -121,11 +126,12 @@ static bool thread_advance(struct thread *thread)
     tracer_run(thread->tracee, stop);
     processor_gap_trace(thread);
     thread->steps++;
+    thread_charge(thread, CALL_CPU_NS);
     computer->model->world->events++;
     switch (stop->kind) {
     case STOP_CALL:
-        thread->process->calls++;
         thread->deadline = OCTO_NEVER;
+        thread->deadline_is_wall = thread->continued = thread->found_nothing = false;
         thread->progress = 0;
         return true;
     case STOP_COUNTER:
@@ -140,6 +146,7 @@ static bool thread_advance(struct thread *thread)
         break;
     case STOP_SPIN:
         stop_record(thread, "spins");
+        thread_charge(thread, SPIN_NS);
         thread_sleep(thread, SPIN_NS);
         break;
     case STOP_ENDLESS:
@@ -161,6 +168,7 @@ static void call_finish(struct thread *thread, int64_t result)
 {
     struct file *const file = thread->file;
 
+    octo_assert(result != CALL_WAITS);
     call_record(thread, result);
     thread->retry = false;
     thread->awaited = 0;
@@ -188,13 +196,28 @@ static void thread_preempt_maybe(struct thread *thread)
         thread_sleep(thread, 1 + octo_range(octo_mix(bits), PREEMPTION_NS));
 }
 
+/* Time passes ever faster for a thread that only polls, or a second would take a million calls. */
+static void thread_pace(struct thread *thread, int64_t result)
+{
+    thread->idle_polls = thread->found_nothing || result == -EAGAIN ? thread->idle_polls + 1 : 0;
+    if (thread->idle_polls <= POLLS_FREE)
+        return;
+    const uint64_t ns = octo_min_u64(thread->idle_polls * POLL_NS, POLL_MOST_NS);
+    thread_charge(thread, ns);
+    thread_sleep(thread, ns);
+}
+
 /* Takes a thread through one stop. */
 static void thread_step(struct thread *thread)
 {
-    const struct process *const process = thread->process;
+    struct process *const process = thread->process;
     const bool waited = thread->retry;
 
+    octo_assert(!process->stopped);
     if (!waited) {
+        if (process->has_cpu_timers)
+            timers_cpu_check(process);
+        limits_cpu_check(process);
         signals_deliver(thread);
         if (thread->process == NULL || process->stopped || !thread_advance(thread))
             return;
@@ -205,8 +228,12 @@ static void thread_step(struct thread *thread)
     if (thread->retry)
         return;
     call_finish(thread, result);
-    if (!waited && thread->process != NULL)
-        thread_preempt_maybe(thread);
+    if (waited || thread->process == NULL) {
+        thread->idle_polls = 0;
+        return;
+    }
+    thread_preempt_maybe(thread);
+    thread_pace(thread, result);
 }
 
 static void thread_run(struct thread *thread)
@@ -235,6 +262,8 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
     if (thread == NULL || thread->token != item->token || thread->computer->powerless)
         return;
     const octo_node_id node = thread->computer->node;
+    octo_assert(thread->process != NULL);
+    octo_assert(thread->slot == item->subject);
     thread->queued = OCTO_NEVER;
     if (thread->wake > world->now)
         thread_schedule(thread, thread->wake);

@@ -9,7 +9,10 @@
 #define HARMLESS     (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
 #define STOPPING     (BIT(SIGSTOP) | BIT(SIGTSTP) | BIT(SIGTTIN) | BIT(SIGTTOU))
 #define FIRST_QUEUED 32 /* Lower signals are pending at most once. */
-#define QUEUED_MAX   4096u
+#define ACTION_FLAGS                                                                   \
+    (SA_NOCLDSTOP | SA_NOCLDWAIT | SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER | \
+     SA_RESETHAND | HAS_RESTORER)
+#define HAS_RESTORER 0x04000000u
 #define DEFAULT      0u
 #define IGNORE       1u
 
@@ -41,21 +44,36 @@ static uint64_t pending_set(const struct thread *thread)
     return set_of(thread->pending) | set_of(thread->process->pending);
 }
 
-static void pending_add(struct linux_model *model, struct pending_signal **link,
+siginfo_t *signal_of_timer(struct pending_signal *pending, int id)
+{
+    while (pending != NULL && (pending->info.si_code != SI_TIMER || pending->info.si_timerid != id))
+        pending = pending->next;
+    return pending != NULL ? &pending->info : NULL;
+}
+
+static bool queue_is_full(const struct process *process)
+{
+    return process->computer->queued_signals >= process->limits[RLIMIT_SIGPENDING].rlim_cur;
+}
+
+/* Each timer has a place of its own. Without space, other signals are pending at most once. */
+static void pending_add(struct process *process, struct pending_signal **link,
                         const siginfo_t *info)
 {
-    const bool once = info->si_signo < FIRST_QUEUED || info->si_code == SI_TIMER;
+    const bool once =
+        info->si_code != SI_TIMER && (info->si_signo < FIRST_QUEUED || queue_is_full(process));
 
-    for (uint32_t count = 0; *link != NULL; link = &(*link)->next) {
-        if ((once && (*link)->info.si_signo == info->si_signo) || ++count == QUEUED_MAX)
-            return;
-    }
-    *link = model_alloc(model, sizeof **link);
+    if (once && (set_of(*link) & BIT(info->si_signo)) != 0)
+        return;
+    while (*link != NULL)
+        link = &(*link)->next;
+    *link = model_alloc(process->computer->model, sizeof **link);
     (*link)->info = *info;
+    process->computer->queued_signals++;
 }
 
 /* Takes the lowest signal of a set from a list. */
-static bool list_take(struct linux_model *model, struct pending_signal **link, uint64_t set,
+static bool list_take(struct computer *computer, struct pending_signal **link, uint64_t set,
                       siginfo_t *info)
 {
     set &= set_of(*link);
@@ -64,21 +82,35 @@ static bool list_take(struct linux_model *model, struct pending_signal **link, u
     while ((*link)->info.si_signo != __builtin_ctzll(set) + 1)
         link = &(*link)->next;
     *info = (*link)->info;
-    model_free(model, *link);
+    octo_assert(computer->queued_signals > 0);
+    computer->queued_signals--;
+    model_free(computer->model, *link);
     *link = (*link)->next;
     return true;
 }
 
 static bool pending_take(struct thread *thread, uint64_t set, siginfo_t *info)
 {
-    return list_take(model_of(thread), &thread->pending, set, info) ||
-           list_take(model_of(thread), &thread->process->pending, set, info);
+    return list_take(thread->computer, &thread->pending, set, info) ||
+           list_take(thread->computer, &thread->process->pending, set, info);
 }
 
-void signals_drop(struct linux_model *model, struct pending_signal **list)
+static void list_discard(struct computer *computer, struct pending_signal **list, uint64_t set)
 {
-    for (siginfo_t info; list_take(model, list, UINT64_MAX, &info);) {
+    for (siginfo_t info; list_take(computer, list, set, &info);) {
     }
+}
+
+void signals_drop(struct computer *computer, struct pending_signal **list)
+{
+    list_discard(computer, list, UINT64_MAX);
+}
+
+static void pending_discard(struct process *process, uint64_t set)
+{
+    list_discard(process->computer, &process->pending, set);
+    for (struct thread *thread = process->threads; thread != NULL; thread = thread->next)
+        list_discard(process->computer, &thread->pending, set);
 }
 
 static bool is_ignored(const struct process *process, int signal)
@@ -98,47 +130,77 @@ static void act_by_default(struct process *process, int signal)
         process_exit(process, signal, true);
 }
 
-/* `receiver` does not block the signal, or is NULL. */
-static void send_to(struct process *process, struct pending_signal **list, struct thread *receiver,
-                    const siginfo_t *info)
+/* Returns the thread that gets a signal for `target`, or for any thread if that is NULL. The result
+ * is NULL if they block it. */
+static struct thread *receiver_of(const struct process *process, struct thread *target, int signal)
+{
+    struct thread *receiver = target != NULL ? target : process->threads;
+
+    while (receiver != NULL && (receiver->mask & BIT(signal)) != 0)
+        receiver = target != NULL ? NULL : receiver->next;
+    return receiver;
+}
+
+void signal_post(struct process *process, struct thread *thread, const siginfo_t *info)
+{
+    const int signal = info->si_signo;
+    const struct thread *const receiver = receiver_of(process, thread, signal);
+
+    octo_assert(signal >= 1 && signal <= SIGNALS);
+    octo_assert(thread == NULL || thread->process == process);
+    if (process->threads == NULL || (receiver != NULL && is_ignored(process, signal)))
+        return;
+    pending_add(process, thread != NULL ? &thread->pending : &process->pending, info);
+    for (struct thread *other = process->threads; other != NULL; other = other->next) {
+        if (other->wait != WAIT_NONE && (other == receiver || (other->awaited & BIT(signal)) != 0))
+            thread_wake(other);
+    }
+    for (uint32_t i = 0; receiver == NULL && i < process->descriptor_count; i++) {
+        struct file *const file = process->descriptors[i].file;
+        if (file != NULL && file->kind == &signal_kind) {
+            file->edges_in++;
+            computer_wake(process->computer, file);
+        }
+    }
+}
+
+/* A stopped process acts on no signal but SIGKILL until it continues. */
+static void send_to(struct process *process, struct thread *thread, const siginfo_t *info)
 {
     const int signal = info->si_signo;
 
-    if (signal == SIGCONT && process->stopped)
+    if (signal == SIGCONT || (BIT(signal) & STOPPING) != 0)
+        pending_discard(process, signal == SIGCONT ? STOPPING : BIT(SIGCONT));
+    if (signal == SIGCONT && process->stopped && process->threads != NULL)
         process_stop(process, signal);
-    if (receiver != NULL && is_ignored(process, signal))
+    if (process->threads == NULL)
         return;
-    if (receiver != NULL && process->actions[signal].handler == DEFAULT) {
+    if (process->actions[signal].handler == DEFAULT && !is_ignored(process, signal) &&
+        receiver_of(process, thread, signal) != NULL && (!process->stopped || signal == SIGKILL))
         act_by_default(process, signal);
-        return;
-    }
-    pending_add(process->computer->model, list, info);
-    for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
-        if (thread->wait != WAIT_NONE &&
-            (thread == receiver || (thread->awaited & BIT(signal)) != 0))
-            thread_wake(thread);
-    }
-    for (uint32_t i = 0; receiver == NULL && i < process->descriptor_count; i++) {
-        if (process->descriptors[i].file != NULL &&
-            process->descriptors[i].file->kind == &signal_kind)
-            file_changed(process->descriptors[i].file, POLLIN);
-    }
+    else
+        signal_post(process, thread, info);
 }
 
 void signal_thread(struct thread *thread, const siginfo_t *info)
 {
-    send_to(thread->process, &thread->pending,
-            (thread->mask & BIT(info->si_signo)) == 0 ? thread : NULL, info);
+    send_to(thread->process, thread, info);
 }
 
 void signal_process(struct process *process, const siginfo_t *info)
 {
-    struct thread *receiver = process->threads;
+    send_to(process, NULL, info);
+}
 
-    while (receiver != NULL && (receiver->mask & BIT(info->si_signo)) != 0)
-        receiver = receiver->next;
-    if (process->threads != NULL)
-        send_to(process, &process->pending, receiver, info);
+void signals_reassign(const struct process *process)
+{
+    const uint64_t pending = set_of(process->pending);
+
+    for (struct thread *thread = process->threads; pending != 0 && thread != NULL;
+         thread = thread->next) {
+        if (thread->wait != WAIT_NONE && (pending & ~thread->mask) != 0)
+            thread_wake(thread);
+    }
 }
 
 /* ---- Delivery -------------------------------------------------------------------------------- */
@@ -171,7 +233,8 @@ void signal_fault(struct thread *thread, const siginfo_t *info)
 
 void signals_deliver(struct thread *thread)
 {
-    for (siginfo_t info; thread->process != NULL && pending_take(thread, ~thread->mask, &info);) {
+    for (siginfo_t info; thread->process != NULL && !thread->process->stopped &&
+                         pending_take(thread, ~thread->mask, &info);) {
         if (thread->process->actions[info.si_signo].handler > IGNORE)
             handler_enter(thread, &info);
         else if (!is_ignored(thread->process, info.si_signo))
@@ -192,16 +255,15 @@ const struct signal_action *signal_interrupting(const struct thread *thread)
     return NULL;
 }
 
-int64_t call_rt_sigreturn(struct thread *thread, const uint64_t *arg)
+int64_t call_rt_sigreturn(struct thread *thread)
 {
-    (void)arg;
     thread->mask = tracer_leave_handler(thread->tracee) & ~UNBLOCKABLE;
     return CALL_SETTLED;
 }
 
 /* ---- Dispositions and masks ------------------------------------------------------------------ */
 
-static int set_read(const struct thread *thread, uint64_t address, uint64_t size, uint64_t *set)
+static int set_read(const struct thread *thread, guest_ptr address, uint64_t size, uint64_t *set)
 {
     const int error = size != sizeof *set ? -EINVAL : guest_read(thread, address, set, sizeof *set);
 
@@ -209,55 +271,61 @@ static int set_read(const struct thread *thread, uint64_t address, uint64_t size
     return error;
 }
 
-int64_t call_rt_sigaction(struct thread *thread, const uint64_t *arg)
+int64_t call_rt_sigaction(struct thread *thread, int signal, guest_ptr action, guest_ptr old,
+                          size_t set_size)
 {
     struct process *const process = thread->process;
-    const int signal = (int)arg[0];
+    struct signal_action wanted;
 
-    if (signal < 1 || signal > SIGNALS || arg[3] != 8 ||
-        (arg[1] != 0 && (BIT(signal) & UNBLOCKABLE) != 0))
+    if (set_size != sizeof wanted.mask)
         return -EINVAL;
-    const struct signal_action old = process->actions[signal];
-    struct signal_action action = old;
-    if (arg[1] != 0 && guest_read(thread, arg[1], &action, sizeof action) != 0)
+    if (action != 0 && guest_read(thread, action, &wanted, sizeof wanted) != 0)
         return -EFAULT;
-    process->actions[signal] = action;
-    for (siginfo_t info;
-         arg[1] != 0 && is_ignored(process, signal) && pending_take(thread, BIT(signal), &info);) {
+    if (signal < 1 || signal > SIGNALS || (action != 0 && (BIT(signal) & UNBLOCKABLE) != 0))
+        return -EINVAL;
+    const struct signal_action before = process->actions[signal];
+    if (action != 0) {
+        wanted.flags &= ACTION_FLAGS;
+        wanted.mask &= ~UNBLOCKABLE;
+        process->actions[signal] = wanted;
+        if (is_ignored(process, signal))
+            pending_discard(process, BIT(signal));
     }
-    return guest_write_if(thread, arg[2], &old, sizeof old);
+    return guest_write_if(thread, old, &before, sizeof before);
 }
 
-int64_t call_rt_sigprocmask(struct thread *thread, const uint64_t *arg)
+int64_t call_rt_sigprocmask(struct thread *thread, int how, guest_ptr signals, guest_ptr old,
+                            size_t set_size)
 {
-    const uint64_t old = thread->mask;
+    const uint64_t before = thread->mask;
     uint64_t set;
 
-    if (arg[1] != 0) {
-        const int how = (int)arg[0];
-        const int error =
-            how < SIG_BLOCK || how > SIG_SETMASK ? -EINVAL : set_read(thread, arg[1], arg[3], &set);
-        if (error != 0)
-            return error;
-        thread->mask = how == SIG_BLOCK ? old | set : how == SIG_UNBLOCK ? old & ~set : set;
-    }
-    /* A signal for the process that this thread now blocks goes to another. */
-    for (struct thread *other = thread->process->threads; other != NULL; other = other->next) {
-        if (other->wait != WAIT_NONE &&
-            (set_of(thread->process->pending) & thread->mask & ~other->mask) != 0)
-            thread_wake(other);
-    }
-    return guest_write_if(thread, arg[2], &old, sizeof old);
+    if (set_size != sizeof set)
+        return -EINVAL;
+    if (signals == 0)
+        return guest_write_if(thread, old, &before, sizeof before);
+    if (set_read(thread, signals, set_size, &set) != 0)
+        return -EFAULT;
+    if (how == SIG_BLOCK)
+        thread->mask |= set;
+    else if (how == SIG_UNBLOCK)
+        thread->mask &= ~set;
+    else if (how == SIG_SETMASK)
+        thread->mask = set;
+    else
+        return -EINVAL;
+    signals_reassign(thread->process);
+    return guest_write_if(thread, old, &before, sizeof before);
 }
 
-int64_t call_rt_sigpending(struct thread *thread, const uint64_t *arg)
+int64_t call_rt_sigpending(struct thread *thread, guest_ptr signals, size_t set_size)
 {
     const uint64_t set = pending_set(thread) & thread->mask;
 
-    return guest_write(thread, arg[0], &set, sizeof set);
+    return set_size > sizeof set ? -EINVAL : guest_write(thread, signals, &set, set_size);
 }
 
-int signals_mask_call(struct thread *thread, uint64_t address, uint64_t size)
+int signals_mask_call(struct thread *thread, guest_ptr address, uint64_t size)
 {
     uint64_t set;
 
@@ -274,30 +342,32 @@ int signals_mask_call(struct thread *thread, uint64_t address, uint64_t size)
 
 /* ---- Waiting --------------------------------------------------------------------------------- */
 
-int64_t call_pause(struct thread *thread, const uint64_t *arg)
+int64_t call_pause(struct thread *thread)
 {
-    (void)arg;
     return thread_wait(thread, WAIT_SLEEP, INTERRUPT_FAILS, 0);
 }
 
-int64_t call_rt_sigsuspend(struct thread *thread, const uint64_t *arg)
+int64_t call_rt_sigsuspend(struct thread *thread, guest_ptr mask, size_t set_size)
 {
-    const int error = signals_mask_call(thread, arg[0], arg[1]);
+    const int error = mask == 0 ? -EFAULT : signals_mask_call(thread, mask, set_size);
 
-    return error != 0 ? error : call_pause(thread, arg);
+    return error != 0 ? error : call_pause(thread);
 }
 
-int64_t call_rt_sigtimedwait(struct thread *thread, const uint64_t *arg)
+int64_t call_rt_sigtimedwait(struct thread *thread, guest_ptr signals, guest_ptr about,
+                             guest_ptr timeout, size_t set_size)
 {
     siginfo_t info;
     uint64_t ns = 0;
     int error = 0;
 
-    if (!thread->retry && ((error = set_read(thread, arg[0], arg[3], &thread->awaited)) != 0 ||
-                           (error = guest_time(thread, arg[2], 1, &ns)) != 0))
+    if (!thread->retry && ((error = set_read(thread, signals, set_size, &thread->awaited)) != 0 ||
+                           (error = guest_time(thread, timeout, 1, &ns)) != 0))
         return error;
     if (pending_take(thread, thread->awaited, &info))
-        return guest_write_if(thread, arg[1], &info, sizeof info) != 0 ? -EFAULT : info.si_signo;
+        return guest_write_if(thread, about, &info, sizeof info) != 0 ? -EFAULT : info.si_signo;
+    if (thread->continued)
+        return -EINTR;
     thread_timeout(thread, ns);
     return thread_wait(thread, WAIT_SLEEP, INTERRUPT_FAILS, -EAGAIN);
 }
@@ -307,26 +377,45 @@ struct signal_file {
     uint64_t set;
 };
 
+/* The members of a siginfo_t overlap, and its code says which are there. */
+static struct signalfd_siginfo record_of(const siginfo_t *info)
+{
+    struct signalfd_siginfo record = {.ssi_signo = (uint32_t)info->si_signo,
+                                      .ssi_code = info->si_code};
+
+    if (info->si_code == SI_TIMER) {
+        record.ssi_tid = (uint32_t)info->si_timerid;
+        record.ssi_overrun = (uint32_t)info->si_overrun;
+    } else if (info->si_code > 0 && info->si_code <= POLL_HUP && info->si_signo != SIGCHLD) {
+        record.ssi_band = (uint32_t)info->si_band;
+        record.ssi_fd = info->si_fd;
+    } else {
+        record.ssi_pid = (uint32_t)info->si_pid;
+        record.ssi_uid = info->si_uid;
+    }
+    if (info->si_code < 0) {
+        record.ssi_int = info->si_int;
+        record.ssi_ptr = (uintptr_t)info->si_ptr;
+    } else if (info->si_signo == SIGCHLD) {
+        record.ssi_status = info->si_status;
+    }
+    return record;
+}
+
 static int64_t signal_file_read(struct file *file, struct transfer *transfer)
 {
     size_t size = 0;
 
+    if (transfer->size < sizeof(struct signalfd_siginfo))
+        return -EINVAL;
     for (siginfo_t info;
          size + sizeof(struct signalfd_siginfo) <= transfer->size &&
          pending_take(transfer->thread, ((struct signal_file *)file)->set, &info);) {
-        const struct signalfd_siginfo record = {.ssi_signo = (uint32_t)info.si_signo,
-                                                .ssi_code = info.si_code,
-                                                .ssi_pid = (uint32_t)info.si_pid,
-                                                .ssi_uid = info.si_uid,
-                                                .ssi_status = info.si_status,
-                                                .ssi_int = info.si_int,
-                                                .ssi_ptr = (uintptr_t)info.si_ptr};
+        const struct signalfd_siginfo record = record_of(&info);
         memcpy(transfer->bytes + size, &record, sizeof record);
         size += sizeof record;
     }
-    return size > 0                                           ? (int64_t)size
-           : transfer->size < sizeof(struct signalfd_siginfo) ? -EINVAL
-                                                              : -EAGAIN;
+    return size > 0 ? (int64_t)size : -EAGAIN;
 }
 
 static uint32_t signal_file_ready(struct file *file, const struct thread *thread)
@@ -337,89 +426,130 @@ static uint32_t signal_file_ready(struct file *file, const struct thread *thread
 const struct file_kind signal_kind = {
     .name = "signalfd", .read = signal_file_read, .ready = signal_file_ready};
 
-int64_t call_signalfd4(struct thread *thread, const uint64_t *arg)
+int64_t call_signalfd4(struct thread *thread, int descriptor, guest_ptr signals, size_t set_size,
+                       int flags)
 {
-    const int flags = (int)arg[3];
     uint64_t set;
-    const int error = (flags & ~(SFD_CLOEXEC | SFD_NONBLOCK)) != 0
-                          ? -EINVAL
-                          : set_read(thread, arg[1], arg[2], &set);
 
+    if ((flags & ~(SFD_CLOEXEC | SFD_NONBLOCK)) != 0)
+        return -EINVAL;
+    const int error = set_read(thread, signals, set_size, &set);
     if (error != 0)
         return error;
-    const bool creates = (int)arg[0] == -1;
-    struct file *const file = creates ? file_create(thread->computer, &signal_kind,
-                                                    sizeof(struct signal_file), O_RDWR | flags)
-                                      : descriptor_file(thread->process, arg[0]);
-    if (file == NULL || file->kind != &signal_kind)
-        return file == NULL ? -EBADF : -EINVAL;
+    struct file *const file = descriptor == -1
+                                  ? file_create(thread->computer, &signal_kind,
+                                                sizeof(struct signal_file), O_RDWR | flags)
+                                  : descriptor_file(thread->process, (uint32_t)descriptor);
+    if (file == NULL)
+        return -EBADF;
+    if (file->kind != &signal_kind)
+        return -EINVAL;
     ((struct signal_file *)file)->set = set;
-    return creates ? descriptor_add(thread->process, file, flags) : (int)arg[0];
+    if (descriptor == -1)
+        return descriptor_add(thread->process, file, flags);
+    file_changed(file, POLLIN);
+    return descriptor;
+}
+
+int64_t call_signalfd(struct thread *thread, int descriptor, guest_ptr signals, size_t set_size)
+{
+    return call_signalfd4(thread, descriptor, signals, set_size, 0);
 }
 
 /* ---- Calls that send ------------------------------------------------------------------------- */
 
-static int kill_with(struct thread *thread, int id, const siginfo_t *info)
+/* Sends a program's signal to a process that exists, or to one of its threads. */
+static int user_send(struct process *process, struct thread *thread, const siginfo_t *info)
 {
-    struct process *const caller = thread->process;
-    const struct thread *const named = id > 0 ? thread_find(thread->computer, id) : NULL;
-    const int group = id == 0 ? caller->group : -id;
-    bool found = false, itself = false;
-
     if (info->si_signo < 0 || info->si_signo > SIGNALS)
         return -EINVAL;
-    for (struct process *process = thread->computer->processes; process != NULL;
-         process = process->next) {
-        if (id > 0     ? process->id != id && (named == NULL || named->process != process)
-            : id == -1 ? process == caller
-                       : process->group != group)
-            continue;
-        found = true;
-        itself |= process == caller;
-        if (info->si_signo != 0 && process != caller)
-            signal_process(process, info);
-    }
-    if (info->si_signo != 0 && itself)
-        signal_process(caller, info);
-    return found ? 0 : -ESRCH;
-}
-
-int64_t call_kill(struct thread *thread, const uint64_t *arg)
-{
-    const siginfo_t info = signal_info((int)arg[1], SI_USER, thread->process->id);
-
-    return kill_with(thread, (int)arg[0], &info);
-}
-
-int64_t call_rt_sigqueueinfo(struct thread *thread, const uint64_t *arg)
-{
-    siginfo_t info;
-
-    if (guest_read(thread, arg[2], &info, sizeof info) != 0)
-        return -EFAULT;
-    info.si_signo = (int)arg[1];
-    return (int)arg[0] > 0 ? kill_with(thread, (int)arg[0], &info) : -ESRCH;
-}
-
-int64_t call_tgkill(struct thread *thread, const uint64_t *arg)
-{
-    struct thread *const target = thread_find(thread->computer, (int)arg[1]);
-    const siginfo_t info = signal_info((int)arg[2], SI_TKILL, thread->process->id);
-
-    if (info.si_signo < 0 || info.si_signo > SIGNALS)
-        return -EINVAL;
-    if (target == NULL || target->process->id != (int)arg[0])
-        return -ESRCH;
-    if (info.si_signo != 0)
-        signal_thread(target, &info);
+    if (info->si_signo >= FIRST_QUEUED && info->si_code != SI_USER && queue_is_full(process))
+        return -EAGAIN;
+    if (info->si_signo != 0)
+        send_to(process, thread, info);
     return 0;
 }
 
-int64_t call_tkill(struct thread *thread, const uint64_t *arg)
+/* The ID of any thread names its process. */
+static int process_send(struct thread *caller, int id, const siginfo_t *info)
 {
-    const struct thread *const target = thread_find(thread->computer, (int)arg[0]);
+    const struct thread *const named = thread_find(caller->computer, id);
+    struct process *const process = named != NULL ? named->process : process_find(caller, id);
 
-    return target == NULL ? -ESRCH
-                          : call_tgkill(thread, (const uint64_t[]){(uint64_t)target->process->id,
-                                                                   arg[0], arg[1]});
+    if (id == INIT_ID)
+        return -EPERM;
+    return id > 0 && process != NULL ? user_send(process, NULL, info) : -ESRCH;
+}
+
+/* A process ID of 0 matches any process. */
+static int thread_send(struct thread *caller, int process_id, int id, const siginfo_t *info)
+{
+    struct thread *const target = thread_find(caller->computer, id);
+
+    if (id <= 0)
+        return -EINVAL;
+    if (target == NULL || (process_id != 0 && target->process->id != process_id))
+        return -ESRCH;
+    return user_send(target->process, target, info);
+}
+
+/* The caller comes last, because the signal may end it. */
+int64_t call_kill(struct thread *thread, int id, int signal)
+{
+    struct process *const caller = thread->process;
+    const siginfo_t info = signal_info(signal, SI_USER, caller->id);
+    int result = -ESRCH;
+
+    if (id > 0 || id == INT32_MIN)
+        return process_send(thread, id, &info);
+    const int group = id == 0 ? caller->group : -id;
+    for (struct process *process = thread->computer->processes; process != NULL;
+         process = process->next) {
+        if (process != caller && (id == -1 || process->group == group))
+            result = user_send(process, NULL, &info);
+    }
+    return id != -1 && caller->group == group ? user_send(caller, NULL, &info) : result;
+}
+
+int64_t call_tkill(struct thread *thread, int id, int signal)
+{
+    const siginfo_t info = signal_info(signal, SI_TKILL, thread->process->id);
+
+    return thread_send(thread, 0, id, &info);
+}
+
+int64_t call_tgkill(struct thread *thread, int process_id, int id, int signal)
+{
+    const siginfo_t info = signal_info(signal, SI_TKILL, thread->process->id);
+
+    return process_id > 0 ? thread_send(thread, process_id, id, &info) : -EINVAL;
+}
+
+/* Only to itself may a thread pretend that a signal is from the kernel or from kill. */
+static int info_read(const struct thread *thread, guest_ptr about, int target, siginfo_t *info)
+{
+    if (guest_read(thread, about, info, sizeof *info) != 0)
+        return -EFAULT;
+    return (info->si_code >= 0 || info->si_code == SI_TKILL) && target != thread->id ? -EPERM : 0;
+}
+
+int64_t call_rt_sigqueueinfo(struct thread *thread, int id, int signal, guest_ptr about)
+{
+    siginfo_t info;
+    const int error = info_read(thread, about, id, &info);
+
+    info.si_signo = signal;
+    return error != 0 ? error : process_send(thread, id, &info);
+}
+
+int64_t call_rt_tgsigqueueinfo(struct thread *thread, int process_id, int id, int signal,
+                               guest_ptr about)
+{
+    siginfo_t info;
+
+    if (process_id <= 0)
+        return -EINVAL;
+    const int error = info_read(thread, about, id, &info);
+    info.si_signo = signal;
+    return error != 0 ? error : thread_send(thread, process_id, id, &info);
 }

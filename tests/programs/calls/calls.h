@@ -36,6 +36,7 @@ void nap(long milliseconds);
 void test_processes(void);
 void test_signals(void);
 void test_frames(void);
+void test_resources(void);
 void test_time(void);
 void test_threads(void);
 void test_pipes(void);

@@ -67,7 +67,8 @@ int main(int count, char **words)
                     {"tcp-limits", test_tcp_limits},
                     {"options", test_options},
                     {"datagrams", test_datagrams},
-                    {"unix-names", test_unix_names}};
+                    {"unix-names", test_unix_names},
+                    {"resources", test_resources}};
 
     setvbuf(stdout, NULL, _IOLBF, 0);
     umask(022);

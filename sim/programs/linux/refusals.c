@@ -1,0 +1,82 @@
+/* What programs ask for and the model lacks. They get the error of a Linux without that feature,
+ * and the user is told. */
+#include "sim/programs/linux/model.h"
+
+#include <stdio.h>
+
+/* A process that asks for one thing again and again is noted when it first does. */
+static void lack_note(const struct thread *thread, const char *what, bool file)
+{
+    struct computer *const computer = thread->computer;
+    struct lack lack = {
+        .at = computer->model->world->now, .process = thread->process->id, .file = file};
+
+    (void)snprintf(lack.name, sizeof lack.name, "%s", what);
+    for (uint32_t i = 0; i < octo_min_u64(computer->lack_count, LACKS_KEPT); i++) {
+        if (computer->lacks[i].process == lack.process &&
+            strcmp(computer->lacks[i].name, lack.name) == 0)
+            return;
+    }
+    computer->lacks[computer->lack_count++ % LACKS_KEPT] = lack;
+}
+
+int64_t model_refuse(const struct thread *thread, int error, const char *what)
+{
+    struct linux_model *const model = model_of(thread);
+
+    octo_assert(error > 0);
+    octo_assert(thread->process != NULL);
+    lack_note(thread, what, false);
+    model->settings.observer->refused(model->world, what, thread->process->name);
+    return -error;
+}
+
+const char *number_name(const struct named_number *names, uint32_t number)
+{
+    while (names->name != NULL && names->number != number)
+        names++;
+    return names->name;
+}
+
+int64_t model_refuse_number(const struct thread *thread, int error,
+                            const struct named_number *names, const char *kind, uint32_t number)
+{
+    const char *const name = number_name(names, number);
+    char text[LACK_NAME_BYTES];
+
+    (void)snprintf(text, sizeof text, "%s %#x", kind, number);
+    return model_refuse(thread, error, name != NULL ? name : text);
+}
+
+void model_misses(const struct thread *thread, const char *path)
+{
+    lack_note(thread, path, true);
+}
+
+static const struct lack *lack_aged(const struct computer *computer, uint32_t age)
+{
+    return &computer->lacks[(computer->lack_count - 1 - age) % LACKS_KEPT];
+}
+
+bool linux_lacked(const struct linux_model *model, uint32_t number, octo_time_ns since, bool files,
+                  char text[LINUX_LACKED_BYTES])
+{
+    const struct computer *const computer = model->computers[number];
+    size_t used = 0;
+
+    text[0] = '\0';
+    for (uint32_t age = 0; age < octo_min_u64(computer->lack_count, LACKS_KEPT); age++) {
+        const struct lack *const lack = lack_aged(computer, age);
+        uint32_t newest = 0;
+        while (strcmp(lack_aged(computer, newest)->name, lack->name) != 0)
+            newest++;
+        if (lack->at < since || lack->file != files || newest != age)
+            continue;
+        const bool fits = used + strlen(lack->name) + sizeof ", , ..." <= LINUX_LACKED_BYTES;
+        used += (size_t)snprintf(text + used, LINUX_LACKED_BYTES - used, "%s%s",
+                                 used > 0 ? ", " : "", fits ? lack->name : "...");
+        if (!fits)
+            break;
+    }
+    return used > 0;
+}
