@@ -122,6 +122,7 @@ unit_tests = {
   'wal_damage': [hook, vfs],
   'wal_records': [hook, vfs],
   'wal_dark': [hook, vfs],
+  'wal_second_loss': [hook, vfs],
   'wal_misread': [hook, vfs],
   'wal_past': [hook, vfs],
   'wal_returned': [hook, vfs],

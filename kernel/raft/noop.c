@@ -8,8 +8,8 @@
  * that section also allows. A snapshot then makes space. No node that lacks those entries can lead:
  *
  * - Every member has them. Learners count, because another log may have promoted them.
- * - A member that loses them does not campaign, even if that uncovers entries of a later term
- *   (kernel/wal/recovery.c).
+ * - A member that loses them does not campaign, even if that uncovers entries of a later term, or
+ *   if it had lost such entries before and a peer still has them (kernel/wal/recovery.c).
  * - A node that the log has removed gets no vote from a member, which either has applied the
  *   removal or holds the pile after it (members.c).
  *

@@ -323,6 +323,16 @@ static void uncovered_drop(struct octo_wal *wal)
     octo_log_truncate(log, last + 1);
 }
 
+/* Returns true if a recovering node has lost data again, and its high-water mark cannot show that.
+ * A later leader may have replaced the entries at the mark with those of an earlier term, and
+ * committed these without one of its own (raft/noop.c). The node must not fetch the former. */
+static bool floor_hides_loss(const struct octo_wal *wal, const struct octo_position *floor)
+{
+    const struct wal_scan *scan = &wal->scan;
+
+    return scan->lost && scan->marker.at.term < scan->floor.term && floor->term < wal->votes.term;
+}
+
 /* Computes the high-water mark of the entries that were acknowledged and are lost. */
 static void floor_find(struct octo_wal *wal, octo_index tail)
 {
@@ -347,7 +357,8 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
      * abandoned, and their extent is unknown. */
     const bool given_up = (scan->lost && !scan->unfounded) ||
                           scan->stranded > octo_max_u64(scan->accepted, scan->marker.sequence);
-    if ((wal->config.marker_lazy && scan->torn) || scan->dark > (given_up ? 0 : 1))
+    if ((wal->config.marker_lazy && scan->torn) || scan->dark > (given_up ? 0 : 1) ||
+        floor_hides_loss(wal, &floor))
         floor = (struct octo_position){.index = OCTO_FLOOR_UNKNOWN, .term = wal->votes.term};
     wal->floor = floor;
 }

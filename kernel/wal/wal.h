@@ -180,9 +180,9 @@ enum octo_err octo_wal_fetched(struct octo_wal *wal, const struct octo_entry *en
 void octo_wal_fetched_drop(struct octo_wal *wal);
 octo_index octo_wal_last(const struct octo_wal *wal);
 
-/* OCTO_FLOOR_UNKNOWN: no marker could be read, so the high-water mark's index is unknown. The node
- * does not vote until its log holds an entry of a later term than floor.term, or until it learns a
- * bound. */
+/* OCTO_FLOOR_UNKNOWN: the high-water mark's index is unknown, for example because no marker could
+ * be read. The node does not vote until its log holds an entry of a later term than floor.term, or
+ * until it learns a bound. */
 #define OCTO_FLOOR_UNKNOWN (UINT64_MAX / 8)
 
 /* octo_wal_floor_learn replaces an unknown high-water mark with an upper bound on all that this

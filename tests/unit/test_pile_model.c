@@ -19,6 +19,7 @@
 #define NODES_MAX   4u
 #define ENTRIES_MAX 3u
 #define CHANGE      8u /* An entry is its term, 1 to 7, with this bit for a change of members. */
+#define UNKNOWN     0x8000u /* With a term, this is the high-water mark after a loss of any size. */
 
 /* Each of these removes a part of the rule. */
 enum weakness {
@@ -28,6 +29,7 @@ enum weakness {
     WITHOUT_LEARNERS, /* All voters are enough. */
     VOTES_FOR_REMOVED,
     KEEPS_UNCOVERED, /* A node whose loss uncovers replaced entries keeps them. */
+    KEEPS_FLOOR,     /* A second loss of entries of an earlier term leaves the mark as it is. */
 };
 
 /* Sets have bit n for node n. A joint membership has two sets of voters. */
@@ -40,8 +42,7 @@ struct model {
     /* The first membership is committed. Each change in a log leads to the next one. */
     const struct membership *memberships;
     uint32_t changes;
-    uint8_t lossy;   /* These nodes may lose the end of their log, any number of times. */
-    bool relapses;   /* They may do so while they are still recovering. */
+    uint8_t lossy;   /* These nodes may lose the end of their log, also while they recover. */
     bool late;       /* They do so only after the commit of a no-op, which gives fewer states. */
     bool undetected; /* They do not notice it. An ordinary commit then waits for all members. */
     enum weakness weakness;
@@ -101,7 +102,9 @@ static bool holds(uint16_t log, uint16_t part)
 /* A greater number is a more recent log (section 5.4.1). */
 static uint32_t recency(uint16_t log)
 {
-    return 4 * term_at(log, length(log)) + length(log);
+    if ((log & UNKNOWN) != 0)
+        return 8 * (log - UNKNOWN) + 7;
+    return 8 * term_at(log, length(log)) + length(log);
 }
 
 static uint32_t changes_in(uint16_t log)
@@ -342,6 +345,9 @@ static void replicate(struct search *search, const struct state *state, uint32_t
     for (uint32_t end = shared; end <= shared + 1 && end <= length(leader->log); end++) {
         struct state next = *state;
         follow(&next.nodes[to], leader->term);
+        if (next.nodes[to].floor == (UNKNOWN | leader->term) &&
+            recency(leader->log) / 8 == leader->term)
+            next.nodes[to].floor = leader->log; /* The leader bounds the loss. */
         if (end > shared)
             log_take(search->model, &next, to, prefix(leader->log, end));
         if (end > (leader->match >> 2 * to & 3u))
@@ -357,10 +363,14 @@ static void restart_with(struct search *search, const struct state *state, uint3
 {
     struct state next = *state;
     struct node *const node = &next.nodes[id];
+    const uint32_t floor_term = recency(node->floor) / 8;
 
     follow(node, node->term);
     if (!search->model->undetected && recency(node->log) > recency(node->floor))
         node->floor = node->log;
+    else if (recency(node->log) / 8 < floor_term && floor_term < node->term &&
+             search->model->weakness != KEEPS_FLOOR)
+        node->floor = UNKNOWN | node->term;
     node->replaced = node->log = 0;
     log_take(search->model, &next, id, log);
     reach(search, &next);
@@ -370,8 +380,7 @@ static void lose(struct search *search, const struct state *state, uint32_t id)
 {
     const struct node *const node = &state->nodes[id];
 
-    if ((node->floor != 0 && !search->model->relapses) ||
-        (search->model->late && length(state->committed) == last_change(state->committed)))
+    if (search->model->late && length(state->committed) == last_change(state->committed))
         return;
     for (uint32_t kept = 0; kept < length(node->log); kept++)
         restart_with(search, state, id, prefix(node->log, kept));
@@ -385,7 +394,8 @@ static void fetch(struct search *search, const struct state *state, uint32_t fro
     const uint16_t floor = state->nodes[to].floor;
     struct state next = *state;
 
-    if (floor == 0 || !holds(floor, state->nodes[to].log) || !holds(state->nodes[from].log, floor))
+    if (floor == 0 || (floor & UNKNOWN) != 0 || !holds(floor, state->nodes[to].log) ||
+        !holds(state->nodes[from].log, floor))
         return;
     log_take(search->model, &next, to, floor);
     reach(search, &next);
@@ -513,6 +523,8 @@ Test(pile_model, every_part_of_the_rule_is_needed)
     cr_assert(!is_safe(with(FIXED, 2, KEEPS_UNCOVERED)));
     cr_assert(!is_safe(with(SHRINKING, 0, VOTES_FOR_REMOVED)));
     cr_assert(!is_safe(with(GROWING, 0, WITHOUT_LEARNERS)));
+    cr_assert(!is_safe(with(GROWING, 1, KEEPS_FLOOR)));
+    cr_assert(is_safe(with(GROWING, 1, SOUND)));
 }
 
 /* The recovering nodes have forgotten the removal, and the removed node's log ends in a later term
@@ -524,17 +536,6 @@ Test(pile_model, weaker_after_a_detected_loss_on_a_majority)
     model.late = true;
     cr_assert(is_safe(with(model, 6, NO_RULE)));
     cr_assert(!is_safe(with(model, 6, SOUND)));
-}
-
-/* The second loss does not raise the high-water mark, which is of a later term than the pile. The
- * node then fetches the entries that it lost first, although the pile has replaced them. */
-Test(pile_model, weaker_after_a_second_loss_during_recovery)
-{
-    struct model model = GROWING;
-
-    model.relapses = true;
-    cr_assert(is_safe(with(model, 1, NO_RULE)));
-    cr_assert(!is_safe(with(model, 1, SOUND)));
 }
 
 /* The loss uncovers an entry of a later term than the pile's. */

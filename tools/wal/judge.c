@@ -173,6 +173,7 @@ static void boot_foresee(struct survey *survey)
     const struct log *log = &survey->log;
     struct position end = log_position(log, log->last);
     struct position floor = {log->marker.floor_index, log->marker.floor_term, 0};
+    const octo_term term = survey->votes.slots[survey->votes.slot].term;
 
     survey->tail = log_tail(log);
     survey->last = log->last;
@@ -181,7 +182,7 @@ static void boot_foresee(struct survey *survey)
     if (!log->marked)
         floor = (struct position){0, 0, 0};
     if (!log->marked && survey->votes.in_use) /* beyond everything in the newest term */
-        floor = (struct position){UINT64_MAX, survey->votes.slots[survey->votes.slot].term, 0};
+        floor = (struct position){UINT64_MAX, term, 0};
     if (log_unfounded(log)) {
         if (ahead(&end, &floor))
             floor = end;
@@ -199,6 +200,8 @@ static void boot_foresee(struct survey *survey)
     if (lost && log->unreached_sequence > octo_max_u64(log->accepted, log->marker.sequence) &&
         ahead(&log->unreached, &floor))
         floor = log->unreached;
+    if (lost && log->marked && log->marker.at.term < log->marker.floor_term && floor.term < term)
+        floor = (struct position){UINT64_MAX, term, 0}; /* a second loss, below the first */
     survey->floor = floor;
     survey->recovering = floor.index != 0 && ahead(&floor, &end);
     survey->floor_unknown = survey->recovering && floor.index == UINT64_MAX;
