@@ -1,17 +1,17 @@
-/* The log's topics as recovery finds them: bytes from a disk that may hold anything.
+/* The log's log copies as recovery finds them: bytes from a disk that may hold anything.
  *
  * An input is a head of four bytes and what it says:
  *
  *     0  mode: 0 bytes as they are; 1 every record's checksum is made right first, as a fuzzer
  *        cannot; 2 a program that makes records
- *     1  flags: 1 the log goes on from a snapshot; 2 the second topic is the first one, damaged;
- *        4 two segments; 8 the second topic's files are not there
+ *     1  flags: 1 the log goes on from a snapshot; 2 the second log copy is the first one, damaged;
+ *        4 two segments; 8 the second log copy's files are not there
  *     2  where one file ends and the next begins, in parts of 256
  *     3  damages the copy with flag 2
  *
  * A program is a row of instructions of eight bytes, see `instruct`: entries, markers, bases and
- * cuts with right checksums in any order and place, in one topic or both, with sequences such as a
- * node gives.
+ * cuts with right checksums in any order and place, in one log copy or both, with sequences such as
+ * a node gives.
  *
  * Whatever it is, the log must come up or refuse in so many operations, keep its invariants, and be
  * the same when it is started again: what the first start made durable is what it said. Then it
@@ -85,12 +85,12 @@ static void seal(uint8_t *bytes, uint64_t size, uint32_t segment)
     }
 }
 
-static void file_make(struct wal_host *host, const uint8_t *bytes, uint64_t size, uint32_t topic,
+static void file_make(struct wal_host *host, const uint8_t *bytes, uint64_t size, uint32_t log_copy,
                       uint32_t segment, bool sealed)
 {
-    host_put(host, kinds[topic], segment, bytes, size);
+    host_put(host, kinds[log_copy], segment, bytes, size);
     if (sealed)
-        seal(host_file(host, kinds[topic], segment)->bytes, size, segment);
+        seal(host_file(host, kinds[log_copy], segment)->bytes, size, segment);
 }
 
 static void files_cut(struct wal_host *host, const uint8_t *head, const uint8_t *bytes,
@@ -126,11 +126,11 @@ struct builder {
     octo_term terms[CHAINS];
     octo_sequence sequence;
     bool torn;  /* the last one */
-    bool alone; /* the second topic's files are not there */
+    bool alone; /* the second log copy's files are not there */
 };
 
-/* One instruction: what (2 bits), topics (2 bits: both, main, recovery, both and torn), where (2
- * bits: back to back, a new sector, a sector skipped, the next segment), chain wrong (1 bit);
+/* One instruction: what (2 bits), log copies (2 bits: both, main, recovery, both and torn), where
+ * (2 bits: back to back, a new sector, a sector skipped, the next segment), chain wrong (1 bit);
  * sequence from the last one on, signed; index, of 64; term, and from 192 on a kind with a log
  * time; size of the command; floor; two bytes more of the command, the second also of the log time.
  */
@@ -204,7 +204,7 @@ static void instruct(struct builder *builder, const uint8_t *code)
     const bool torn = (code[0] >> 2 & 3u) == 3 && (code[0] & 3u) != 3; /* no cut is */
     const bool nowhere = builder->alone && (code[0] >> 2 & 3u) == 2;
     /* Sequences fall after a cut, so that is never lost. */
-    const uint32_t topics = nowhere && (code[0] & 3u) == 3 ? 0 : (code[0] >> 2 & 3u) % 3;
+    const uint32_t log_copies = nowhere && (code[0] & 3u) == 3 ? 0 : (code[0] >> 2 & 3u) % 3;
     const uint32_t where = code[0] >> 4 & 3u;
     struct octo_record record;
 
@@ -213,11 +213,11 @@ static void instruct(struct builder *builder, const uint8_t *code)
     /* What stands in the same sector after a torn record, or a missing one, is not seen. */
     if (!place(builder, builder->torn && where == 0 ? 1 : where, octo_record_length(&record)))
         return;
-    builder->torn = torn || (nowhere && topics != 0);
+    builder->torn = torn || (nowhere && log_copies != 0);
     uint32_t *used = &builder->used[builder->segment];
-    for (uint32_t topic = 0; topic < 2; topic++) {
-        uint8_t *at = builder->bytes[topic][builder->segment] + *used;
-        if (topics == 1u << (topic ^ 1u)) /* the other one only */
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
+        uint8_t *at = builder->bytes[log_copy][builder->segment] + *used;
+        if (log_copies == 1u << (log_copy ^ 1u)) /* the other one only */
             continue;
         (void)octo_record_encode(at, &record, seed_at(builder->segment + 1, *used));
         if (torn) /* what it was cannot be read */
@@ -254,10 +254,10 @@ static void files_build(struct wal_host *host, const uint8_t *head, const uint8_
     for (uint64_t at = 0; at + INSTRUCTION <= size; at += INSTRUCTION)
         instruct(builder, bytes + at);
     for (uint32_t segment = 0; segment <= builder->segment; segment++) {
-        for (uint32_t topic = 0; topic < 2; topic++) {
-            if (topic == 1 && builder->alone)
+        for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
+            if (log_copy == 1 && builder->alone)
                 continue;
-            host_put(host, kinds[topic], segment + 1, builder->bytes[topic][segment],
+            host_put(host, kinds[log_copy], segment + 1, builder->bytes[log_copy][segment],
                      octo_align_up(builder->used[segment], SECTOR));
         }
     }

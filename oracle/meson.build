@@ -29,7 +29,7 @@ oracle_sources = files(
   'image/record.c',
   'image/repair.c',
   'image/snapshot.c',
-  'image/topic.c',
+  'image/log_copy.c',
   'image/vote.c',
   'kv/calls.c',
   'kv/keys.c',

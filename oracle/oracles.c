@@ -25,7 +25,7 @@ octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node
     return 0;
 }
 
-/* ---- Creation ------------------------------------------------------------------------------ */
+/* ---- Creation -------------------------------------------------------------------------------- */
 
 static bool node_create(struct octo_oracles *oracles, octo_node_id id)
 {
@@ -85,7 +85,7 @@ struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
     return oracles;
 }
 
-/* ---- One step ------------------------------------------------------------------------------ */
+/* ---- One step -------------------------------------------------------------------------------- */
 
 /* The results of the first pass over a step's effects. */
 struct findings {
@@ -430,7 +430,7 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
     return holds(oracles);
 }
 
-/* ---- Disks and crashes --------------------------------------------------------------------- */
+/* ---- Disks and crashes ----------------------------------------------------------------------- */
 
 void octo_oracles_durable(struct octo_oracles *oracles, octo_node_id node, struct octo_file file,
                           uint64_t offset, uint64_t length, const struct octo_images *images)
@@ -465,7 +465,7 @@ static void image_judge(struct octo_oracles *oracles, struct oracle_node *node, 
     oracle_image_refresh(oracles, node, images);
     if (!oracles->stopped && whole) {
         oracle_image_compare(oracles, node, images);
-        node->image.decoded = node->image.topics[0].accepted;
+        node->image.decoded = node->image.log_copies[0].accepted;
     }
     node->image.ballot_dirty = true;
     oracle_image_ballot(oracles, node, images);
@@ -477,7 +477,7 @@ static void image_judge(struct octo_oracles *oracles, struct oracle_node *node, 
  * crashes then cost no more than one long log. */
 static bool image_grown(const struct oracle_node *node)
 {
-    return THOROUGH || node->image.topics[0].accepted >= 2 * node->image.decoded;
+    return THOROUGH || node->image.log_copies[0].accepted >= 2 * node->image.decoded;
 }
 
 bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id id, uint64_t event,
@@ -501,7 +501,7 @@ bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id id, uint64_t 
     return holds(oracles);
 }
 
-/* ---- The end ------------------------------------------------------------------------------- */
+/* ---- The end --------------------------------------------------------------------------------- */
 
 bool octo_oracles_finish(struct octo_oracles *oracles, uint64_t event,
                          const struct octo_node *const *nodes, const struct octo_images *images)

@@ -125,8 +125,8 @@ static void base_judge(struct octo_oracles *oracles, const struct oracle_step *s
     oracle_image_refresh(oracles, node, step->images);
     const octo_index index = node->image.snapshot.at.index;
     const uint64_t chain = node->image.snapshot.at.chain;
-    for (uint32_t i = 0; i < ORACLE_TOPICS && !oracles->stopped; i++) {
-        const struct oracle_log *log = &node->image.topics[i].log;
+    for (uint32_t i = 0; i < ORACLE_COPIES && !oracles->stopped; i++) {
+        const struct oracle_log *log = &node->image.log_copies[i].log;
         if ((log->base.index != index || log->base.chain != chain) &&
             !oracle_log_has(log, index, chain))
             oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
@@ -207,7 +207,7 @@ void oracle_snapshot_restored(struct octo_oracles *oracles, const struct oracle_
         base_judge(oracles, step);
 }
 
-/* ---- The end ------------------------------------------------------------------------------- */
+/* ---- The end --------------------------------------------------------------------------------- */
 
 /* Has the state machine write its whole snapshot to `out`. Returns false if it does not fit. */
 static bool machine_snapshot(const struct octo_machine *machine,

@@ -293,10 +293,11 @@ static void vote_read(struct octo_wal *wal, struct octo_step *step)
 }
 
 /* A listing that does not fit into one window is read page by page. */
-static void list_want(struct octo_wal *wal, uint32_t topic, uint32_t from)
+static void list_want(struct octo_wal *wal, uint32_t log_copy, uint32_t from)
 {
-    octo_wal_reader_list(&wal->readers[topic], (enum octo_file_kind)wal_topic_file(topic, 0).kind,
-                         from, wal->scan.buffers[topic], wal->config.read_bytes);
+    octo_wal_reader_list(&wal->readers[log_copy],
+                         (enum octo_file_kind)wal_copy_file(log_copy, 0).kind, from,
+                         wal->scan.buffers[log_copy], wal->config.read_bytes);
 }
 
 void octo_wal_found(struct octo_wal *wal, struct octo_step *step,
@@ -309,8 +310,8 @@ void octo_wal_found(struct octo_wal *wal, struct octo_step *step,
     wal->scan.snapshot = *snapshot;
     wal->segments.count = 0;
     wal->segments.next_number = 1;
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        list_want(wal, topic, 0);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        list_want(wal, log_copy, 0);
 }
 
 /* Processes a page of each listing, or of the longer one once the other has ended. */
@@ -318,10 +319,11 @@ static void listed(struct octo_wal *wal)
 {
     bool over = true;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS && wal->stage != OCTO_WAL_FAILED; topic++) {
-        const uint32_t next = octo_wal_segments_listed(wal, topic);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES && wal->stage != OCTO_WAL_FAILED;
+         log_copy++) {
+        const uint32_t next = octo_wal_segments_listed(wal, log_copy);
         if (next != 0)
-            list_want(wal, topic, next);
+            list_want(wal, log_copy, next);
         over = over && next == 0;
     }
     if (wal->stage == OCTO_WAL_FAILED || !over)

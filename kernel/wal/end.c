@@ -37,10 +37,10 @@ static void place_read(struct octo_wal *wal)
 
     if (segment->bytes > base) /* known once the scan has left it; avoids an empty read */
         bytes = (uint32_t)octo_min_u64(bytes, segment->bytes - base);
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        octo_wal_reader_start(&end->readers[topic], wal_topic_file(topic, segment->number), base,
-                              wal->flush.batches[topic].buffer, bytes);
-        end->readers[topic].again = true;
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
+        octo_wal_reader_start(&end->readers[log_copy], wal_copy_file(log_copy, segment->number),
+                              base, wal->flush.batches[log_copy].buffer, bytes);
+        end->readers[log_copy].again = true;
     }
     end->reading = true;
 }
@@ -49,8 +49,8 @@ static void place_take(struct octo_wal *wal)
 {
     struct wal_end *end = &wal->end;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        end->found = end->found || record_brought(wal, &end->readers[topic]);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        end->found = end->found || record_brought(wal, &end->readers[log_copy]);
     end->reading = false;
     end->segment++;
     end->from = 0;

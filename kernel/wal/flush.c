@@ -44,15 +44,15 @@ bool octo_wal_flush_settled(const struct octo_wal *wal)
 OCTO_FLAT static void batch_write(struct octo_wal *wal, struct octo_step *step,
                                   struct wal_batch *batch)
 {
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
         const struct octo_disk_op op = {
             .kind = OCTO_DISK_WRITE,
-            .file = wal_topic_file(topic, wal_segment_current(wal)->number),
+            .file = wal_copy_file(log_copy, wal_segment_current(wal)->number),
             .offset = (uint32_t)batch->place,
             .length = batch->bytes,
             .data = batch->buffer,
         };
-        batch->ops[topic] = octo_step_disk(step, &op);
+        batch->ops[log_copy] = octo_step_disk(step, &op);
     }
     batch->stage = WAL_BATCH_WRITING;
 }
@@ -77,18 +77,18 @@ static bool batches_write(struct octo_wal *wal, struct octo_step *step)
     return true;
 }
 
-OCTO_FLAT static void topics_sync(struct octo_wal *wal, struct octo_step *step)
+OCTO_FLAT static void copies_sync(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        struct wal_sync *sync = &flush->syncs[topic];
-        if (flush->unsynced[topic] == 0 || sync->op != 0)
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
+        struct wal_sync *sync = &flush->syncs[log_copy];
+        if (flush->unsynced[log_copy] == 0 || sync->op != 0)
             continue;
-        sync->cover = flush->unsynced[topic];
+        sync->cover = flush->unsynced[log_copy];
         const struct octo_disk_op op = {
             .kind = OCTO_DISK_SYNC,
-            .file = wal_topic_file(topic, wal_segment_current(wal)->number),
+            .file = wal_copy_file(log_copy, wal_segment_current(wal)->number),
         };
         sync->op = octo_step_disk(step, &op);
     }
@@ -148,14 +148,14 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
     /* if the last is not FILLED, none is */
     if (batch_at(flush, flush->count - 1)->stage == WAL_BATCH_FILLED)
         (void)batches_write(wal, step);
-    topics_sync(wal, step);
+    copies_sync(wal, step);
 }
 
 bool octo_wal_flush_halfway(struct octo_wal *wal, struct octo_step *step)
 {
     if (!step->halfway || (octo_wal_fill_waits(wal) && may_begin(wal)))
         return false;
-    topics_sync(wal, step);
+    copies_sync(wal, step);
     octo_wal_health_pass(wal, step->now);
     return true;
 }
@@ -265,13 +265,14 @@ static void all_again(struct octo_wal *wal, struct octo_step *step)
 }
 
 static inline void operation_over(struct octo_wal *wal, struct octo_step *step, enum octo_err err,
-                                  enum octo_disk_kind operation, uint32_t topic)
+                                  enum octo_disk_kind operation, uint32_t log_copy)
 {
     struct wal_flush *flush = &wal->flush;
 
     if (err != OCTO_ERR_OK) {
         flush->failed = true;
-        octo_wal_refused(step, err, operation, (enum octo_file_kind)wal_topic_file(topic, 0).kind);
+        octo_wal_refused(step, err, operation,
+                         (enum octo_file_kind)wal_copy_file(log_copy, 0).kind);
     }
     if (!flush->failed) {
         const uint32_t before = flush->count;
@@ -283,32 +284,32 @@ static inline void operation_over(struct octo_wal *wal, struct octo_step *step, 
 }
 
 static void write_over(struct octo_wal *wal, struct octo_step *step, struct wal_batch *batch,
-                       uint32_t topic, const struct octo_event *event)
+                       uint32_t log_copy, const struct octo_event *event)
 {
     const enum octo_err err = octo_wal_result(event, batch->bytes);
 
-    batch->ops[topic] = 0;
+    batch->ops[log_copy] = 0;
     if (err == OCTO_ERR_OK) {
-        batch->written |= (uint8_t)(1u << topic);
-        wal->flush.unsynced[topic] |= 1u << (batch - wal->flush.batches);
+        batch->written |= (uint8_t)(1u << log_copy);
+        wal->flush.unsynced[log_copy] |= 1u << (batch - wal->flush.batches);
     }
-    operation_over(wal, step, err, OCTO_DISK_WRITE, topic);
+    operation_over(wal, step, err, OCTO_DISK_WRITE, log_copy);
 }
 
-static void sync_over(struct octo_wal *wal, struct octo_step *step, uint32_t topic,
+static void sync_over(struct octo_wal *wal, struct octo_step *step, uint32_t log_copy,
                       const struct octo_event *event)
 {
     struct wal_flush *flush = &wal->flush;
-    struct wal_sync *sync = &flush->syncs[topic];
+    struct wal_sync *sync = &flush->syncs[log_copy];
 
     sync->op = 0;
     for (uint32_t i = 0; sync->cover >> i != 0 && event->disk.result == OCTO_ERR_OK; i++) {
         if ((sync->cover & 1u << i) == 0)
             continue;
-        flush->batches[i].synced |= (uint8_t)(1u << topic);
-        flush->unsynced[topic] &= ~(1u << i);
+        flush->batches[i].synced |= (uint8_t)(1u << log_copy);
+        flush->unsynced[log_copy] &= ~(1u << i);
     }
-    operation_over(wal, step, event->disk.result, OCTO_DISK_SYNC, topic);
+    operation_over(wal, step, event->disk.result, OCTO_DISK_SYNC, log_copy);
 }
 
 bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
@@ -317,17 +318,17 @@ bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
     struct wal_flush *flush = &wal->flush;
     const uint64_t id = event->disk.id;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        if (id == flush->syncs[topic].op) {
-            sync_over(wal, step, topic, event);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
+        if (id == flush->syncs[log_copy].op) {
+            sync_over(wal, step, log_copy, event);
             return true;
         }
     }
     for (uint32_t i = flush->count; i-- > 0;) { /* usually it is the newest */
         struct wal_batch *batch = batch_at(flush, i);
-        for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-            if (id == batch->ops[topic]) {
-                write_over(wal, step, batch, topic, event);
+        for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
+            if (id == batch->ops[log_copy]) {
+                write_over(wal, step, batch, log_copy, event);
                 return true;
             }
         }

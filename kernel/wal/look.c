@@ -3,7 +3,7 @@
 #include "kernel/wal/scan.h"
 
 /* Whether both log copies hold the same `size` bytes at offset `in` of the window. */
-static bool topics_agree(const struct wal_scan *scan, uint64_t in, uint64_t size)
+static bool copies_agree(const struct wal_scan *scan, uint64_t in, uint64_t size)
 {
     return scan->copies ||
            memcmp(scan->buffers[WAL_MAIN] + in, scan->buffers[WAL_RECOVERY] + in, size) == 0;
@@ -18,8 +18,8 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
     const uint64_t in = scan->at - scan->base;
     bool more = false;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        const uint8_t *bytes = scan->buffers[topic] + in;
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
+        const uint8_t *bytes = scan->buffers[log_copy] + in;
         uint64_t needed;
         const enum octo_err err =
             octo_record_parse(bytes, scan->filled - in, seed, record, &needed);
@@ -27,10 +27,10 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
         look->unknown = look->unknown || err == OCTO_ERR_VERSION;
         /* The other copy is compared, which is cheaper than a second checksum. */
         if (err == OCTO_ERR_OK) {
-            look->topics = topics_agree(scan, in, needed) ? WAL_BOTH : 1u << topic;
+            look->log_copies = copies_agree(scan, in, needed) ? WAL_BOTH : 1u << log_copy;
             return;
         }
-        if (err == OCTO_ERR_CHECKSUM && topics_agree(scan, in, needed))
+        if (err == OCTO_ERR_CHECKSUM && copies_agree(scan, in, needed))
             break;
     }
     look->more = more;
@@ -39,7 +39,7 @@ static void record_look(const struct octo_wal *wal, struct octo_record *record,
 /* Parses a possible stray record at offset `in` of one copy's window. Returns false if the other
  * copy may give a different result, because the record extends into sectors that differ. */
 __attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wal *wal,
-                                                            uint32_t topic, uint64_t in,
+                                                            uint32_t log_copy, uint64_t in,
                                                             struct wal_look *look)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -48,14 +48,14 @@ __attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wa
     struct octo_record record;
     uint64_t needed;
 
-    const enum octo_err err = octo_record_parse(scan->buffers[topic] + in, scan->filled - in,
+    const enum octo_err err = octo_record_parse(scan->buffers[log_copy] + in, scan->filled - in,
                                                 wal_record_seed(wal, place), &record, &needed);
     look->more = look->more || err == OCTO_ERR_TRUNCATED;
     if (err == OCTO_ERR_OK)
         look->stray_end = octo_max_u64(look->stray_end, at + needed);
     if (err == OCTO_ERR_OK && record.type == OCTO_RECORD_ENTRY)
         look->stray = octo_max_u64(look->stray, record.sequence);
-    return err == OCTO_ERR_OK || (err == OCTO_ERR_CHECKSUM && topics_agree(scan, in, needed));
+    return err == OCTO_ERR_OK || (err == OCTO_ERR_CHECKSUM && copies_agree(scan, in, needed));
 }
 
 /* Returns the first multiple of 8, from `in` on, that holds the record magic. Returns `end`, a
@@ -80,15 +80,15 @@ static uint64_t magic_find(const uint8_t *bytes, uint64_t in, uint64_t end)
  * destroyed the earlier sectors of their batch. They do not count, but must not be overwritten: the
  * new write may also be lost, wholly or at its end, and then a record of another batch would lead
  * to them. */
-static void stray_look(const struct octo_wal *wal, uint32_t topic, struct wal_look *look)
+static void stray_look(const struct octo_wal *wal, uint32_t log_copy, struct wal_look *look)
 {
     const struct wal_scan *scan = &wal->scan;
     const uint64_t end = wal_grain_end(wal, scan->at) - scan->base;
-    const uint8_t *bytes = scan->buffers[topic];
+    const uint8_t *bytes = scan->buffers[log_copy];
 
     for (uint64_t in = magic_find(bytes, scan->at - scan->base + 8, end); in < end;
          in = magic_find(bytes, in + 8, end))
-        (void)(stray_parse(wal, topic, in, look) || stray_parse(wal, topic ^ 1u, in, look));
+        (void)(stray_parse(wal, log_copy, in, look) || stray_parse(wal, log_copy ^ 1u, in, look));
 }
 
 /* Whether either copy has the record magic at scan->at. */
@@ -108,10 +108,10 @@ OCTO_FLAT struct wal_look octo_wal_look(const struct octo_wal *wal, struct octo_
     if (begins(scan))
         record_look(wal, record, &look);
 
-    if (look.topics == 0) {
+    if (look.log_copies == 0) {
         /* Leftovers from an earlier use of the segment are the same in both copies. */
         look.damaged =
-            !topics_agree(scan, scan->at - scan->base, wal_grain_end(wal, scan->at) - scan->at);
+            !copies_agree(scan, scan->at - scan->base, wal_grain_end(wal, scan->at) - scan->at);
         stray_look(wal, WAL_MAIN, &look);
         if (look.damaged)
             stray_look(wal, WAL_RECOVERY, &look);

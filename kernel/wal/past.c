@@ -138,9 +138,9 @@ static void window_read(struct octo_wal *wal)
     past->window_segment = past->now.segment;
     past->window_base = wal_sector_start(wal, past->now.at);
     past->window_known = past->known; /* these entries are durable, so the read sees them */
-    octo_wal_reader_start(&wal->readers[past->topic],
-                          wal_topic_file(past->topic, past->window_segment), past->window_base,
-                          wal->scan.buffers[past->topic], wal->config.read_bytes);
+    octo_wal_reader_start(&wal->readers[past->log_copy],
+                          wal_copy_file(past->log_copy, past->window_segment), past->window_base,
+                          wal->scan.buffers[past->log_copy], wal->config.read_bytes);
 }
 
 /* Whether the window would contain the next entry, if that were at the cursor. */
@@ -164,7 +164,7 @@ static enum found find(struct octo_wal *wal, struct octo_record *record)
 {
     struct wal_past *past = &wal->past;
     struct wal_place *now = &past->now;
-    const struct wal_reader *reader = &wal->readers[past->topic];
+    const struct wal_reader *reader = &wal->readers[past->log_copy];
     const octo_term term = octo_wal_past_term(wal, now->next);
 
     for (;;) {
@@ -244,7 +244,7 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
         case FOUND_NOTHING: /* the other log copy may have it, at the same offset */
             past->over = past->lost = past->missed;
             past->missed = true;
-            past->topic ^= 1u;
+            past->log_copy ^= 1u;
             past->now = past->sought;
             past->window_segment = 0;
             break;
@@ -340,8 +340,8 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
     const octo_time_ns next_reader_at = turn_end(wal, step->now < turn_end(wal, true));
     if (past->reader != 0 && step->now < next_reader_at)
         octo_step_deadline(step, next_reader_at);
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        octo_wal_reader_drive(step, &wal->readers[topic]);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        octo_wal_reader_drive(step, &wal->readers[log_copy]);
     if (!past->over || reading(wal)) /* no segment is reclaimed during a read */
         return false;
     past->kept = false;

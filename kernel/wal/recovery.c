@@ -28,7 +28,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->marked = false;
     scan->marker = (struct wal_position){0};
     scan->floor = (struct octo_position){0};
-    scan->marker_topics = 0;
+    scan->marker_copies = 0;
     scan->used = false;
     scan->edge = 0;
     scan->dark = 0;
@@ -207,7 +207,8 @@ static bool same_place(const struct octo_position *a, const struct octo_position
     return a->index == b->index && a->term == b->term;
 }
 
-static void marker_found(struct octo_wal *wal, const struct octo_record *record, uint32_t topics)
+static void marker_found(struct octo_wal *wal, const struct octo_record *record,
+                         uint32_t log_copies)
 {
     struct wal_scan *scan = &wal->scan;
 
@@ -227,7 +228,7 @@ static void marker_found(struct octo_wal *wal, const struct octo_record *record,
     scan->marker.at = (struct octo_position){
         .index = record->index, .term = record->term, .chain = record->chain};
     scan->floor = floor;
-    scan->marker_topics = topics;
+    scan->marker_copies = log_copies;
 }
 
 static void cut_found(struct octo_wal *wal, const struct octo_record *record, uint64_t place)
@@ -254,7 +255,7 @@ static void cut_found(struct octo_wal *wal, const struct octo_record *record, ui
 }
 
 void octo_wal_recovery_record(struct octo_wal *wal, const struct octo_record *record,
-                              uint64_t place, uint32_t topics)
+                              uint64_t place, uint32_t log_copies)
 {
     const bool counts = !is_void(&wal->scan, record->sequence, place);
 
@@ -264,7 +265,7 @@ void octo_wal_recovery_record(struct octo_wal *wal, const struct octo_record *re
     else if (record->type == OCTO_RECORD_BASE && counts)
         base_found(wal, record);
     else if (record->type == OCTO_RECORD_MARKER && counts)
-        marker_found(wal, record, topics);
+        marker_found(wal, record, log_copies);
     else if (record->type == OCTO_RECORD_CUT)
         cut_found(wal, record, place);
 }
@@ -403,7 +404,7 @@ static void probes(const struct octo_wal *wal, struct octo_step *step, octo_inde
         octo_step_probe(step, OCTO_MARK_TAIL_KEPT);
     if (scan->torn)
         octo_step_probe(step, OCTO_MARK_TAIL_TORN);
-    if (scan->marker.sequence > 0 && scan->marker_topics != WAL_BOTH)
+    if (scan->marker.sequence > 0 && scan->marker_copies != WAL_BOTH)
         octo_step_probe(step, OCTO_MARK_MARKER_ONE_TOPIC);
     if (!octo_wal_floor(wal, &floor))
         return;

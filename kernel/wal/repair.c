@@ -19,7 +19,7 @@ bool octo_wal_repair_waits(const struct octo_wal *wal)
 static uint32_t sectors_done(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
-    const uint64_t end = scan->at >= wal_topics_end(scan)
+    const uint64_t end = scan->at >= wal_copies_end(scan)
                              ? octo_align_up(scan->at, wal->config.sector_bytes)
                              : wal_sector_start(wal, scan->at);
     const uint64_t most = wal->config.read_bytes / wal->config.sector_bytes;
@@ -39,7 +39,7 @@ static bool repair_find(struct octo_wal *wal)
         if (lacks != 1u << WAL_MAIN && lacks != 1u << WAL_RECOVERY)
             continue;
         octo_assert(scan->repairing);
-        repair->topic = lacks == 1u << WAL_MAIN ? WAL_MAIN : WAL_RECOVERY;
+        repair->log_copy = lacks == 1u << WAL_MAIN ? WAL_MAIN : WAL_RECOVERY;
         repair->count = 1;
         while (repair->sector + repair->count < end &&
                scan->lacking[repair->sector + repair->count] == lacks)
@@ -56,14 +56,14 @@ static struct octo_disk_op repair_op(const struct octo_wal *wal)
     const struct wal_repair *repair = &scan->repair;
     struct octo_disk_op op = {
         .kind = OCTO_DISK_WRITE,
-        .file = wal_topic_file(repair->topic, wal_segment_now(wal)->number),
+        .file = wal_copy_file(repair->log_copy, wal_segment_now(wal)->number),
         .offset = scan->base + (uint64_t)repair->sector * wal->config.sector_bytes,
         .length = repair->count * wal->config.sector_bytes,
-        .data =
-            scan->buffers[repair->topic ^ 1u] + (size_t)repair->sector * wal->config.sector_bytes,
+        .data = scan->buffers[repair->log_copy ^ 1u] +
+                (size_t)repair->sector * wal->config.sector_bytes,
     };
 
-    if ((wal_segment_now(wal)->topics & 1u << repair->topic) == 0) {
+    if ((wal_segment_now(wal)->log_copies & 1u << repair->log_copy) == 0) {
         op = (struct octo_disk_op){.kind = OCTO_DISK_CREATE, .file = op.file};
     } else if (repair->count == 0) {
         op = (struct octo_disk_op){
@@ -93,10 +93,10 @@ static bool repair_close(struct wal_repair *repair)
 {
     repair->count = 0;
     if (repair->touched != 0) {
-        repair->topic = (repair->touched & 1u << WAL_MAIN) != 0 ? WAL_MAIN : WAL_RECOVERY;
+        repair->log_copy = (repair->touched & 1u << WAL_MAIN) != 0 ? WAL_MAIN : WAL_RECOVERY;
         return true;
     }
-    return repair->topics_made != 0;
+    return repair->copies_made != 0;
 }
 
 /* A failed repair is skipped: the other copy has the data, and the next boot tries again. */
@@ -118,24 +118,24 @@ void octo_wal_repair_completion(struct octo_wal *wal, struct octo_step *step,
     switch ((enum octo_disk_kind)op.kind) {
     case OCTO_DISK_CREATE:
         if (err == OCTO_ERR_OK) {
-            wal_segment_now(wal)->topics |= 1u << repair->topic;
-            repair->topics_made |= 1u << repair->topic;
+            wal_segment_now(wal)->log_copies |= 1u << repair->log_copy;
+            repair->copies_made |= 1u << repair->log_copy;
         }
         break;
     case OCTO_DISK_WRITE:
         if (err == OCTO_ERR_OK) {
             octo_step_probe(step, OCTO_MARK_RECORD_REWRITTEN);
             octo_step_probe(step, OCTO_MARK_TOPIC_REPAIRED);
-            repair->touched |= 1u << repair->topic;
+            repair->touched |= 1u << repair->log_copy;
         }
         repair->sector += repair->count;
         break;
     case OCTO_DISK_SYNC:
-        repair->touched &= ~(1u << repair->topic);
+        repair->touched &= ~(1u << repair->log_copy);
         break;
     case OCTO_DISK_DIR_SYNC:
         octo_step_directory_give(step, OCTO_DIRECTORY_LOG);
-        repair->topics_made = 0;
+        repair->copies_made = 0;
         break;
     case OCTO_DISK_NONE:
     case OCTO_DISK_READ:

@@ -25,8 +25,8 @@
  * same. */
 static bool in_doubt(struct wal_scan *scan, const struct wal_look *look)
 {
-    const bool one_lacks = look->topics != 0 && look->topics != WAL_BOTH;
-    const bool both_lack = look->topics == 0 && look->damaged;
+    const bool one_lacks = look->log_copies != 0 && look->log_copies != WAL_BOTH;
+    const bool both_lack = look->log_copies == 0 && look->damaged;
 
     if (!one_lacks && !both_lack)
         return false;
@@ -44,17 +44,17 @@ static bool in_doubt(struct wal_scan *scan, const struct wal_look *look)
 
 /* Notes, for each of the record's sectors, which copies lack the record, or that no marker covers
  * it. */
-static void record_note(struct octo_wal *wal, const struct octo_record *record, uint32_t topics)
+static void record_note(struct octo_wal *wal, const struct octo_record *record, uint32_t log_copies)
 {
     struct wal_scan *scan = &wal->scan;
     const bool covered = scan->repairing && record->sequence <= scan->repair_limit;
-    const uint32_t lacking = covered ? WAL_BOTH & ~topics : WAL_SECTOR_NOT_COVERED;
+    const uint32_t lacking = covered ? WAL_BOTH & ~log_copies : WAL_SECTOR_NOT_COVERED;
     const uint64_t from = wal_sector_of(wal, scan->at - scan->base);
     const uint64_t to = wal_sector_of(wal, scan->at - scan->base + octo_record_length(record) - 1);
 
     for (uint64_t sector = from; sector <= to; sector++)
         scan->lacking[sector] |= (uint8_t)lacking;
-    if (topics != WAL_BOTH)
+    if (log_copies != WAL_BOTH)
         scan->lacked = octo_min_u64(scan->lacked, record->sequence);
 }
 
@@ -101,18 +101,18 @@ static void used_note(struct wal_scan *scan, uint64_t end)
 }
 
 /* Processes the record at scan->at, and advances past it. */
-static void record_take(struct octo_wal *wal, const struct octo_record *record, uint32_t topics)
+static void record_take(struct octo_wal *wal, const struct octo_record *record, uint32_t log_copies)
 {
     struct wal_scan *scan = &wal->scan;
     const uint64_t place = octo_segment_place(wal_segment_now(wal)->number, scan->at);
 
-    if (topics != WAL_BOTH || scan->repairing)
-        record_note(wal, record, topics);
+    if (log_copies != WAL_BOTH || scan->repairing)
+        record_note(wal, record, log_copies);
     const bool fresh = scan->at >= scan->taken;
     scan->at += octo_record_length(record);
     if (!fresh)
         return;
-    octo_wal_recovery_record(wal, record, place, topics);
+    octo_wal_recovery_record(wal, record, place, log_copies);
     scan->taken = scan->at;
     scan->edge = octo_segment_place(wal_segment_now(wal)->number,
                                     octo_align_up(scan->at, wal->config.sector_bytes));
@@ -193,7 +193,7 @@ static bool sector_dark(struct octo_wal *wal)
 __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
-    const uint64_t end = octo_min_u64(scan->base + wal->config.read_bytes, wal_topics_end(scan));
+    const uint64_t end = octo_min_u64(scan->base + wal->config.read_bytes, wal_copies_end(scan));
 
     memset(scan->lacking, 0, wal->config.read_bytes / wal->config.sector_bytes);
     scan->lacking[0] = scan->window_lacking;
@@ -221,8 +221,8 @@ __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
             break;
         if (in_doubt(scan, &look))
             return false;
-        if (look.topics != 0)
-            record_take(wal, &record, look.topics);
+        if (look.log_copies != 0)
+            record_take(wal, &record, look.log_copies);
         else
             record_missed(wal, &look);
     }
@@ -271,7 +271,8 @@ static void scan_end(struct octo_wal *wal, struct octo_step *step)
         /* A record proves that the name of its segment is durable, and so does formatting. After
          * the loss of a whole log, an empty segment may be left from a boot that failed. */
         const bool durable = scan->used || !wal->boot.in_use;
-        whole = durable && segment->topics == WAL_BOTH && end <= segment->bytes && !segment->blind;
+        whole =
+            durable && segment->log_copies == WAL_BOTH && end <= segment->bytes && !segment->blind;
         wal->flush.append_offset = (uint32_t)end;
     }
     octo_wal_segments_begin(wal, last, whole);
@@ -328,7 +329,7 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
         scan->window_over = true;
         scan->repair.sector = 0;
     }
-    const bool over = scan->at >= wal_topics_end(scan);
+    const bool over = scan->at >= wal_copies_end(scan);
     if (octo_wal_repair_goes_on(wal, over))
         return false;
     scan->window_over = false;

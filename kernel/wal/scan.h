@@ -4,7 +4,7 @@
 
 #include "kernel/wal/wal_state.h"
 
-/* ---- window.c ------------------------------------------------------------------------------ */
+/* ---- window.c -------------------------------------------------------------------------------- */
 
 /* The segment that the scan is in. */
 static inline struct wal_segment *wal_segment_now(const struct octo_wal *wal)
@@ -28,11 +28,11 @@ bool octo_wal_window_widen(struct octo_wal *wal);
  * as zeros. */
 void octo_wal_window_take(struct octo_wal *wal);
 
-/* ---- look.c -------------------------------------------------------------------------------- */
+/* ---- look.c ---------------------------------------------------------------------------------- */
 
 /* The result of examining the bytes at scan->at. */
 struct wal_look {
-    uint32_t topics;     /* log copies that hold the record; 0 if none does */
+    uint32_t log_copies; /* log copies that hold the record; 0 if none does */
     bool more;           /* no record found, perhaps because the window ends too early */
     bool unknown;        /* a copy has a record of a later release there */
     bool damaged;        /* no record found, and the copies differ: one may be damaged */
@@ -43,7 +43,7 @@ struct wal_look {
 /* octo_wal_look fills *record with the record at scan->at, if either log copy has it. */
 struct wal_look octo_wal_look(const struct octo_wal *wal, struct octo_record *record);
 
-/* ---- scan.c -------------------------------------------------------------------------------- */
+/* ---- scan.c ---------------------------------------------------------------------------------- */
 
 void octo_wal_scan_start(struct octo_wal *wal);
 
@@ -51,7 +51,7 @@ void octo_wal_scan_start(struct octo_wal *wal);
  * It may fail the log instead. */
 bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step);
 
-/* ---- end.c --------------------------------------------------------------------------------- */
+/* ---- end.c ----------------------------------------------------------------------------------- */
 
 /* octo_wal_end_advance checks the data from its readers, and rereads the next location that the
  * scan has passed. It returns whether a read is in flight. */
@@ -60,12 +60,12 @@ bool octo_wal_end_advance(struct octo_wal *wal);
 /* octo_wal_end_refuted returns true, once, if the scan has missed a record and must restart. */
 bool octo_wal_end_refuted(struct octo_wal *wal);
 
-/* ---- repair.c ------------------------------------------------------------------------------ */
+/* ---- repair.c -------------------------------------------------------------------------------- */
 
 #define WAL_SECTOR_NOT_COVERED 4u /* flag in scan.lacking, beside the log copies' bits */
 
 /* The end of the longer log copy's file; OCTO_NEVER while that is unknown. */
-static inline uint64_t wal_topics_end(const struct wal_scan *scan)
+static inline uint64_t wal_copies_end(const struct wal_scan *scan)
 {
     return octo_max_u64(scan->ends[WAL_MAIN], scan->ends[WAL_RECOVERY]);
 }
@@ -80,13 +80,14 @@ void octo_wal_repair_drive(struct octo_wal *wal, struct octo_step *step);
 void octo_wal_repair_completion(struct octo_wal *wal, struct octo_step *step,
                                 const struct octo_event *event);
 
-/* ---- recovery.c ---------------------------------------------------------------------------- */
+/* ---- recovery.c ------------------------------------------------------------------------------ */
 
 void octo_wal_recovery_start(struct octo_wal *wal);
 
-/* octo_wal_recovery_record processes a verified record found at `place` in the copies `topics`. */
+/* octo_wal_recovery_record processes a verified record found at `place` in the copies
+ * `log_copies`. */
 void octo_wal_recovery_record(struct octo_wal *wal, const struct octo_record *record,
-                              uint64_t place, uint32_t topics);
+                              uint64_t place, uint32_t log_copies);
 
 /* octo_wal_recovery_stranded notes an entry record that no preceding record leads to. */
 void octo_wal_recovery_stranded(struct octo_wal *wal, octo_sequence sequence, uint64_t place);

@@ -22,7 +22,7 @@
 
 struct prepare_step {
     enum octo_disk_kind operation;
-    uint32_t topic;
+    uint32_t log_copy;
     bool from; /* the file under its old name */
 };
 
@@ -90,7 +90,7 @@ static uint32_t listed_place(const struct wal_segments *segments, uint32_t numbe
     return low;
 }
 
-static void listed_add(struct octo_wal *wal, uint32_t number, uint32_t topic)
+static void listed_add(struct octo_wal *wal, uint32_t number, uint32_t log_copy)
 {
     struct wal_segments *segments = &wal->segments;
     const uint32_t at = listed_place(segments, number);
@@ -98,7 +98,7 @@ static void listed_add(struct octo_wal *wal, uint32_t number, uint32_t topic)
     if (number == 0)
         return; /* not one of ours */
     if (at < segments->count && segments->items[at].number == number) {
-        segments->items[at].topics |= 1u << topic;
+        segments->items[at].log_copies |= 1u << log_copy;
         return;
     }
     if (segments->count == wal_files_max(&wal->config)) {
@@ -107,14 +107,14 @@ static void listed_add(struct octo_wal *wal, uint32_t number, uint32_t topic)
     }
     memmove(segments->items + at + 1, segments->items + at,
             (segments->count - at) * sizeof *segments->items);
-    segments->items[at] = (struct wal_segment){.number = number, .topics = 1u << topic};
+    segments->items[at] = (struct wal_segment){.number = number, .log_copies = 1u << log_copy};
     segments->count++;
     segments->next_number = segments->items[segments->count - 1].number + 1;
 }
 
-uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t topic)
+uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t log_copy)
 {
-    struct wal_reader *reader = &wal->readers[topic];
+    struct wal_reader *reader = &wal->readers[log_copy];
     const bool full = reader->have + 4 > reader->want;
     uint32_t last = 0;
 
@@ -123,7 +123,7 @@ uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t topic)
         if (last < reader->offset) /* the first page again: later pages cannot be listed */
             octo_wal_fail(wal, OCTO_ERR_LIST_CUT);
         else
-            listed_add(wal, last, topic);
+            listed_add(wal, last, log_copy);
     }
     reader->have = 0;
     return full && last < UINT32_MAX ? last + 1 : 0;
@@ -360,7 +360,7 @@ static struct octo_disk_op prepare_op(const struct wal_prepare *prepare)
 
     if (present->operation == OCTO_DISK_DIR_SYNC)
         return op;
-    op.file = wal_topic_file(present->topic, prepare->number);
+    op.file = wal_copy_file(present->log_copy, prepare->number);
     if (present->operation == OCTO_DISK_RENAME)
         op.target = op.file;
     if (present->operation == OCTO_DISK_RENAME || present->from)

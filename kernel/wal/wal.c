@@ -1,7 +1,7 @@
 /* The durable log's entry points. wal.h has their contracts, and wal_state.h lists the files. */
 #include "kernel/wal/scan.h"
 
-/* ---- Memory -------------------------------------------------------------------------------- */
+/* ---- Memory ---------------------------------------------------------------------------------- */
 
 static size_t rounded(size_t bytes)
 {
@@ -16,7 +16,7 @@ static size_t lacking_bytes(const struct octo_config *config)
 /* A boot reads into two batch buffers, even if batches_max is smaller (end.c). */
 static uint32_t batch_buffers(const struct octo_config *config)
 {
-    return (uint32_t)octo_max_u64(config->batches_max, WAL_TOPICS);
+    return (uint32_t)octo_max_u64(config->batches_max, WAL_COPIES);
 }
 
 /* Includes padding to align the buffers to a sector within the node's block. A host whose block is
@@ -35,7 +35,7 @@ size_t octo_wal_bytes(const struct octo_config *config)
            rounded(wal_files_max(config) * sizeof(struct wal_segment)) + /* segments */
            rounded(wal_files_max(config) * sizeof(uint32_t)) +           /* old ones */
            2 * rounded(lacking_bytes(config)) +                          /* scan */
-           WAL_TOPICS * rounded(config->read_bytes);                     /* likewise */
+           WAL_COPIES * rounded(config->read_bytes);                     /* likewise */
 }
 
 static uint8_t *buffer_take(struct octo_arena *arena, size_t bytes)
@@ -67,12 +67,12 @@ struct octo_wal *octo_wal_init(const struct octo_config *config, struct octo_are
     wal->segments.old = (void *)buffer_take(arena, wal_files_max(config) * sizeof(uint32_t));
     wal->scan.lacking = buffer_take(arena, lacking_bytes(config));
     wal->scan.unread = buffer_take(arena, lacking_bytes(config));
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        wal->scan.buffers[topic] = buffer_take(arena, config->read_bytes);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        wal->scan.buffers[log_copy] = buffer_take(arena, config->read_bytes);
     return wal;
 }
 
-/* ---- Events -------------------------------------------------------------------------------- */
+/* ---- Events ---------------------------------------------------------------------------------- */
 
 void octo_wal_refused(struct octo_step *step, enum octo_err err, enum octo_disk_kind operation,
                       enum octo_file_kind file)
@@ -107,7 +107,7 @@ static bool completion_route(struct octo_wal *wal, struct octo_step *step,
         return false;
     if (octo_wal_flush_completion(wal, step, event))
         return true;
-    for (uint32_t i = 0; i < WAL_TOPICS; i++) {
+    for (uint32_t i = 0; i < WAL_COPIES; i++) {
         struct wal_reader *reader =
             id == wal->readers[i].op ? &wal->readers[i] : &wal->end.readers[i];
         if (id == reader->op) {
@@ -169,9 +169,9 @@ void octo_wal_flush(struct octo_wal *wal, struct octo_step *step)
     if (wal->stage == OCTO_WAL_IDLE || wal->stage == OCTO_WAL_FAILED)
         return;
     if (wal->stage != OCTO_WAL_READY) {
-        for (uint32_t i = 0; i < WAL_TOPICS; i++)
+        for (uint32_t i = 0; i < WAL_COPIES; i++)
             octo_wal_reader_drive(step, &wal->readers[i]);
-        for (uint32_t i = 0; i < WAL_TOPICS && wal->end.reading; i++)
+        for (uint32_t i = 0; i < WAL_COPIES && wal->end.reading; i++)
             octo_wal_reader_drive(step, &wal->end.readers[i]);
         octo_wal_boot_drive(wal, step);
         octo_wal_repair_drive(wal, step);
@@ -188,7 +188,7 @@ void octo_wal_flush(struct octo_wal *wal, struct octo_step *step)
         compact_trace(wal, step, octo_wal_reclaim(wal));
 }
 
-/* ---- The log ------------------------------------------------------------------------------- */
+/* ---- The log --------------------------------------------------------------------------------- */
 
 __attribute__((noinline)) static enum octo_err replace(struct octo_wal *wal,
                                                        const struct octo_entry *entry)
@@ -425,7 +425,7 @@ enum octo_err octo_wal_fetched(struct octo_wal *wal, const struct octo_entry *en
     return OCTO_ERR_OK;
 }
 
-/* ---- Term and vote ------------------------------------------------------------------------- */
+/* ---- Term and vote --------------------------------------------------------------------------- */
 
 void octo_wal_set_vote(struct octo_wal *wal, octo_term term, octo_node_id vote)
 {
@@ -453,7 +453,7 @@ bool octo_wal_vote_saved(const struct octo_wal *wal)
     return octo_wal_votes_are_saved(wal);
 }
 
-/* ---- State --------------------------------------------------------------------------------- */
+/* ---- State ----------------------------------------------------------------------------------- */
 
 enum octo_wal_stage octo_wal_stage(const struct octo_wal *wal)
 {

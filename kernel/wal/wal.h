@@ -1,5 +1,5 @@
-/* The durable log of one node: two log copies (topics) made of segments, commit markers, term and
- * vote, and identity.
+/* The durable log of one node: two log copies (log copies) made of segments, commit markers, term
+ * and vote, and identity.
  *
  * Private to kernel/. Everything is asynchronous: calls change memory and at most emit disk
  * operations; completions come back through octo_wal_completion. Callers must check durability

@@ -30,7 +30,7 @@
 #include "kernel/wal/record.h"
 #include "kernel/wal/wal.h"
 
-enum { WAL_MAIN = 0, WAL_RECOVERY = 1, WAL_TOPICS = 2 };
+enum { WAL_MAIN = 0, WAL_RECOVERY = 1, WAL_COPIES = 2 };
 
 #define WAL_BOTH        (1u << WAL_MAIN | 1u << WAL_RECOVERY)
 #define WAL_BATCHES_MAX 8u
@@ -78,7 +78,7 @@ struct wal_reader {
 struct wal_segment {
     uint32_t number;
     uint32_t bytes;         /* size of the shorter of its two files */
-    uint32_t topics;        /* at boot: log copies that have a file, 1u << WAL_MAIN ... */
+    uint32_t log_copies;    /* at boot: log copies that have a file, 1u << WAL_MAIN ... */
     bool blind;             /* at boot: it has a sector that cannot be read */
     octo_sequence sequence; /* upper bound for its records and earlier ones; set on leaving it */
 };
@@ -127,21 +127,21 @@ struct wal_cut {
 /* Sectors that only one log copy has are copied to the other from the scan's buffers. */
 struct wal_repair {
     bool busy;
-    uint32_t topic;
+    uint32_t log_copy;
     uint32_t sector; /* sector of the window at which the search resumes */
     uint32_t count;  /* sectors being written */
     uint64_t op;
     uint32_t touched;     /* log copies that need a sync of this segment */
-    uint32_t topics_made; /* log copies in which this segment's file was recreated */
+    uint32_t copies_made; /* log copies in which this segment's file was recreated */
     uint32_t failures;    /* in this segment */
 };
 
 struct wal_scan {
-    uint8_t *buffers[WAL_TOPICS]; /* read_bytes each: the same range of both log copies */
+    uint8_t *buffers[WAL_COPIES]; /* read_bytes each: the same range of both log copies */
     uint8_t *lacking;             /* a byte per sector of the window: copies that lack a record */
     uint8_t *unread;              /* a byte per sector: copies in which it is unreadable */
     uint32_t segment;             /* position in wal_segments.items */
-    uint64_t ends[WAL_TOPICS];    /* bytes in the file; OCTO_NEVER while unknown */
+    uint64_t ends[WAL_COPIES];    /* bytes in the file; OCTO_NEVER while unknown */
     uint64_t base;                /* file offset of the buffers, a multiple of the sector */
     uint64_t at;                  /* file offset to examine next */
     uint64_t window_at;           /* file offset at which scanning of this window began */
@@ -167,7 +167,7 @@ struct wal_scan {
     bool marked;                /* a marker was found */
     struct wal_position marker; /* the newest valid marker */
     struct octo_position floor; /* that marker's high-water mark; index 0: none */
-    uint32_t marker_topics;     /* log copies that hold that marker */
+    uint32_t marker_copies;     /* log copies that hold that marker */
     uint32_t used_segment;      /* last segment with any record, even a rejected one */
     uint64_t used_end;          /* where its last record ends */
     bool used;                  /* any record was found */
@@ -190,7 +190,7 @@ struct wal_scan {
 
 /* State for rereading the locations where the log would continue (end.c). */
 struct wal_end {
-    struct wal_reader readers[WAL_TOPICS];
+    struct wal_reader readers[WAL_COPIES];
     uint64_t behind;  /* end of the last record when rereading began; 0: not begun */
     uint32_t segment; /* position of the segment being read, or to be read next */
     uint32_t from;    /* offset in that segment */
@@ -215,7 +215,7 @@ struct wal_batch {
     uint32_t used;  /* bytes of records in the buffer */
     uint32_t bytes; /* used, rounded up to a sector */
     uint64_t place; /* segment and offset that its checksums were computed for */
-    uint64_t ops[WAL_TOPICS];
+    uint64_t ops[WAL_COPIES];
     uint8_t *buffer;            /* flush_bytes_max; unchanged while writes are outstanding */
     octo_sequence marker;       /* covered by the batch's marker */
     struct octo_position floor; /* high-water mark in that marker */
@@ -232,8 +232,8 @@ struct wal_flush {
     uint32_t places;                           /* batches_max of the configuration */
     uint32_t first;
     uint32_t count;
-    struct wal_sync syncs[WAL_TOPICS];
-    uint32_t unsynced[WAL_TOPICS]; /* batches (1u << ring position) written, not yet synced */
+    struct wal_sync syncs[WAL_COPIES];
+    uint32_t unsynced[WAL_COPIES]; /* batches (1u << ring position) written, not yet synced */
     bool failed; /* an operation failed: wait for the others, then rewrite all batches */
     octo_time_ns not_before; /* earliest time for the rewrite */
 
@@ -365,7 +365,7 @@ struct wal_past {
     octo_node_id reader;    /* the node that was served last; 0: none */
     octo_time_ns served_at; /* when it got the first entry of its time slice; 0: not yet */
     octo_node_id waiter;    /* first other reader to ask during the time slice; 0: none */
-    uint32_t topic;         /* the log copy being read */
+    uint32_t log_copy;      /* the log copy being read */
     bool missed;            /* the other copy lacks the next entry */
     bool rescued;           /* an entry came from the other copy: for the coverage probe */
     bool lost;              /* neither copy has an entry: for the coverage probe */
@@ -406,7 +406,7 @@ struct octo_wal {
      * none. */
     octo_index unproven;
     struct wal_boot boot;
-    struct wal_reader readers[WAL_TOPICS];
+    struct wal_reader readers[WAL_COPIES];
     struct wal_segments segments;
     struct wal_scan scan;
     struct wal_end end;
@@ -448,9 +448,9 @@ enum octo_err octo_wal_result(const struct octo_event *event, uint32_t length);
 /* octo_wal_fail ends in FAILED; the first reason stays. */
 void octo_wal_fail(struct octo_wal *wal, enum octo_err reason);
 
-static inline struct octo_file wal_topic_file(uint32_t topic, uint32_t segment)
+static inline struct octo_file wal_copy_file(uint32_t log_copy, uint32_t segment)
 {
-    return (struct octo_file){.kind = topic == WAL_MAIN ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY,
+    return (struct octo_file){.kind = log_copy == WAL_MAIN ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY,
                               .number = segment};
 }
 
@@ -491,7 +491,7 @@ static inline struct wal_segment *wal_segment_current(struct octo_wal *wal)
 
 /* octo_wal_segments_listed processes one page of a log copy's file listing. It returns the number
  * at which the next page begins, or 0 if there is none. It may fail the log instead. */
-uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t topic);
+uint32_t octo_wal_segments_listed(struct octo_wal *wal, uint32_t log_copy);
 
 /* octo_wal_segments_begin ends recovery. The segments up to list position `last` stay live, and the
  * others become old files. Writing continues in the last live one if it is intact in both

@@ -5,17 +5,17 @@ static void window_read(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        struct wal_reader *reader = &wal->readers[topic];
-        if (scan->ends[topic] <= scan->base) {
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
+        struct wal_reader *reader = &wal->readers[log_copy];
+        if (scan->ends[log_copy] <= scan->base) {
             reader->have = 0;
             continue;
         }
-        octo_wal_reader_start(reader, wal_topic_file(topic, wal_segment_now(wal)->number),
-                              scan->base, scan->buffers[topic], wal->config.read_bytes);
+        octo_wal_reader_start(reader, wal_copy_file(log_copy, wal_segment_now(wal)->number),
+                              scan->base, scan->buffers[log_copy], wal->config.read_bytes);
         reader->again = scan->rereads > 0 || wal->end.refutations > 0;
         reader->unread = scan->unread;
-        reader->mark = (uint8_t)(1u << topic);
+        reader->mark = (uint8_t)(1u << log_copy);
     }
 }
 
@@ -52,8 +52,8 @@ void octo_wal_window_first(struct octo_wal *wal)
     struct wal_scan *scan = &wal->scan;
     const struct wal_segment *segment = wal_segment_now(wal);
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        scan->ends[topic] = (segment->topics & 1u << topic) != 0 ? OCTO_NEVER : 0;
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        scan->ends[log_copy] = (segment->log_copies & 1u << log_copy) != 0 ? OCTO_NEVER : 0;
     scan->at = 0;
     scan->repair = (struct wal_repair){0};
     window_start(wal, 0, 0, 0);
@@ -61,38 +61,38 @@ void octo_wal_window_first(struct octo_wal *wal)
 
 /* An unreadable file does not reveal its end either. It is assumed to end where the other copy does
  * or, if that is also unreadable, at the segment size. */
-static void unreadable_end(struct octo_wal *wal, uint32_t topic)
+static void unreadable_end(struct octo_wal *wal, uint32_t log_copy)
 {
     struct wal_scan *scan = &wal->scan;
     const uint64_t end = scan->base + wal->config.read_bytes;
-    const uint64_t other_copy = scan->ends[topic ^ 1u];
+    const uint64_t other_copy = scan->ends[log_copy ^ 1u];
 
-    if (scan->ends[topic] != OCTO_NEVER || !wal->readers[topic].behind)
+    if (scan->ends[log_copy] != OCTO_NEVER || !wal->readers[log_copy].behind)
         return;
     if (other_copy <= end)
-        scan->ends[topic] = other_copy;
-    else if (other_copy == OCTO_NEVER && wal->readers[topic ^ 1u].behind &&
+        scan->ends[log_copy] = other_copy;
+    else if (other_copy == OCTO_NEVER && wal->readers[log_copy ^ 1u].behind &&
              end >= wal->config.segment_bytes)
-        scan->ends[topic] = end;
+        scan->ends[log_copy] = end;
 }
 
 /* Notes what a reader found out about the end of its file. Returns how many bytes of the window it
  * read. */
-static uint32_t topic_take(struct octo_wal *wal, uint32_t topic)
+static uint32_t copy_take(struct octo_wal *wal, uint32_t log_copy)
 {
     struct wal_scan *scan = &wal->scan;
-    const struct wal_reader *reader = &wal->readers[topic];
+    const struct wal_reader *reader = &wal->readers[log_copy];
 
-    if (scan->ends[topic] <= scan->base)
+    if (scan->ends[log_copy] <= scan->base)
         return 0;
     if (reader->given > 0)
         wal_segment_now(wal)->blind = true;
     if (reader->missing) {
-        scan->ends[topic] = 0;
+        scan->ends[log_copy] = 0;
         return 0;
     }
     if (reader->ended)
-        scan->ends[topic] = octo_min_u64(scan->ends[topic], reader->offset + reader->have);
+        scan->ends[log_copy] = octo_min_u64(scan->ends[log_copy], reader->offset + reader->have);
     return reader->have;
 }
 
@@ -100,22 +100,22 @@ static uint32_t topic_take(struct octo_wal *wal, uint32_t topic)
 static void window_fill(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
-    uint32_t have[WAL_TOPICS];
+    uint32_t have[WAL_COPIES];
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        have[topic] = topic_take(wal, topic);
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        unreadable_end(wal, topic);
-    if (scan->base >= wal_topics_end(scan) && scan->window_at == scan->base)
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        have[log_copy] = copy_take(wal, log_copy);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        unreadable_end(wal, log_copy);
+    if (scan->base >= wal_copies_end(scan) && scan->window_at == scan->base)
         return;
-    const uint64_t end = octo_min_u64(wal_topics_end(scan), scan->base + wal->config.read_bytes);
+    const uint64_t end = octo_min_u64(wal_copies_end(scan), scan->base + wal->config.read_bytes);
     const uint64_t used = octo_max_u64(octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY]),
                                        octo_max_u64(end, scan->base) - scan->base);
     const uint64_t unit = octo_max_u64(wal->grain, wal->config.sector_bytes);
     scan->filled = (uint32_t)octo_min_u64(octo_align_up(scan->base + used, unit) - scan->base,
                                           wal->config.read_bytes);
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        memset(scan->buffers[topic] + have[topic], 0, scan->filled - have[topic]);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        memset(scan->buffers[log_copy] + have[log_copy], 0, scan->filled - have[log_copy]);
     scan->copies = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
                           octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
 }
@@ -158,8 +158,8 @@ bool octo_wal_window_widen(struct octo_wal *wal)
     struct wal_scan *scan = &wal->scan;
     const uint32_t rest = wal->config.read_bytes - scan->filled;
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        memset(scan->buffers[topic] + scan->filled, 0, rest);
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
+        memset(scan->buffers[log_copy] + scan->filled, 0, rest);
     scan->filled += rest;
     return rest > 0;
 }

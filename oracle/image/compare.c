@@ -3,11 +3,11 @@
 
 #define SECTOR_BYTES 512u /* of octo_images */
 
-static void topic_compare(struct octo_oracles *oracles, struct oracle_node *node, uint32_t number,
-                          const struct octo_images *images)
+static void copy_compare(struct octo_oracles *oracles, struct oracle_node *node, uint32_t number,
+                         const struct octo_images *images)
 {
-    struct oracle_topic *topic = &node->image.topics[number];
-    struct oracle_topic *whole = &oracles->scratch.merged;
+    struct oracle_copy *log_copy = &node->image.log_copies[number];
+    struct oracle_copy *whole = &oracles->scratch.merged;
     const struct oracle_reading reading = {
         .oracles = oracles,
         .images = images,
@@ -18,32 +18,32 @@ static void topic_compare(struct octo_oracles *oracles, struct oracle_node *node
         .end = UINT64_MAX,
     };
 
-    oracle_topic_whole(&reading);
-    if (oracles->stopped || oracle_topics_agree(topic, whole))
+    oracle_copy_whole(&reading);
+    if (oracles->stopped || oracle_copies_agree(log_copy, whole))
         return;
     oracle_break(oracles, OCTO_PROPERTY_ASSERT,
                  ABOUT_READ "the oracles read " SAY_NODE "'s %s topic to index " SAY_ENTRY
                             " (marked %" PRIu64 ") step by step, to " SAY_ENTRY " (" SAY_ENTRY
                             ") as a whole",
-                 node->id, number == 0 ? "main" : "recovery", topic->log.last, topic->marked,
+                 node->id, number == 0 ? "main" : "recovery", log_copy->log.last, log_copy->marked,
                  whole->log.last, whole->marked);
 }
 
 static bool segments_equal(octo_node_id node, uint32_t number, const struct octo_images *images)
 {
-    const struct octo_file files[ORACLE_TOPICS] = {oracle_topic_file(0, number),
-                                                   oracle_topic_file(1, number)};
-    uint64_t sizes[ORACLE_TOPICS] = {0, 0};
+    const struct octo_file files[ORACLE_COPIES] = {oracle_copy_file(0, number),
+                                                   oracle_copy_file(1, number)};
+    uint64_t sizes[ORACLE_COPIES] = {0, 0};
 
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++) {
         if (!images->size(images->context, node, files[i], &sizes[i]))
             return false;
     }
     if (sizes[0] != sizes[1])
         return false;
     for (uint64_t sector = 0; sector * SECTOR_BYTES < sizes[0]; sector += ORACLE_RUN_SECTORS) {
-        const uint8_t *runs[ORACLE_TOPICS][ORACLE_RUN_SECTORS];
-        for (uint32_t i = 0; i < ORACLE_TOPICS; i++)
+        const uint8_t *runs[ORACLE_COPIES][ORACLE_RUN_SECTORS];
+        for (uint32_t i = 0; i < ORACLE_COPIES; i++)
             oracle_sectors(images, node, files[i], sector, ORACLE_RUN_SECTORS, runs[i]);
         if (!oracle_sectors_equal(runs[0], runs[1], ORACLE_RUN_SECTORS))
             return false;
@@ -52,13 +52,13 @@ static bool segments_equal(octo_node_id node, uint32_t number, const struct octo
 }
 
 /* Returns true if both log copies have the same bytes, so that the second needs no decoding. */
-static bool topics_equal(struct octo_oracles *oracles, const struct oracle_node *node,
+static bool copies_equal(struct octo_oracles *oracles, const struct oracle_node *node,
                          const struct octo_images *images)
 {
     const struct oracle_scratch *scratch = &oracles->scratch;
 
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++)
-        oracle_topic_segments(oracles, node->id, i, images);
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++)
+        oracle_copy_segments(oracles, node->id, i, images);
     if (scratch->segment_count[0] != scratch->segment_count[1])
         return false;
     for (uint32_t i = 0; i < scratch->segment_count[0]; i++) {
@@ -88,18 +88,18 @@ static void snapshot_compare(struct octo_oracles *oracles, const struct oracle_n
 void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node,
                           const struct octo_images *images)
 {
-    const struct oracle_topic *topics = node->image.topics;
+    const struct oracle_copy *log_copies = node->image.log_copies;
 
     oracle_image_refresh(oracles, node, images);
     if (!oracles->stopped)
         snapshot_compare(oracles, node, images);
     if (!oracles->stopped)
-        topic_compare(oracles, node, 0, images);
+        copy_compare(oracles, node, 0, images);
     if (oracles->stopped)
         return;
-    if (!topics_equal(oracles, node, images))
-        topic_compare(oracles, node, 1, images);
-    else if (!oracle_topics_agree(&topics[0], &topics[1]))
+    if (!copies_equal(oracles, node, images))
+        copy_compare(oracles, node, 1, images);
+    else if (!oracle_copies_agree(&log_copies[0], &log_copies[1]))
         oracle_break(oracles, OCTO_PROPERTY_ASSERT,
                      ABOUT_READ "the oracles read " SAY_NODE
                                 "'s topics differently, although their bytes are equal",

@@ -12,32 +12,34 @@
 
 #include <stdio.h>
 
-/* ---- Entries ------------------------------------------------------------------------------- */
+/* ---- Entries --------------------------------------------------------------------------------- */
 
 /* Describes what the image lacks, for the verdict's message. */
 static void image_shortfall(const struct oracle_node *node, octo_index index, uint64_t chain,
                             char *text, size_t size)
 {
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
-        const struct oracle_topic *held = &node->image.topics[i];
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++) {
+        const struct oracle_copy *held = &node->image.log_copies[i];
         const struct oracle_log *log = &held->log;
-        const char *topic = i == 0 ? "main" : "recovery";
+        const char *log_copy = i == 0 ? "main" : "recovery";
         if (held->unfounded || index < log->base.index)
             (void)snprintf(text, size,
                            "its %s topic goes on from index %" PRIu64
                            ", and no durable snapshot covers what was before",
-                           topic, log->base.index);
+                           log_copy, log->base.index);
         else if (index > log->last)
-            (void)snprintf(text, size, "its %s topic durably ends at %" PRIu64, topic, log->last);
+            (void)snprintf(text, size, "its %s topic durably ends at %" PRIu64, log_copy,
+                           log->last);
         else if (oracle_log_chain(log, index) != chain)
             (void)snprintf(text, size,
                            "its %s topic durably holds another entry there (term %" PRIu64 ")",
-                           topic, oracle_log_term(log, index));
+                           log_copy, oracle_log_term(log, index));
         else if (held->contradiction)
-            (void)snprintf(text, size, "a marker in its %s topic contradicts the records", topic);
+            (void)snprintf(text, size, "a marker in its %s topic contradicts the records",
+                           log_copy);
         else if (index > held->marked)
             (void)snprintf(text, size,
-                           "no durable marker in its %s topic covers more than %" PRIu64, topic,
+                           "no durable marker in its %s topic covers more than %" PRIu64, log_copy,
                            held->marked);
         else
             continue;
@@ -55,12 +57,12 @@ void oracle_promise_move(struct octo_oracles *oracles, struct oracle_node *node,
 
 /* After silent corruption, a torn or failed repair leaves old entries in only one log copy, and the
  * node continues. The log up to its later promises is then complete only in that copy. */
-static bool one_topic_promises(const struct oracle_node *node, octo_index index, uint64_t chain)
+static bool one_copy_promises(const struct oracle_node *node, octo_index index, uint64_t chain)
 {
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
-        const struct oracle_topic *topic = &node->image.topics[i];
-        if (!topic->unfounded && !topic->contradiction && index <= topic->marked &&
-            oracle_log_has(&topic->log, index, chain))
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++) {
+        const struct oracle_copy *log_copy = &node->image.log_copies[i];
+        if (!log_copy->unfounded && !log_copy->contradiction && index <= log_copy->marked &&
+            oracle_log_has(&log_copy->log, index, chain))
             return true;
     }
     return false;
@@ -82,7 +84,7 @@ static bool image_promises(struct octo_oracles *oracles, const struct oracle_nod
 {
     return (oracle_image_holds(oracles, node, index, chain) &&
             oracle_image_marked(oracles, node, index)) ||
-           (node->lied && one_topic_promises(node, index, chain));
+           (node->lied && one_copy_promises(node, index, chain));
 }
 
 /* Checks the node's claim that its log is durable up to `index`. */
@@ -125,7 +127,7 @@ void oracle_durable(struct octo_oracles *oracles, const struct oracle_step *step
     log_promised(oracles, step, index, "takes for durable");
 }
 
-/* ---- Votes and terms ----------------------------------------------------------------------- */
+/* ---- Votes and terms ------------------------------------------------------------------------- */
 
 static void promised(struct octo_oracles *oracles, struct oracle_node *node, octo_term term)
 {
@@ -177,7 +179,7 @@ bool oracle_vote_own(struct octo_oracles *oracles, const struct oracle_step *ste
     return ballot->known && ballot->term == step->view.term && ballot->vote == step->node->id;
 }
 
-/* ---- Messages ------------------------------------------------------------------------------ */
+/* ---- Messages -------------------------------------------------------------------------------- */
 
 /* The term of an acknowledgement must be durable, like the entries that it acknowledges. */
 static void term_promised(struct octo_oracles *oracles, const struct oracle_step *step,
@@ -330,7 +332,7 @@ void oracle_send(struct octo_oracles *oracles, const struct oracle_step *step,
     }
 }
 
-/* ---- Afterwards ---------------------------------------------------------------------------- */
+/* ---- Afterwards ------------------------------------------------------------------------------ */
 
 /* Terms never fall along a log, so no entry of the promised term can be committed after a snapshot
  * of a later term. A snapshot that a leader has just sent may be of an earlier term and still

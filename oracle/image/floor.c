@@ -10,7 +10,7 @@
  * the node crashes before its next READY (recovery-idempotent). */
 #include "oracle/oracle_state.h"
 
-/* ---- Positions ----------------------------------------------------------------------------- */
+/* ---- Positions ------------------------------------------------------------------------------- */
 
 static void position_raise(struct oracle_point *position, octo_term term, octo_index index)
 {
@@ -24,8 +24,8 @@ static void position_raise(struct oracle_point *position, octo_term term, octo_i
  * later one in a tie. */
 static void image_floor_raise(const struct oracle_node *node, struct oracle_point *position)
 {
-    const struct oracle_marker *a = &node->image.topics[0].marker;
-    const struct oracle_marker *b = &node->image.topics[1].marker;
+    const struct oracle_marker *a = &node->image.log_copies[0].marker;
+    const struct oracle_marker *b = &node->image.log_copies[1].marker;
     const bool second = b->found && (!a->found || b->sequence > a->sequence ||
                                      (b->sequence == a->sequence && b->place > a->place));
     const struct oracle_marker *marker = second ? b : a;
@@ -69,7 +69,7 @@ bool oracle_floor_ahead(const struct oracle_node *node, const struct oracle_log 
     return position.index != log->last || position.term != oracle_log_term(log, log->last);
 }
 
-/* ---- Losses -------------------------------------------------------------------------------- */
+/* ---- Losses ---------------------------------------------------------------------------------- */
 
 void octo_oracles_impaired(struct octo_oracles *oracles, octo_node_id node, bool impaired)
 {
@@ -205,7 +205,7 @@ void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step 
                      node->owed_term, log->last);
 }
 
-/* ---- Starting again ------------------------------------------------------------------------ */
+/* ---- Starting again -------------------------------------------------------------------------- */
 
 void oracle_predict(struct octo_oracles *oracles, struct oracle_node *node, bool power_loss,
                     const struct octo_images *images)

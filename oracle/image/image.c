@@ -15,8 +15,8 @@ bool oracle_image_init(struct octo_oracles *oracles, struct oracle_node *node)
 {
     struct oracle_image *image = &node->image;
 
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
-        if (!oracle_table_init(oracles, &image->topics[i].log.slots, sizeof(struct oracle_slot),
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++) {
+        if (!oracle_table_init(oracles, &image->log_copies[i].log.slots, sizeof(struct oracle_slot),
                                oracles->config.index_max))
             return false;
     }
@@ -24,49 +24,50 @@ bool oracle_image_init(struct octo_oracles *oracles, struct oracle_node *node)
     return image->verified != NULL;
 }
 
-/* ---- Changes ------------------------------------------------------------------------------- */
+/* ---- Changes --------------------------------------------------------------------------------- */
 
 /* Joins a span with the one after it. */
-static void spans_join(struct oracle_topic *topic, uint32_t at)
+static void spans_join(struct oracle_copy *log_copy, uint32_t at)
 {
-    struct oracle_span *span = &topic->dirty[at];
+    struct oracle_span *span = &log_copy->dirty[at];
 
     span->low = octo_min_u64(span->low, span[1].low);
     span->high = octo_max_u64(span->high, span[1].high);
-    topic->dirty_count--;
-    memmove(span + 1, span + 2, (topic->dirty_count - at - 1) * sizeof *span);
+    log_copy->dirty_count--;
+    memmove(span + 1, span + 2, (log_copy->dirty_count - at - 1) * sizeof *span);
 }
 
-static void topic_changed(struct oracle_topic *topic, uint32_t number, uint64_t offset,
-                          uint64_t length)
+static void copy_changed(struct oracle_copy *log_copy, uint32_t number, uint64_t offset,
+                         uint64_t length)
 {
     const uint64_t low = octo_segment_place(number, offset);
-    uint32_t at = topic->dirty_count;
+    uint32_t at = log_copy->dirty_count;
 
-    if (at > 0 && topic->dirty[at - 1].high == low) { /* common case: an append */
-        topic->dirty[at - 1].high += length;
+    if (at > 0 && log_copy->dirty[at - 1].high == low) { /* common case: an append */
+        log_copy->dirty[at - 1].high += length;
         return;
     }
     if (at == ORACLE_SPANS_MAX) {
-        spans_join(topic, at - 2);
+        spans_join(log_copy, at - 2);
         at--;
     }
-    for (; at > 0 && topic->dirty[at - 1].low > low; at--)
-        topic->dirty[at] = topic->dirty[at - 1];
-    topic->dirty[at] = (struct oracle_span){low, low + length};
-    topic->dirty_count++;
-    while (at + 1 < topic->dirty_count && topic->dirty[at].high >= topic->dirty[at + 1].low)
-        spans_join(topic, at);
-    if (at > 0 && topic->dirty[at - 1].high >= low)
-        spans_join(topic, at - 1);
+    for (; at > 0 && log_copy->dirty[at - 1].low > low; at--)
+        log_copy->dirty[at] = log_copy->dirty[at - 1];
+    log_copy->dirty[at] = (struct oracle_span){low, low + length};
+    log_copy->dirty_count++;
+    while (at + 1 < log_copy->dirty_count &&
+           log_copy->dirty[at].high >= log_copy->dirty[at + 1].low)
+        spans_join(log_copy, at);
+    if (at > 0 && log_copy->dirty[at - 1].high >= low)
+        spans_join(log_copy, at - 1);
 }
 
 /* A segment after `resume` held no decoded records, so its removal is ignored. It is a new one that
  * never became durable. */
-static void segment_gone(struct oracle_topic *topic, uint32_t number)
+static void segment_gone(struct oracle_copy *log_copy, uint32_t number)
 {
-    if (number > topic->gone && octo_segment_place(number, 0) <= topic->resume)
-        topic->gone = number;
+    if (number > log_copy->gone && octo_segment_place(number, 0) <= log_copy->resume)
+        log_copy->gone = number;
 }
 
 void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint64_t offset,
@@ -85,55 +86,55 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
     }
     if (file.kind != OCTO_FILE_MAIN && file.kind != OCTO_FILE_RECOVERY)
         return;
-    struct oracle_topic *topic = &image->topics[file.kind == OCTO_FILE_MAIN ? 0 : 1];
+    struct oracle_copy *log_copy = &image->log_copies[file.kind == OCTO_FILE_MAIN ? 0 : 1];
     /* A removed file is reported as a whole. */
     if (offset == 0 && !images->size(images->context, node->id, file, &size))
-        segment_gone(topic, file.number);
+        segment_gone(log_copy, file.number);
     else if (length > 0)
-        topic_changed(topic, file.number, offset, length);
+        copy_changed(log_copy, file.number, offset, length);
 }
 
-/* ---- Decoding ------------------------------------------------------------------------------ */
+/* ---- Decoding -------------------------------------------------------------------------------- */
 
 /* Returns true if a copy's log stays the same without its segments up to `gone`. */
-static bool log_outlives(const struct oracle_topic *topic, uint32_t gone)
+static bool log_outlives(const struct oracle_copy *log_copy, uint32_t gone)
 {
     const uint64_t kept = octo_segment_place(gone + 1, 0);
-    const struct oracle_log *log = &topic->log;
+    const struct oracle_log *log = &log_copy->log;
 
-    if (topic->resume < kept || topic->unfounded || topic->contradiction)
+    if (log_copy->resume < kept || log_copy->unfounded || log_copy->contradiction)
         return false;
-    if (topic->marker.found && topic->marker.place < kept)
+    if (log_copy->marker.found && log_copy->marker.place < kept)
         return false;
     /* Entries are in the order of their places, so checking the first one is enough. */
     return log->last == log->base.index || oracle_slot(log, log->base.index + 1)->place >= kept;
 }
 
 /* Returns true if the copy has not changed since it was decoded. */
-static bool topic_current(const struct oracle_topic *topic)
+static bool copy_current(const struct oracle_copy *log_copy)
 {
-    return topic->dirty_count == 0 && topic->gone == 0;
+    return log_copy->dirty_count == 0 && log_copy->gone == 0;
 }
 
 /* Returns true if the copy must be decoded from scratch. */
-static bool topic_stale(const struct oracle_topic *topic)
+static bool copy_stale(const struct oracle_copy *log_copy)
 {
-    if (topic->dirty_count > 0 && topic->dirty[0].low < topic->resume)
+    if (log_copy->dirty_count > 0 && log_copy->dirty[0].low < log_copy->resume)
         return true;
-    return topic->gone != 0 && !log_outlives(topic, topic->gone);
+    return log_copy->gone != 0 && !log_outlives(log_copy, log_copy->gone);
 }
 
 /* Returns an upper bound for the place of a copy's last record. The decoded part ends at `resume`,
  * and only the dirty places have changed after that. */
-static uint64_t topic_end(const struct oracle_topic *topic)
+static uint64_t copy_end(const struct oracle_copy *log_copy)
 {
-    const uint32_t count = topic->dirty_count;
+    const uint32_t count = log_copy->dirty_count;
 
-    return octo_max_u64(topic->resume, count > 0 ? topic->dirty[count - 1].high : 0);
+    return octo_max_u64(log_copy->resume, count > 0 ? log_copy->dirty[count - 1].high : 0);
 }
 
 /* Returns true if decoding continues at the same places in both copies. */
-static bool topics_abreast(const struct oracle_topic *a, const struct oracle_topic *b)
+static bool copies_abreast(const struct oracle_copy *a, const struct oracle_copy *b)
 {
     if (a->resume != b->resume || a->dirty_count != b->dirty_count)
         return false;
@@ -146,46 +147,46 @@ static bool topics_abreast(const struct oracle_topic *a, const struct oracle_top
 
 /* The main copy is decoded first. It leaves an echo for the other copy if that has the same places
  * to decode. */
-static void topic_refresh(struct octo_oracles *oracles, struct oracle_node *node, uint32_t number,
-                          bool anew, const struct octo_images *images)
+static void copy_refresh(struct octo_oracles *oracles, struct oracle_node *node, uint32_t number,
+                         bool anew, const struct octo_images *images)
 {
-    struct oracle_topic *topic = &node->image.topics[number];
+    struct oracle_copy *log_copy = &node->image.log_copies[number];
     struct oracle_echo *echo = &oracles->scratch.echo;
     struct oracle_reading reading = {
         .oracles = oracles,
         .images = images,
         .node = node,
-        .into = topic,
+        .into = log_copy,
         .first = number,
         .count = 1,
-        .end = topic_end(topic),
+        .end = copy_end(log_copy),
     };
 
-    anew = anew || topic_stale(topic);
-    topic->gone = 0;
-    if (!anew && topic->dirty_count > 0) {
-        if (number == 0 && topics_abreast(topic, &node->image.topics[1])) {
+    anew = anew || copy_stale(log_copy);
+    log_copy->gone = 0;
+    if (!anew && log_copy->dirty_count > 0) {
+        if (number == 0 && copies_abreast(log_copy, &node->image.log_copies[1])) {
             echo->whole = true;
             echo->count = 0;
             reading.echo = echo;
         }
-        anew = number == 1 && echo->whole ? !oracle_topic_echo(&reading, echo)
-                                          : !oracle_topic_more(&reading);
+        anew = number == 1 && echo->whole ? !oracle_copy_echo(&reading, echo)
+                                          : !oracle_copy_more(&reading);
         reading.echo = NULL;
     }
     if (anew)
-        oracle_topic_whole(&reading);
+        oracle_copy_whole(&reading);
 }
 
 /* Moves the log's base to a new snapshot. Returns false if the log must be decoded again. */
-static bool topic_rebase(struct oracle_topic *topic, const struct oracle_point *base)
+static bool copy_rebase(struct oracle_copy *log_copy, const struct oracle_point *base)
 {
-    struct oracle_log *log = &topic->log;
+    struct oracle_log *log = &log_copy->log;
 
-    if (topic->unfounded || !oracle_log_has(log, base->index, base->chain))
+    if (log_copy->unfounded || !oracle_log_has(log, base->index, base->chain))
         return false;
     log->base = *base;
-    topic->marked = octo_max_u64(topic->marked, base->index);
+    log_copy->marked = octo_max_u64(log_copy->marked, base->index);
     return true;
 }
 
@@ -204,10 +205,10 @@ __attribute__((noinline)) static void image_decode(struct octo_oracles *oracles,
             image->snapshot.at.index != before.index || image->snapshot.at.chain != before.chain;
     }
     oracles->scratch.echo.whole = false;
-    for (uint32_t i = 0; i < ORACLE_TOPICS && !oracles->stopped; i++) {
-        const bool anew = moved && !topic_rebase(&image->topics[i], &image->snapshot.at);
-        if (anew || !topic_current(&image->topics[i]))
-            topic_refresh(oracles, node, i, anew, images);
+    for (uint32_t i = 0; i < ORACLE_COPIES && !oracles->stopped; i++) {
+        const bool anew = moved && !copy_rebase(&image->log_copies[i], &image->snapshot.at);
+        if (anew || !copy_current(&image->log_copies[i]))
+            copy_refresh(oracles, node, i, anew, images);
     }
 }
 
@@ -216,8 +217,8 @@ void oracle_image_refresh(struct octo_oracles *oracles, struct oracle_node *node
 {
     const struct oracle_image *image = &node->image;
 
-    if (image->snapshot_dirty || !topic_current(&image->topics[0]) ||
-        !topic_current(&image->topics[1]))
+    if (image->snapshot_dirty || !copy_current(&image->log_copies[0]) ||
+        !copy_current(&image->log_copies[1]))
         image_decode(oracles, node, images);
 }
 
@@ -229,7 +230,7 @@ void oracle_image_ballot(struct octo_oracles *oracles, struct oracle_node *node,
     node->image.ballot_dirty = false;
 }
 
-/* ---- Questions ----------------------------------------------------------------------------- */
+/* ---- Questions ------------------------------------------------------------------------------- */
 
 bool oracle_image_covers(const struct octo_oracles *oracles, const struct oracle_node *node,
                          octo_index index)
@@ -244,9 +245,9 @@ bool oracle_image_holds(const struct octo_oracles *oracles, const struct oracle_
 {
     if (oracle_image_covers(oracles, node, index))
         return oracle_committed_is(oracles, index, chain);
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
-        const struct oracle_topic *topic = &node->image.topics[i];
-        if (topic->unfounded || !oracle_log_has(&topic->log, index, chain))
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++) {
+        const struct oracle_copy *log_copy = &node->image.log_copies[i];
+        if (log_copy->unfounded || !oracle_log_has(&log_copy->log, index, chain))
             return false;
     }
     return true;
@@ -257,9 +258,9 @@ bool oracle_image_marked(const struct octo_oracles *oracles, const struct oracle
 {
     if (oracle_image_covers(oracles, node, index))
         return true;
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++) {
-        const struct oracle_topic *topic = &node->image.topics[i];
-        if (index > topic->marked || topic->contradiction)
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++) {
+        const struct oracle_copy *log_copy = &node->image.log_copies[i];
+        if (index > log_copy->marked || log_copy->contradiction)
             return false;
     }
     return true;
@@ -267,12 +268,12 @@ bool oracle_image_marked(const struct octo_oracles *oracles, const struct oracle
 
 const struct oracle_log *oracle_image_log(const struct oracle_node *node)
 {
-    const struct oracle_topic *topics = node->image.topics;
+    const struct oracle_copy *log_copies = node->image.log_copies;
 
-    return &topics[topics[0].accepted >= topics[1].accepted ? 0 : 1].log;
+    return &log_copies[log_copies[0].accepted >= log_copies[1].accepted ? 0 : 1].log;
 }
 
-bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic *b)
+bool oracle_copies_agree(const struct oracle_copy *a, const struct oracle_copy *b)
 {
     return a->log.last == b->log.last && a->log.base.index == b->log.base.index &&
            oracle_log_chain(&a->log, a->log.last) == oracle_log_chain(&b->log, b->log.last) &&
@@ -289,31 +290,32 @@ bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic
 struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct oracle_node *node,
                                        const struct octo_images *images)
 {
-    const struct oracle_topic *topic = &node->image.topics[0];
+    const struct oracle_copy *log_copy = &node->image.log_copies[0];
 
-    if (topic->places != node->image.topics[1].places ||
-        !oracle_topics_agree(topic, &node->image.topics[1])) {
+    if (log_copy->places != node->image.log_copies[1].places ||
+        !oracle_copies_agree(log_copy, &node->image.log_copies[1])) {
         const struct oracle_reading reading = {
             .oracles = oracles,
             .images = images,
             .node = node,
             .into = &oracles->scratch.merged,
             .first = 0,
-            .count = ORACLE_TOPICS,
-            .end = octo_max_u64(topic_end(topic), topic_end(&node->image.topics[1])),
+            .count = ORACLE_COPIES,
+            .end = octo_max_u64(copy_end(log_copy), copy_end(&node->image.log_copies[1])),
         };
-        oracle_topic_whole(&reading);
-        topic = reading.into;
+        oracle_copy_whole(&reading);
+        log_copy = reading.into;
     }
-    const octo_index end = topic->log.last;
-    const struct oracle_point last = {end, oracle_log_term(&topic->log, end),
-                                      oracle_log_chain(&topic->log, end)};
+    const octo_index end = log_copy->log.last;
+    const struct oracle_point last = {end, oracle_log_term(&log_copy->log, end),
+                                      oracle_log_chain(&log_copy->log, end)};
     return (struct oracle_found){
         .last = last,
-        .start = topic->unfounded ? node->image.snapshot.at : last,
-        .marker = topic->marker,
-        .unfounded = topic->unfounded,
-        .acked = node->acked <= topic->marked && !topic->unfounded && !topic->contradiction &&
-                 oracle_log_has(&topic->log, node->acked, node->acked_chain),
+        .start = log_copy->unfounded ? node->image.snapshot.at : last,
+        .marker = log_copy->marker,
+        .unfounded = log_copy->unfounded,
+        .acked = node->acked <= log_copy->marked && !log_copy->unfounded &&
+                 !log_copy->contradiction &&
+                 oracle_log_has(&log_copy->log, node->acked, node->acked_chain),
     };
 }

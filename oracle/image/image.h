@@ -1,8 +1,8 @@
 /* Decodes the durable content of a node's disk, as docs/formats.md specifies it. Private to
- * oracle/. In the names, a "topic" is a log copy, and a "cut" is a truncation record.
+ * oracle/. In the names, a "log copy" is a log copy, and a "cut" is a truncation record.
  *
  *     image.c     tracks changes, and answers queries
- *     topic.c     builds a log from records
+ *     log copy.c     builds a log from records
  *     record.c    reads one record
  *     snapshot.c  finds the current snapshot
  *     vote.c      reads the term and vote
@@ -101,7 +101,7 @@ struct oracle_span {
 #define ORACLE_SPANS_MAX 4u
 
 /* The durable content of one log copy, or of both together. A place is an octo_segment_place. */
-struct oracle_topic {
+struct oracle_copy {
     struct oracle_log log;
     octo_sequence accepted; /* highest accepted sequence number */
     struct oracle_marker marker;
@@ -115,7 +115,7 @@ struct oracle_topic {
     uint32_t gone; /* highest segment up to `resume` that was removed since; 0: none */
 };
 
-#define ORACLE_TOPICS 2u
+#define ORACLE_COPIES 2u
 
 struct oracle_cut {
     uint64_t place;
@@ -182,15 +182,15 @@ struct oracle_decoded {
 
 /* Scratch space for decoding. It is not part of the oracles' state. */
 struct oracle_scratch {
-    uint32_t *segments[ORACLE_TOPICS]; /* numbers of a node's files, ascending */
-    uint32_t segment_capacity[ORACLE_TOPICS];
-    uint32_t segment_count[ORACLE_TOPICS];
+    uint32_t *segments[ORACLE_COPIES]; /* numbers of a node's files, ascending */
+    uint32_t segment_capacity[ORACLE_COPIES];
+    uint32_t segment_count[ORACLE_COPIES];
     struct oracle_cut *cuts; /* truncation records of the copy being decoded, by place */
     uint32_t cut_capacity;
     uint32_t cut_count;
     uint8_t *window; /* buffer for data that spans several sectors */
     uint32_t window_bytes;
-    struct oracle_topic merged;
+    struct oracle_copy merged;
     struct oracle_echo echo;
     struct oracle_decoded decoded[ORACLE_DECODED_COUNT]; /* by content */
 };
@@ -200,7 +200,7 @@ struct oracle_verified;
 
 /* The whole durable content of a node's disk. */
 struct oracle_image {
-    struct oracle_topic topics[ORACLE_TOPICS];
+    struct oracle_copy log_copies[ORACLE_COPIES];
     struct oracle_snapshot snapshot;
     bool snapshot_dirty;
     struct oracle_ballot ballot;
@@ -254,14 +254,14 @@ const struct oracle_log *oracle_image_log(const struct oracle_node *node);
 struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct oracle_node *node,
                                        const struct octo_images *images);
 
-/* oracle_topics_agree returns true if both copies decode to the same log and commit marker. */
-bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic *b);
+/* oracle_copies_agree returns true if both copies decode to the same log and commit marker. */
+bool oracle_copies_agree(const struct oracle_copy *a, const struct oracle_copy *b);
 
-/* ---- topic.c --------------------------------------------------------------------------------- */
+/* ---- log copy.c ------------------------------------------------------------------------------ */
 
-static inline struct octo_file oracle_topic_file(uint32_t topic, uint32_t number)
+static inline struct octo_file oracle_copy_file(uint32_t log_copy, uint32_t number)
 {
-    return (struct octo_file){.kind = topic == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY,
+    return (struct octo_file){.kind = log_copy == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY,
                               .number = number};
 }
 
@@ -272,26 +272,26 @@ struct oracle_reading {
     struct octo_oracles *oracles;
     const struct octo_images *images;
     const struct oracle_node *node;
-    struct oracle_topic *into;
+    struct oracle_copy *into;
     uint32_t first;
     uint32_t count;
-    uint64_t end;             /* for oracle_topic_whole; UINT64_MAX if unknown */
-    struct oracle_echo *echo; /* filled by oracle_topic_more for the main copy; or NULL */
+    uint64_t end;             /* for oracle_copy_whole; UINT64_MAX if unknown */
+    struct oracle_echo *echo; /* filled by oracle_copy_more for the main copy; or NULL */
 };
 
-/* oracle_topic_whole decodes everything from scratch, up to `end`. oracle_topic_more decodes only
+/* oracle_copy_whole decodes everything from scratch, up to `end`. oracle_copy_more decodes only
  * the dirty places, which must all lie after `resume`. It returns false if a truncation record
  * among them voids records that were already accepted. */
-void oracle_topic_whole(const struct oracle_reading *reading);
-bool oracle_topic_more(const struct oracle_reading *reading);
+void oracle_copy_whole(const struct oracle_reading *reading);
+bool oracle_copy_more(const struct oracle_reading *reading);
 
-/* oracle_topic_echo is like oracle_topic_more, but takes the records from a whole echo of a copy
+/* oracle_copy_echo is like oracle_copy_more, but takes the records from a whole echo of a copy
  * that had the same `resume` and the same dirty places. */
-bool oracle_topic_echo(const struct oracle_reading *reading, const struct oracle_echo *echo);
+bool oracle_copy_echo(const struct oracle_reading *reading, const struct oracle_echo *echo);
 
-/* oracle_topic_segments lists the segments of a log copy in the scratch space. */
-void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
-                           const struct octo_images *images);
+/* oracle_copy_segments lists the segments of a log copy in the scratch space. */
+void oracle_copy_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t log_copy,
+                          const struct octo_images *images);
 
 /* ---- record.c -------------------------------------------------------------------------------- */
 

@@ -123,7 +123,7 @@ bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint
 
 static struct octo_file other_copy_file(const struct oracle_reader *reader)
 {
-    return oracle_topic_file(1, reader->file.number);
+    return oracle_copy_file(1, reader->file.number);
 }
 
 void oracle_reader_pair(struct oracle_reader *reader)

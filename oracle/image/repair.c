@@ -9,9 +9,9 @@
 
 void oracle_repair_expect(struct oracle_node *node)
 {
-    const struct oracle_topic *topics = node->image.topics;
+    const struct oracle_copy *log_copies = node->image.log_copies;
 
-    node->covered = octo_min_u64(topics[0].marker.sequence, topics[1].marker.sequence);
+    node->covered = octo_min_u64(log_copies[0].marker.sequence, log_copies[1].marker.sequence);
     node->unable = false;
 }
 
@@ -59,9 +59,9 @@ static bool reads_otherwise(struct oracle_reader *reader, const struct octo_rott
 static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_node *node,
                              const struct octo_rotten *rotten, const struct octo_images *images)
 {
-    const uint32_t topic = rotten->file.kind == OCTO_FILE_MAIN ? 0 : 1;
-    const struct oracle_log *own = &node->image.topics[topic].log;
-    const struct oracle_log *other_copy = &node->image.topics[topic ^ 1u].log;
+    const uint32_t log_copy = rotten->file.kind == OCTO_FILE_MAIN ? 0 : 1;
+    const struct oracle_log *own = &node->image.log_copies[log_copy].log;
+    const struct oracle_log *other_copy = &node->image.log_copies[log_copy ^ 1u].log;
     const uint64_t segment = octo_segment_place(rotten->file.number, 0);
     const uint64_t start = rotten->sector * SECTOR_BYTES;
     struct oracle_reader reader;

@@ -33,13 +33,13 @@ struct octo_disk_survey octo_oracles_survey(struct octo_oracles *oracles, octo_n
     const struct oracle_scratch *scratch = &oracles->scratch;
     struct octo_disk_survey survey = {.vote_known = oracle_vote_read(oracles, node, images).known};
 
-    for (uint32_t copy = 0; copy < ORACLE_TOPICS; copy++) {
+    for (uint32_t copy = 0; copy < ORACLE_COPIES; copy++) {
         uint64_t bytes = 0;
-        oracle_topic_segments(oracles, node, copy, images);
+        oracle_copy_segments(oracles, node, copy, images);
         for (uint32_t i = 0; i < scratch->segment_count[copy]; i++) {
             struct oracle_reader reader;
             oracle_reader_open(&reader, oracles, node,
-                               oracle_topic_file(copy, scratch->segments[copy][i]), images);
+                               oracle_copy_file(copy, scratch->segments[copy][i]), images);
             bytes += segment_survey(&reader, snapshot, &survey);
         }
         survey.segments = (uint32_t)octo_max_u64(survey.segments, scratch->segment_count[copy]);

@@ -56,8 +56,8 @@ static void node_renew(struct oracle_node *node)
         .wall_low = former.wall_low,
         .image.verified = former.image.verified,
     };
-    for (uint32_t i = 0; i < ORACLE_TOPICS; i++)
-        node->image.topics[i].log.slots = former.image.topics[i].log.slots;
+    for (uint32_t i = 0; i < ORACLE_COPIES; i++)
+        node->image.log_copies[i].log.slots = former.image.log_copies[i].log.slots;
     oracle_verified_clear(node->image.verified);
 }
 

@@ -25,7 +25,7 @@ static bool lies_in(const struct octo_world *world, octo_node_id id, uint8_t kin
     return false;
 }
 
-/* Whether nothing in the other topic of the log is a lie. */
+/* Whether nothing in the other log copy of the log is a lie. */
 static bool twin_honest(const struct octo_world *world, octo_node_id id, struct octo_file file)
 {
     if (file.kind == OCTO_FILE_MAIN)
@@ -84,41 +84,41 @@ bool budget_unspent(const struct octo_world *world, octo_node_id id)
     return true;
 }
 
-/* Without a budget: anything but both topics of a segment twice in a life. A node may read a place
- * twice, but not for ever, and nothing would be left to see. */
+/* Without a budget: anything but both log copies of a segment twice in a life. A node may read a
+ * place twice, but not for ever, and nothing would be left to see. */
 static bool misread_allowed(struct octo_world *world, octo_node_id id, struct octo_file file)
 {
     struct replica_misreads *misreads = &replicas_of(world)->nodes[id].misreads;
-    const uint32_t topic = file.kind == OCTO_FILE_RECOVERY;
+    const uint32_t log_copy = file.kind == OCTO_FILE_RECOVERY;
     const uint64_t segment = 1ull << file.number % 64;
 
     if (file.kind != OCTO_FILE_MAIN && file.kind != OCTO_FILE_RECOVERY)
         return true;
     if (misreads->incarnation != world->hosts[id].incarnation)
         *misreads = (struct replica_misreads){.incarnation = world->hosts[id].incarnation};
-    if ((misreads->once[topic] & misreads->twice[topic ^ 1u] & segment) != 0)
+    if ((misreads->once[log_copy] & misreads->twice[log_copy ^ 1u] & segment) != 0)
         return false;
-    misreads->twice[topic] |= misreads->once[topic] & segment;
-    misreads->once[topic] |= segment;
+    misreads->twice[log_copy] |= misreads->once[log_copy] & segment;
+    misreads->once[log_copy] |= segment;
     return true;
 }
 
-/* Reads go astray in one topic at a time, in turn over the incarnations, and once in a segment:
+/* Reads go astray in one log copy at a time, in turn over the incarnations, and once in a segment:
  * what is read twice and astray both times is as good as damaged, and its repair would be at risk.
  */
 bool budget_allows_read(struct octo_world *world, octo_node_id id, struct octo_file file)
 {
     struct replica *replica = &replicas_of(world)->nodes[id];
     const uint32_t incarnation = world->hosts[id].incarnation;
-    const uint8_t topic = (incarnation & 1) != 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY;
+    const uint8_t log_copy = (incarnation & 1) != 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY;
 
-    /* Even without a budget: of a marker that is a lie in one topic and read astray in the other
+    /* Even without a budget: of a marker that is a lie in one log copy and read astray in the other
      * nothing is left to see, so it would prove nothing. */
     if (world->options.unbounded)
         return twin_honest(world, id, file) && misread_allowed(world, id, file);
     if (file.kind == OCTO_FILE_SNAPSHOT || file.kind == OCTO_FILE_VOTE)
         return budget_allows_loss(world, id);
-    if (file.kind != topic || !budget_allows(world, id, file))
+    if (file.kind != log_copy || !budget_allows(world, id, file))
         return false;
     if (replica->astray_incarnation == incarnation && replica->astray == file.number + 1)
         return false;

@@ -116,13 +116,13 @@ static bool rot_log(struct octo_world *world, octo_node_id id, struct octo_file 
            (!both || rot_at(world, id, other_copy(file), sector, octo_mix(bits), fault));
 }
 
-/* An entry or a marker of one topic, or of both. */
+/* An entry or a marker of one log copy, or of both. */
 static bool rot_record(struct octo_world *world, octo_node_id id, uint8_t type, uint64_t bits,
                        enum octo_fault fault, bool both)
 {
-    uint8_t topic =
+    uint8_t log_copy =
         octo_range(damage_part(bits, PART_COPY), 2) == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY;
-    struct octo_file file = file_pick(world, id, topic, damage_part(bits, PART_FILE));
+    struct octo_file file = file_pick(world, id, log_copy, damage_part(bits, PART_FILE));
     uint64_t sector = 0;
 
     if (file.number == UINT32_MAX ||

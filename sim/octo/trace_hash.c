@@ -61,7 +61,7 @@ struct written {
     uint64_t sum;
 };
 
-/* A batch goes to both topics in one step. */
+/* A batch goes to both log copies in one step. */
 static uint64_t written_sum(struct written *last, const struct octo_disk_op *op)
 {
     if (last->data != op->data || last->length != op->length)

@@ -144,15 +144,15 @@ static inline struct rig_record script_marker(const struct script *script)
     };
 }
 
-/* Writes records as one batch at the end of both topics; returns its first sector. */
+/* Writes records as one batch at the end of both log copies; returns its first sector. */
 static inline uint64_t write_batch(const struct rig_record *records, uint32_t count,
                                    uint64_t *sectors)
 {
     uint64_t first = 0;
 
-    for (uint32_t topic = 0; topic < 2; topic++) {
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
         struct rig_file *file =
-            rig_file_at(disks, 2, topic == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY, segment);
+            rig_file_at(disks, 2, log_copy == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY, segment);
         uint64_t at = file->end;
         for (uint32_t i = 0; i < count; i++)
             at += rig_record_put(file->bytes, 2, segment, at, &records[i]);

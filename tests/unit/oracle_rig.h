@@ -388,9 +388,9 @@ static inline struct rig_record rig_place_record(octo_node_id id, uint8_t type)
     };
 }
 
-/* rig_store makes the log of node durable in the topics that `topics` says (1: main, 2: recovery),
- * with a marker if `mark`. */
-static inline void rig_store_in(octo_node_id id, uint32_t topics, bool mark)
+/* rig_store makes the log of node durable in the log copies that `log_copies` says (1: main, 2:
+ * recovery), with a marker if `mark`. */
+static inline void rig_store_in(octo_node_id id, uint32_t log_copies, bool mark)
 {
     struct octo_node *node = &rig.nodes[id];
     struct rig_record record = {.type = 1};
@@ -402,7 +402,7 @@ static inline void rig_store_in(octo_node_id id, uint32_t topics, bool mark)
         record.entry = node->entries[node->stored];
         record.chain = node->stored == 1 ? 0 : node->entries[node->stored - 1].chain;
         for (uint32_t i = 0; i < 2; i++) {
-            if ((topics >> i & 1) != 0)
+            if ((log_copies >> i & 1) != 0)
                 rig_write(id, i == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY, &record);
         }
     }

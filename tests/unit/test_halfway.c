@@ -3,13 +3,13 @@
 
 #include <criterion/criterion.h>
 
-static void expect_sync_alone(struct bench *bench, enum octo_file_kind topic)
+static void expect_sync_alone(struct bench *bench, enum octo_file_kind log_copy)
 {
-    cr_assert(bench_disk(bench, topic));
+    cr_assert(bench_disk(bench, log_copy));
     cr_assert_eq(bench->effects.count, 1);
     cr_assert_eq(bench->effects.items[0].kind, OCTO_EFFECT_DISK);
     cr_assert_eq(bench->effects.items[0].disk.kind, OCTO_DISK_SYNC);
-    cr_assert_eq(bench->effects.items[0].disk.file.kind, topic);
+    cr_assert_eq(bench->effects.items[0].disk.file.kind, log_copy);
 }
 
 Test(halfway, the_deadline_stays_and_the_last_sync_is_news)

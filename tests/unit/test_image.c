@@ -107,19 +107,19 @@ Test(image, every_byte_of_a_record_counts)
     const struct rig_record record = script_entry(&script, 1, 1, 40);
     batch_durable(&record, 1);
     refresh();
-    cr_assert_eq(node->image.topics[0].log.last, 1);
+    cr_assert_eq(node->image.log_copies[0].log.last, 1);
     struct rig_file *file = rig_file(disks, 2, OCTO_FILE_MAIN);
     for (uint32_t at = 0; at < 112; at++) {
         file->bytes[at] ^= 0x10;
         now_durable(OCTO_FILE_MAIN, 0, 1);
         refresh();
-        cr_assert_eq(node->image.topics[0].log.last, 0, "byte %u", at);
+        cr_assert_eq(node->image.log_copies[0].log.last, 0, "byte %u", at);
         file->bytes[at] ^= 0x10;
     }
     file->bytes[112] ^= 0x10; /* padding */
     now_durable(OCTO_FILE_MAIN, 0, 1);
     refresh();
-    cr_assert_eq(node->image.topics[0].log.last, 1);
+    cr_assert_eq(node->image.log_copies[0].log.last, 1);
     cr_assert(oracle_image_holds(oracles, node, 1, script.chains[1]));
     cr_assert_not(oracle_image_holds(oracles, node, 1, script.chains[1] + 1));
     cr_assert_not(oracle_image_holds(oracles, node, 2, script.chains[1]));
@@ -145,7 +145,7 @@ Test(image, an_entry_at_or_below_the_last_truncates)
     records[7] = script_entry(&script, 3, 2, 10);
     batch_durable(&records[7], 1);
     refresh();
-    cr_assert_eq(node->image.topics[0].log.last, 3);
+    cr_assert_eq(node->image.log_copies[0].log.last, 3);
     cr_assert(oracle_image_holds(oracles, node, 3, script.chains[3]));
     cr_assert_not(oracle_image_holds(oracles, node, 5, old));
     cr_assert(oracle_image_marked(oracles, node, 2));
@@ -154,11 +154,11 @@ Test(image, an_entry_at_or_below_the_last_truncates)
     batch_durable(&records[6], 1);
     refresh();
     cr_assert(oracle_image_marked(oracles, node, 3));
-    cr_assert_eq(node->image.topics[1].accepted, 6);
+    cr_assert_eq(node->image.log_copies[1].accepted, 6);
     close_image();
 }
 
-Test(image, both_topics_must_hold_it)
+Test(image, both_copies_must_hold_it)
 {
     struct script script = {.last = 0};
     uint64_t sectors;
@@ -176,14 +176,14 @@ Test(image, both_topics_must_hold_it)
     close_image();
 }
 
-/* Both topics become durable in the same places, and one of them has something else there: a byte,
- * or a sector that is a hole. The other one's records are known by then. */
-Test(image, a_topic_is_not_taken_for_its_other_copy)
+/* Both log copies become durable in the same places, and one of them has something else there: a
+ * byte, or a sector that is a hole. The other one's records are known by then. */
+Test(image, a_copy_is_not_taken_for_its_other_copy)
 {
     static const uint8_t kinds[2] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
 
     for (uint32_t row = 0; row < 2 * 6 * 2; row++) {
-        const uint32_t topic = row % 2;
+        const uint32_t log_copy = row % 2;
         const uint32_t harmed = row / 2 % 6; /* records before it */
         const bool hole = row >= 2 * 6;
         struct script script = {.last = 0};
@@ -196,16 +196,16 @@ Test(image, a_topic_is_not_taken_for_its_other_copy)
         const uint64_t first = write_batch(records, 6, &sectors);
         now_durable(OCTO_FILE_MAIN, first, sectors);
         now_durable(OCTO_FILE_RECOVERY, first, sectors);
-        struct rig_file *file = rig_file(disks, 2, kinds[topic]);
+        struct rig_file *file = rig_file(disks, 2, kinds[log_copy]);
         const uint32_t at = 200 * harmed + 199;
         if (hole)
             file->durable[at / RIG_SECTOR] = false;
         else
             file->bytes[at] ^= 1;
         refresh();
-        cr_assert_eq(node->image.topics[topic].log.last,
+        cr_assert_eq(node->image.log_copies[log_copy].log.last,
                      hole ? at / RIG_SECTOR * RIG_SECTOR / 200 : harmed, "row %u", row);
-        cr_assert_eq(node->image.topics[topic ^ 1].log.last, 6, "row %u", row);
+        cr_assert_eq(node->image.log_copies[log_copy ^ 1].log.last, 6, "row %u", row);
         compare();
         close_image();
     }
@@ -315,7 +315,7 @@ Test(image, what_is_not_next_is_passed_over)
     wrong.entry.index = 0;
     batch_durable(&wrong, 1);
     refresh();
-    cr_assert_eq(node->image.topics[0].log.last, 1);
+    cr_assert_eq(node->image.log_copies[0].log.last, 1);
     records[1].sequence = 9; /* sequences may skip */
     batch_durable(&records[1], 1);
     refresh();
@@ -358,8 +358,8 @@ static uint32_t random_batch(uint64_t *seed, struct script *script, struct rig_r
     return count;
 }
 
-/* Sectors become durable out of order, in both topics, some of them never: the reader looks now and
- * then, and must always know what it would from the whole. */
+/* Sectors become durable out of order, in both log copies, some of them never: the reader looks now
+ * and then, and must always know what it would from the whole. */
 Test(image, step_by_step_as_a_whole)
 {
     uint64_t last = 0;
@@ -395,7 +395,7 @@ Test(image, step_by_step_as_a_whole)
                               oracles->verdict.why);
             }
         }
-        last += node->image.topics[0].log.last;
+        last += node->image.log_copies[0].log.last;
         close_image();
     }
     cr_assert_gt(last, 1000);

@@ -1,5 +1,5 @@
 /* The oracles' reader of durable images over many files: segments that come, go and are recycled,
- * what bases and cuts say, the snapshot that a log begins from, and both topics together. */
+ * what bases and cuts say, the snapshot that a log begins from, and both log copies together. */
 #include "draw.h"
 #include "image_script.h"
 
@@ -13,9 +13,9 @@ static void entries_durable(struct script *script, octo_index from, octo_index t
     batch_durable(&marker, 1);
 }
 
-static const struct oracle_topic *topic(uint32_t number)
+static const struct oracle_copy *log_copy(uint32_t number)
 {
-    return &node->image.topics[number];
+    return &node->image.log_copies[number];
 }
 
 static bool holds(const struct script *script, octo_index index)
@@ -37,7 +37,7 @@ Test(image_segments, a_log_goes_on_in_the_next_segment)
     segment = 3;
     entries_durable(&script, 7, 8, 2);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 8);
+    cr_assert_eq(log_copy(0)->log.last, 8);
     cr_assert(holds(&script, 8));
     cr_assert(oracle_image_marked(oracles, node, 8));
     compare();
@@ -58,8 +58,8 @@ Test(image_segments, ghosts_of_a_recycled_segment)
     snapshot_durable(&script, 4, 1);
     segment_gone(1, 3);
     refresh();
-    cr_assert_eq(topic(0)->log.base.index, 4);
-    cr_assert_eq(topic(0)->log.last, 6);
+    cr_assert_eq(log_copy(0)->log.base.index, 4);
+    cr_assert_eq(log_copy(0)->log.last, 6);
     compare();
     segment = 3;
     entries_durable(&script, 7, 7, 1);
@@ -82,14 +82,14 @@ Test(image_segments, a_segment_that_goes_takes_the_log_with_it)
     refresh();
     segment_gone(1, 0);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 0);
+    cr_assert_eq(log_copy(0)->log.last, 0);
     cr_assert_not(holds(&script, 6));
     compare();
 
     committed(3, 1, script.chains[3]); /* not far enough */
     snapshot_durable(&script, 3, 1);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 3);
+    cr_assert_eq(log_copy(0)->log.last, 3);
     cr_assert_not(holds(&script, 6));
     close_image();
 }
@@ -104,7 +104,7 @@ Test(image_segments, a_truncated_suffix_stays_truncated)
     segment = 2;
     entries_durable(&script, 4, 5, 2);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 5);
+    cr_assert_eq(log_copy(0)->log.last, 5);
     cr_assert_not(oracle_image_holds(oracles, node, 6, old));
     committed(5, 2, script.chains[5]);
     snapshot_durable(&script, 5, 1);
@@ -148,7 +148,7 @@ Test(image_segments, a_base_goes_on_from_a_snapshot)
     struct script script = installed();
     snapshot_durable(&script, 8, 1);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 8);
+    cr_assert_eq(log_copy(0)->log.last, 8);
     cr_assert(oracle_image_marked(oracles, node, 8));
     const struct rig_record base = base_record(&script);
     batch_durable(&base, 1);
@@ -156,7 +156,7 @@ Test(image_segments, a_base_goes_on_from_a_snapshot)
     refresh();
     cr_assert(holds(&script, 10));
     cr_assert(oracle_image_marked(oracles, node, 10));
-    cr_assert_not(topic(0)->contradiction);
+    cr_assert_not(log_copy(0)->contradiction);
     compare();
     close_image();
 }
@@ -169,7 +169,7 @@ Test(image_segments, a_base_without_its_snapshot_holds_nothing)
     batch_durable(&base, 1);
     entries_durable(&script, 9, 10, 1);
     refresh();
-    cr_assert(topic(0)->unfounded);
+    cr_assert(log_copy(0)->unfounded);
     cr_assert_not(holds(&script, 8));
     cr_assert_not(holds(&script, 10));
     compare();
@@ -194,11 +194,11 @@ Test(image_segments, a_log_without_foundation_is_replaced_from_the_first_entry)
     const struct rig_record base = base_record(&script);
     batch_durable(&base, 1);
     refresh();
-    cr_assert(topic(0)->unfounded);
+    cr_assert(log_copy(0)->unfounded);
     entries_durable(&script, 1, 2, 1);
     refresh();
-    cr_assert_not(topic(0)->unfounded);
-    cr_assert_eq(topic(0)->log.last, 2);
+    cr_assert_not(log_copy(0)->unfounded);
+    cr_assert_eq(log_copy(0)->log.last, 2);
     cr_assert(holds(&script, 2));
     compare();
     close_image();
@@ -216,7 +216,7 @@ Test(image_segments, a_snapshot_ahead_of_the_log)
     snapshot_durable(&script, 8, 1);
     batch_durable(&wrong, 1);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 8);
+    cr_assert_eq(log_copy(0)->log.last, 8);
     entries_durable(&script, 9, 9, 1);
     refresh();
     cr_assert(holds(&script, 9));
@@ -240,12 +240,12 @@ Test(image_segments, a_cut_voids_what_comes_up_late)
     const struct rig_record cut[] = {script_cut(&after), script_marker(&after)};
     batch_durable(cut, 2);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 2);
+    cr_assert_eq(log_copy(0)->log.last, 2);
     now_durable(OCTO_FILE_MAIN, first, sectors);
     now_durable(OCTO_FILE_RECOVERY, first, sectors);
     refresh();
-    cr_assert_eq(topic(0)->log.last, 2);
-    cr_assert_eq(topic(0)->marker.sequence, 2);
+    cr_assert_eq(log_copy(0)->log.last, 2);
+    cr_assert_eq(log_copy(0)->marker.sequence, 2);
     compare();
     entries_durable(&after, 3, 3, 2); /* of the same sequence, and another entry */
     refresh();
@@ -273,7 +273,7 @@ Test(image_segments, a_cut_voids_what_was_taken)
     batch_durable(records, 2);
     refresh();
     cr_assert_not(holds(&script, 5));
-    cr_assert_eq(topic(0)->log.last, 2);
+    cr_assert_eq(log_copy(0)->log.last, 2);
     const struct oracle_found found = oracle_image_found(oracles, node, &images);
     cr_assert_eq(found.last.index, 2);
     cr_assert_eq(found.marker.floor_index, 5);
@@ -282,9 +282,9 @@ Test(image_segments, a_cut_voids_what_was_taken)
     close_image();
 }
 
-/* ---- Both topics together -------------------------------------------------------------------- */
+/* ---- Both log copies together ---------------------------------------------------------------- */
 
-Test(image_segments, what_either_topic_holds)
+Test(image_segments, what_either_copy_holds)
 {
     struct script script = {.last = 0};
     uint64_t first, sectors;
@@ -298,8 +298,8 @@ Test(image_segments, what_either_topic_holds)
             now_durable(i % 2 == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY, first, sectors);
     }
     refresh();
-    cr_assert_eq(topic(0)->log.last, 2);
-    cr_assert_eq(topic(1)->log.last, 3);
+    cr_assert_eq(log_copy(0)->log.last, 2);
+    cr_assert_eq(log_copy(1)->log.last, 3);
     struct oracle_found found = oracle_image_found(oracles, node, &images);
     cr_assert_eq(found.last.index, 4);
     cr_assert_eq(found.last.chain, script.chains[4]);
@@ -472,7 +472,7 @@ static void walk_late(struct walk *walk)
 /* A snapshot; then segments that it covers go, and now and then come back under a new number. */
 static void walk_snapshot(struct walk *walk)
 {
-    const octo_index index = node->image.topics[0].log.last;
+    const octo_index index = node->image.log_copies[0].log.last;
     struct script *script = &walk->script;
 
     refresh();
@@ -518,7 +518,7 @@ Test(image_segments, step_by_step_as_a_whole)
             if (draw_below(&walk.seed, 3) == 0)
                 compare();
         }
-        last += node->image.topics[0].log.last;
+        last += node->image.log_copies[0].log.last;
         snapshots += walk.snapshot;
         recycled += walk.first - 1;
         close_image();

@@ -440,7 +440,7 @@ Test(oracles, committed_but_held_by_a_minority)
     rig_store(1);
     rig_append(2, 4, 1, "four");
     cr_assert(rig_step(2));
-    rig_store_in(2, 1, false); /* in one topic only */
+    rig_store_in(2, 1, false); /* in one log copy only */
     rig_commit(1, 4);
     cr_assert_not(rig_step(1));
     rig_broke(DURABLE_ACK);
@@ -485,7 +485,7 @@ Test(oracles, acknowledged_but_not_durable)
 {
     static const struct {
         const char *name;
-        uint32_t topics;
+        uint32_t log_copies;
         bool mark;
     } cases[] = {{"nowhere", 0, false},
                  {"main only", 1, false},
@@ -499,7 +499,7 @@ Test(oracles, acknowledged_but_not_durable)
             cr_assert(rig_step(1));
             rig_append(2, 4, 1, "four");
             cr_assert(rig_step_append(2, 1, 3, 1));
-            rig_store_in(2, cases[i].topics, cases[i].mark);
+            rig_store_in(2, cases[i].log_copies, cases[i].mark);
             if (how == 0)
                 rig_ack(2, 1, 1, 4);
             else

@@ -167,21 +167,21 @@ Test(oracles_losses, a_loss_counts_as_held)
     rig_close();
 }
 
-/* Entry `index` rots in both topics. */
+/* Entry `index` rots in both log copies. */
 static void rot(octo_node_id id, octo_index index)
 {
     const uint8_t kinds[] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
 
     octo_oracles_damaged(rig.oracles, id);
-    for (uint32_t topic = 0; topic < 2; topic++) {
-        struct rig_file *file = rig_file_at(rig.disks, id, kinds[topic], rig.nodes[id].segment);
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
+        struct rig_file *file = rig_file_at(rig.disks, id, kinds[log_copy], rig.nodes[id].segment);
         uint64_t at = 0;
         while (at < file->end &&
                (file->bytes[at + 5] != 1 || octo_get_u64(file->bytes + at + 24) != index))
             at += RIG_SECTOR;
         cr_assert_lt(at, file->end);
         file->bytes[at + 8] ^= 1;
-        rig_durable(id, kinds[topic], rig.nodes[id].segment, at / RIG_SECTOR, 1);
+        rig_durable(id, kinds[log_copy], rig.nodes[id].segment, at / RIG_SECTOR, 1);
     }
 }
 
@@ -265,7 +265,7 @@ Test(oracles_losses, a_wiped_disk)
     rig_broke(DURABLE_ACK);
 }
 
-/* A repair in place was torn: one topic is enough, if the other one lied. */
+/* A repair in place was torn: one log copy is enough, if the other one lied. */
 Test(oracles_losses, a_repair_that_a_crash_has_torn)
 {
     for (uint32_t lied = 0; lied < 2; lied++) {
@@ -298,7 +298,7 @@ static void unmarked(void)
     cr_assert(rig_step(1));
     rig_put(2, &rig.nodes[1].entries[5]);
     cr_assert(rig_step_append(2, 1, 4, 1));
-    rig_store_in(2, 1, false); /* in one topic only: it is kept */
+    rig_store_in(2, 1, false); /* in one log copy only: it is kept */
 }
 
 Test(oracles_losses, a_start_that_keeps_the_tail)
@@ -370,7 +370,7 @@ Test(oracles_losses, a_start_that_nothing_foretells)
  */
 
 /* n2 starts again, and reads of a sector of its log give `bytes` then: entry n stands in the n-th
- * one of each topic. */
+ * one of each log copy. */
 static bool left_rotten(uint8_t kind, uint64_t sector, const uint8_t *bytes)
 {
     const struct octo_rotten rotten = {

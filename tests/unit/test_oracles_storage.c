@@ -76,7 +76,7 @@ Test(oracles_storage, a_segment_reclaimed_too_early)
     }
 }
 
-Test(oracles_storage, a_segment_reclaimed_in_one_topic)
+Test(oracles_storage, a_segment_reclaimed_in_one_copy)
 {
     compacted();
     rig_gone(2, OCTO_FILE_RECOVERY, 2);

@@ -508,7 +508,7 @@ Test(posixdisk, the_log_is_synced_with_its_writes)
     disk_rig_close(rig);
 }
 
-/* The log waits for both topics: its owner is woken when the second one is there. */
+/* The log waits for both log copies: its owner is woken when the second one is there. */
 Test(posixdisk, a_batch_wakes_its_owner_once)
 {
     struct disk_rig *rig = disk_rig_open_posix(

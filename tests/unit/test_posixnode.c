@@ -262,8 +262,8 @@ Test(posixnode, a_sector_that_fails_for_ever_is_repaired_from_its_other_copy)
     host_remove(&host);
 }
 
-/* Sectors that neither topic gives: what they held is lost, and the node knows it. */
-Test(posixnode, what_both_topics_do_not_give_is_lost_and_not_torn)
+/* Sectors that neither log copy gives: what they held is lost, and the node knows it. */
+Test(posixnode, what_both_copies_do_not_give_is_lost_and_not_torn)
 {
     static const struct {
         uint64_t from, to; /* sectors, from the start of the segment */

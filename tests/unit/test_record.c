@@ -1,4 +1,4 @@
-/* One record of a log topic: what is written can be read, and nothing else can. */
+/* One record of a log log copy: what is written can be read, and nothing else can. */
 #include <criterion/criterion.h>
 #include <stdlib.h>
 

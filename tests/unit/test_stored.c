@@ -4,7 +4,7 @@
 
 #include <criterion/criterion.h>
 
-/* `from` has all up to index in both topics, and has marked up to `marked`. */
+/* `from` has all up to index in both log copies, and has marked up to `marked`. */
 static void store(struct bench *bench, octo_node_id from, octo_index index, octo_index marked)
 {
     bench_answer(bench, from, bench_view(bench).term,

@@ -46,19 +46,19 @@ static uint64_t check_of(const uint8_t *bytes, uint64_t count)
     return check;
 }
 
-/* Every valid record of both topics; *remains counts those that no longer verify. */
+/* Every valid record of both log copies; *remains counts those that no longer verify. */
 static uint32_t standing_find(const struct world *world, struct standing *found, uint32_t *remains)
 {
     static uint8_t bytes[SEGMENT_BYTES];
     uint32_t count = 0;
 
     *remains = 0;
-    for (uint32_t topic = 0; topic < 2; topic++) {
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
         uint32_t numbers[SEGMENTS];
-        const uint8_t kind = topic_file(topic, 0).kind;
+        const uint8_t kind = copy_file(log_copy, 0).kind;
         const uint32_t files = octo_simdisk_files(world->disk, kind, numbers, SEGMENTS);
         for (uint32_t f = 0; f < files; f++) {
-            const struct octo_file file = topic_file(topic, numbers[f]);
+            const struct octo_file file = copy_file(log_copy, numbers[f]);
             const uint32_t size = file_read(world, file, bytes);
             for (uint32_t at = 0; at < size; at += 8) {
                 const uint64_t seed =
@@ -146,7 +146,7 @@ Test(wal_boots, no_record_is_written_over)
 }
 
 /* What an earlier life of a segment left looks like records that came to harm. It is the same in
- * both topics: no reason to read it again. */
+ * both log copies: no reason to read it again. */
 Test(wal_boots, recycled_segments_are_read_once)
 {
     static struct standing records[RECORDS];
@@ -216,8 +216,8 @@ static bool stands_in(const struct standing *records, uint32_t count, uint32_t s
 }
 
 /* While every sync fails, what was written is dropped and written again, further and further on: a
- * whole segment stays behind in which nothing stands, in either topic. What is acknowledged in the
- * end is behind it. So a boot may not take an empty segment for the end of the log. */
+ * whole segment stays behind in which nothing stands, in either log copy. What is acknowledged in
+ * the end is behind it. So a boot may not take an empty segment for the end of the log. */
 Test(wal_boots, the_log_goes_on_behind_an_empty_segment)
 {
     static struct standing records[RECORDS];

@@ -1,6 +1,6 @@
-/* The durable log on a disk that lies: every sector of every file damaged, in one topic and in
- * both. One topic makes good what the other has lost; what both have lost is never passed over in
- * silence, and comes back from others. */
+/* The durable log on a disk that lies: every sector of every file damaged, in one log copy and in
+ * both. One log copy makes good what the other has lost; what both have lost is never passed over
+ * in silence, and comes back from others. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 
@@ -28,7 +28,7 @@ static uint32_t each_place(struct world *world, struct world *saved,
     for (uint32_t i = 0; i < count; i++) {
         uint64_t size = 0;
         world_copy(world, saved);
-        cr_assert(octo_simdisk_durable_size(world->disk, topic_file(0, numbers[i]), &size));
+        cr_assert(octo_simdisk_durable_size(world->disk, copy_file(0, numbers[i]), &size));
         for (uint32_t sector = 0; sector < size / 512; sector++) {
             for (uint32_t d = 0; d < 4; d++) {
                 const struct place place = {numbers[i], sector, damages[d]};
@@ -43,36 +43,36 @@ static uint32_t each_place(struct world *world, struct world *saved,
     return points;
 }
 
-/* ---- One topic ------------------------------------------------------------------------------- */
+/* ---- One log copy ---------------------------------------------------------------------------- */
 
-/* Nothing is lost, and the topic has its records back: the other one may be damaged next. */
-static void one_topic(struct world *world, uint32_t topic, const struct place *place)
+/* Nothing is lost, and the log copy has its records back: the other one may be damaged next. */
+static void one_copy(struct world *world, uint32_t log_copy, const struct place *place)
 {
-    if (inject(world, topic, place) == 0)
+    if (inject(world, log_copy, place) == 0)
         return;
     boot(world);
     world_rule(world, !recovering(world), "recovering");
     world_power_loss(world, LOSE_ALL);
-    (void)inject(world, topic ^ 1u, place);
+    (void)inject(world, log_copy ^ 1u, place);
     boot(world);
     world_rule(world, !recovering(world), "recovering, the second time");
     if (world->model.complaint == NULL)
         life_finish(world);
 }
 
-static void main_topic(struct world *world, const struct place *place)
+static void main_copy(struct world *world, const struct place *place)
 {
-    one_topic(world, 0, place);
+    one_copy(world, 0, place);
 }
 
-static void recovery_topic(struct world *world, const struct place *place)
+static void recovery_copy(struct world *world, const struct place *place)
 {
-    one_topic(world, 1, place);
+    one_copy(world, 1, place);
 }
 
 static const uint32_t ages[] = {11, 19, 27, 34, 40, 47};
 
-Test(wal_damage, one_topic)
+Test(wal_damage, one_copy)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
@@ -81,23 +81,23 @@ Test(wal_damage, one_topic)
     for (size_t i = 0; i < sizeof ages / sizeof ages[0]; i++) {
         lived(world, ages[i]);
         world_copy(saved, world);
-        points += each_place(world, saved, main_topic);
-        points += each_place(world, saved, recovery_topic);
+        points += each_place(world, saved, main_copy);
+        points += each_place(world, saved, recovery_copy);
     }
     fprintf(stderr, "one topic: %u points\n", points);
     free(world);
     free(saved);
 }
 
-/* What one topic has lost is whole in the other one, and one read of that goes astray: what it
+/* What one log copy has lost is whole in the other one, and one read of that goes astray: what it
  * brings need not look like a record at all. */
 static uint32_t astray_count;
 
-static void astray(struct world *world, uint32_t topic, const struct place *place)
+static void astray(struct world *world, uint32_t log_copy, const struct place *place)
 {
     static struct world *damaged;
 
-    if (place->damage != OCTO_DAMAGE_GARBAGE || inject(world, topic, place) == 0)
+    if (place->damage != OCTO_DAMAGE_GARBAGE || inject(world, log_copy, place) == 0)
         return;
     if (damaged == NULL)
         damaged = world_make();
@@ -113,12 +113,12 @@ static void astray(struct world *world, uint32_t topic, const struct place *plac
     }
 }
 
-static void main_topic_astray(struct world *world, const struct place *place)
+static void main_copy_astray(struct world *world, const struct place *place)
 {
     astray(world, 0, place);
 }
 
-static void recovery_topic_astray(struct world *world, const struct place *place)
+static void recovery_copy_astray(struct world *world, const struct place *place)
 {
     astray(world, 1, place);
 }
@@ -131,8 +131,8 @@ Test(wal_damage, read_astray_over_damage)
     for (size_t i = 0; i < sizeof ages / sizeof ages[0]; i++) {
         lived(world, ages[i]);
         world_copy(saved, world);
-        (void)each_place(world, saved, main_topic_astray);
-        (void)each_place(world, saved, recovery_topic_astray);
+        (void)each_place(world, saved, main_copy_astray);
+        (void)each_place(world, saved, recovery_copy_astray);
     }
     fprintf(stderr, "reads astray over damage: %u\n", astray_count);
     cr_assert(astray_count > 1000);
@@ -140,7 +140,7 @@ Test(wal_damage, read_astray_over_damage)
     free(saved);
 }
 
-/* ---- Both topics ----------------------------------------------------------------------------- */
+/* ---- Both log copies ------------------------------------------------------------------------- */
 
 static struct model before; /* what was known before the damage */
 
@@ -271,7 +271,7 @@ static bool damaged_boot(struct world *world, const struct place *place)
     return true;
 }
 
-static void both_topics(struct world *world, const struct place *place)
+static void both_copies(struct world *world, const struct place *place)
 {
     struct octo_position floor;
 
@@ -297,7 +297,7 @@ static void both_topics(struct world *world, const struct place *place)
 }
 
 /* Likewise with a crash at every point of the refilling, and a boot that has no end. */
-static void both_topics_crashing(struct world *world, const struct place *place)
+static void both_copies_crashing(struct world *world, const struct place *place)
 {
     static struct world *damaged;
 
@@ -329,7 +329,7 @@ static void both_topics_crashing(struct world *world, const struct place *place)
     }
 }
 
-Test(wal_damage, both_topics)
+Test(wal_damage, both_copies)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
@@ -338,7 +338,7 @@ Test(wal_damage, both_topics)
     for (size_t i = 0; i < sizeof ages / sizeof ages[0]; i++) {
         lived(world, ages[i]);
         world_copy(saved, world);
-        points += each_place(world, saved, both_topics);
+        points += each_place(world, saved, both_copies);
     }
     fprintf(stderr, "both topics: %u points, %u with losses, %u of unknown extent, %u fetched\n",
             points, lost_count, unknown_count, fetched_count);
@@ -347,7 +347,7 @@ Test(wal_damage, both_topics)
     free(saved);
 }
 
-Test(wal_damage, both_topics_and_crashes)
+Test(wal_damage, both_copies_and_crashes)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
@@ -355,7 +355,7 @@ Test(wal_damage, both_topics_and_crashes)
     for (size_t i = 0; i < sizeof ages / sizeof ages[0]; i++) {
         lived(world, ages[i]);
         world_copy(saved, world);
-        (void)each_place(world, saved, both_topics_crashing);
+        (void)each_place(world, saved, both_copies_crashing);
     }
     free(world);
     free(saved);
@@ -370,7 +370,7 @@ static uint32_t newest_marker(struct world *world, const struct world *saved)
     world_copy(world, saved);
     const uint32_t count = octo_simdisk_files(world->disk, OCTO_FILE_MAIN, numbers, SEGMENTS);
     for (uint32_t i = 0; i < count * 64; i++) {
-        const uint64_t found = marker_in(world, topic_file(0, numbers[i / 64]), i % 64);
+        const uint64_t found = marker_in(world, copy_file(0, numbers[i / 64]), i % 64);
         if (found >= newest && found > 0) {
             newest = found;
             segment = numbers[i / 64];
@@ -381,7 +381,7 @@ static uint32_t newest_marker(struct world *world, const struct world *saved)
 
 /* ---- Whole files ----------------------------------------------------------------------------- */
 
-/* A segment's file that is missing in one topic is made again; then the other one may go. */
+/* A segment's file that is missing in one log copy is made again; then the other one may go. */
 Test(wal_damage, missing_files)
 {
     struct world *world = world_make();
@@ -394,38 +394,38 @@ Test(wal_damage, missing_files)
         const uint32_t count = octo_simdisk_files(world->disk, OCTO_FILE_MAIN, numbers, SEGMENTS);
         for (uint32_t n = 0; n < 2 * count; n++) {
             world_copy(world, saved);
-            world_remove(world, topic_file(n % 2, numbers[n / 2]));
+            world_remove(world, copy_file(n % 2, numbers[n / 2]));
             boot(world);
             world_rule(world, !recovering(world), "recovering");
             world_power_loss(world, LOSE_ALL);
             /* A spare is not made again: it is something else by now. */
             uint64_t size;
-            if (octo_simdisk_durable_size(world->disk, topic_file(n % 2 ^ 1u, numbers[n / 2]),
+            if (octo_simdisk_durable_size(world->disk, copy_file(n % 2 ^ 1u, numbers[n / 2]),
                                           &size))
-                world_remove(world, topic_file(n % 2 ^ 1u, numbers[n / 2]));
+                world_remove(world, copy_file(n % 2 ^ 1u, numbers[n / 2]));
             boot(world);
             world_rule(world, !recovering(world), "recovering, the second time");
             life_finish(world);
             cr_assert(world->model.complaint == NULL, "%s: age %zu, topic %u segment %u",
                       world->model.complaint, i, n % 2, numbers[n / 2]);
         }
-        for (uint32_t topic = 0; topic < 2; topic++) { /* all of a topic */
+        for (uint32_t log_copy = 0; log_copy < 2; log_copy++) { /* all of a log copy */
             world_copy(world, saved);
             for (uint32_t n = 0; n < count; n++)
-                world_remove(world, topic_file(topic, numbers[n]));
+                world_remove(world, copy_file(log_copy, numbers[n]));
             boot(world);
             world_rule(world, !recovering(world), "recovering");
             life_finish(world);
             cr_assert(world->model.complaint == NULL, "%s: age %zu, topic %u",
-                      world->model.complaint, i, topic);
+                      world->model.complaint, i, log_copy);
         }
         const uint32_t marked_in = newest_marker(world, saved);
-        for (uint32_t n = 0; n < count && numbers[n] < marked_in; n++) { /* of both topics */
+        for (uint32_t n = 0; n < count && numbers[n] < marked_in; n++) { /* of both log copies */
             world_copy(world, saved);
             before = world->model;
             world->model.lossy = true;
-            world_remove(world, topic_file(0, numbers[n]));
-            world_remove(world, topic_file(1, numbers[n]));
+            world_remove(world, copy_file(0, numbers[n]));
+            world_remove(world, copy_file(1, numbers[n]));
             boot(world);
             if (ready(world))
                 refill(world);
@@ -438,8 +438,8 @@ Test(wal_damage, missing_files)
     free(saved);
 }
 
-/* A topic of which no sector can be read is as good as damaged: the twin has it all. */
-Test(wal_damage, unreadable_topics)
+/* A log copy of which no sector can be read is as good as damaged: the twin has it all. */
+Test(wal_damage, unreadable_copies)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
@@ -464,7 +464,7 @@ Test(wal_damage, unreadable_topics)
 }
 
 /* No read tells where the files end. The boot ends nonetheless, and knows that it lost the log. */
-Test(wal_damage, both_topics_unreadable)
+Test(wal_damage, both_copies_unreadable)
 {
     struct world *world = world_make();
     struct octo_position floor;
@@ -574,7 +574,7 @@ Test(wal_damage, a_loss_does_not_bring_replaced_entries_back)
             const struct octo_position at = {
                 .index = write[0], .term = write[1], .chain = write[2]};
             struct octo_step step = world_step_begin(world);
-            while (octo_simdisk_durable_sector(world->disk, topic_file(0, 1), place.sector) != NULL)
+            while (octo_simdisk_durable_sector(world->disk, copy_file(0, 1), place.sector) != NULL)
                 place.sector++;
             world->term = at.term;
             world->model.promised = (struct octo_position){0}; /* The model's terms never fall. */
@@ -589,8 +589,8 @@ Test(wal_damage, a_loss_does_not_bring_replaced_entries_back)
         world->model.snapshot = (struct octo_position){0};
         for (uint32_t boots = 0; boots < 2; boots++) {
             world_power_loss(world, LOSE_ALL);
-            for (uint32_t topic = 0; topic < 2; topic++)
-                (void)inject(world, topic, &place);
+            for (uint32_t log_copy = 0; log_copy < 2; log_copy++)
+                (void)inject(world, log_copy, &place);
             world_boot(world, false);
             world_settle(world);
             cr_assert_eq(octo_wal_last(world->wal), rows[row].last, "it replaced %s",
@@ -601,7 +601,7 @@ Test(wal_damage, a_loss_does_not_bring_replaced_entries_back)
     free(world);
 }
 
-/* Every marker of both topics is damaged: what was promised is not known any more. */
+/* Every marker of both log copies is damaged: what was promised is not known any more. */
 Test(wal_damage, all_markers)
 {
     struct world *world = world_make();
@@ -612,7 +612,7 @@ Test(wal_damage, all_markers)
         lived(world, ages[i]);
         const uint32_t count = octo_simdisk_files(world->disk, OCTO_FILE_MAIN, numbers, SEGMENTS);
         for (uint32_t n = 0; n < 2 * count; n++) {
-            const struct octo_file file = topic_file(n % 2, numbers[n / 2]);
+            const struct octo_file file = copy_file(n % 2, numbers[n / 2]);
             for (uint32_t sector = 0; sector < 64; sector++) {
                 if (marker_in(world, file, sector) > 0)
                     octo_simdisk_damage(world->disk, file, 512ull * sector, 512,

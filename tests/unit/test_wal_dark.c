@@ -1,4 +1,4 @@
-/* The durable log on a disk that does not give the sector of the newest marker, in either topic,
+/* The durable log on a disk that does not give the sector of the newest marker, in either log copy,
  * and has damaged an earlier one as well. As long as anything is left, behind the damage, of what
  * that marker alone covered, the node must not vote by less than it has promised. */
 #include <criterion/criterion.h>
@@ -22,7 +22,7 @@ static uint32_t sectors_of(const struct world *world, uint32_t number)
 {
     uint64_t size = 0;
 
-    cr_assert(octo_simdisk_durable_size(world->disk, topic_file(0, number), &size));
+    cr_assert(octo_simdisk_durable_size(world->disk, copy_file(0, number), &size));
     return (uint32_t)(size / 512);
 }
 
@@ -39,7 +39,7 @@ static void find(const struct world *world, const struct place *damaged, struct 
     for (uint32_t i = 0; i < found->count; i++) {
         struct place place = {found->numbers[i], 0, OCTO_DAMAGE_UNREADABLE};
         for (; place.sector < sectors_of(world, place.number); place.sector++) {
-            const uint64_t marker = marker_in(world, topic_file(0, place.number), place.sector);
+            const uint64_t marker = marker_in(world, copy_file(0, place.number), place.sector);
             if (same_sector(&place, damaged) || marker == 0)
                 continue;
             if (marker >= newest) {
@@ -66,7 +66,7 @@ static bool any_left(const struct world *world, const struct found *found,
         uint32_t sector = number == damaged->number ? damaged->sector + 1 : 0;
         for (; number >= damaged->number && sector < end; sector++) {
             const uint8_t *at =
-                octo_simdisk_durable_sector(world->disk, topic_file(0, number), sector);
+                octo_simdisk_durable_sector(world->disk, copy_file(0, number), sector);
             const struct place place = {.number = number, .sector = sector};
             for (uint32_t o = 0; at != NULL && o + 24 <= 512; o += 8)
                 if (octo_get_u32(at + o) == OCTO_RECORD_MAGIC && at[o + 5] == OCTO_RECORD_ENTRY &&
@@ -146,9 +146,9 @@ Test(wal_dark, rotted_marker_and_a_sector_before_it)
         world_power_loss(world, LOSE_ALL);
         find(world, &first, &found);
         found.newest.damage = damages[d];
-        for (uint32_t topic = 0; topic < 2; topic++)
-            cr_assert(inject(world, topic, &first) == 1 &&
-                      inject(world, topic, &found.newest) == 1);
+        for (uint32_t log_copy = 0; log_copy < 2; log_copy++)
+            cr_assert(inject(world, log_copy, &first) == 1 &&
+                      inject(world, log_copy, &found.newest) == 1);
         world->model.lossy = true;
         for (uint32_t boots = 0; boots < 2; boots++) {
             boot(world);

@@ -1,5 +1,5 @@
-/* A boot whose reads of both topics go astray alike, so that the topics agree on what is not there.
- * The log may say that it has lost something; it never ends earlier in silence. */
+/* A boot whose reads of both log copies go astray alike, so that the log copies agree on what is
+ * not there. The log may say that it has lost something; it never ends earlier in silence. */
 #include <criterion/criterion.h>
 
 #include "kernel/wal/wal_state.h"
@@ -33,7 +33,7 @@ static uint32_t each_pair(struct world *world, const struct world *saved, uint64
     return noticed;
 }
 
-Test(wal_misread, both_topics_alike)
+Test(wal_misread, both_copies_alike)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
@@ -77,8 +77,8 @@ Test(wal_misread, the_whole_log)
     free(saved);
 }
 
-/* The newest marker is damaged in one topic: so its window is read twice, and either reading may be
- * the one that goes astray. */
+/* The newest marker is damaged in one log copy: so its window is read twice, and either reading may
+ * be the one that goes astray. */
 Test(wal_misread, a_window_in_doubt)
 {
     struct world *world = world_make();
@@ -92,7 +92,7 @@ Test(wal_misread, a_window_in_doubt)
         const uint32_t count = octo_simdisk_files(world->disk, OCTO_FILE_MAIN, numbers, SEGMENTS);
         for (uint32_t i = 0; i < count; i++) {
             for (uint32_t sector = 0; sector < 16; sector++) {
-                const uint64_t marker = marker_in(world, topic_file(0, numbers[i]), sector);
+                const uint64_t marker = marker_in(world, copy_file(0, numbers[i]), sector);
                 if (marker <= highest)
                     continue;
                 highest = marker;
@@ -109,8 +109,8 @@ Test(wal_misread, a_window_in_doubt)
     free(saved);
 }
 
-/* The other topic shows that a single read went astray, and the second reading settles it. */
-Test(wal_misread, one_topic_is_read_again_and_not_repaired)
+/* The other log copy shows that a single read went astray, and the second reading settles it. */
+Test(wal_misread, one_copy_is_read_again_and_not_repaired)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
@@ -139,9 +139,9 @@ Test(wal_misread, a_second_reading_does_not_insist_on_an_unreadable_sector)
 {
     struct world *world = world_make();
 
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+    for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++) {
         lived(world, 1);
-        cr_assert_eq(inject(world, topic, &(struct place){1, 0, OCTO_DAMAGE_UNREADABLE}), 1);
+        cr_assert_eq(inject(world, log_copy, &(struct place){1, 0, OCTO_DAMAGE_UNREADABLE}), 1);
         memset(world->probes, 0, sizeof world->probes);
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
@@ -161,7 +161,7 @@ Test(wal_misread, an_unreadable_sector_is_given_as_zeros)
 
     lived(world, 1);
     memset(buffer, 0xa5, sizeof buffer);
-    octo_wal_reader_start(&reader, topic_file(0, 1), 0, buffer, 2 * 512);
+    octo_wal_reader_start(&reader, copy_file(0, 1), 0, buffer, 2 * 512);
     while (reader.active) {
         struct octo_step step = world_step_begin(world);
         step.now = reader.retry_at;

@@ -96,7 +96,7 @@ static uint32_t message(struct world *world, const struct committed *committed, 
     return count;
 }
 
-/* Both topics rot, each in other segments. */
+/* Both log copies rot, each in other segments. */
 static void rot(struct world *world, uint32_t count)
 {
     uint32_t numbers[256];

@@ -21,7 +21,7 @@ static bool there(const struct world *world, uint32_t number)
 {
     uint64_t size;
 
-    return octo_simdisk_durable_size(world->disk, topic_file(0, number), &size);
+    return octo_simdisk_durable_size(world->disk, copy_file(0, number), &size);
 }
 
 static void remember(const struct world *world)
@@ -31,8 +31,8 @@ static void remember(const struct world *world)
 
     for (uint32_t i = 0; i < count; i++) {
         struct segment *segment = &segments[numbers[i] % SEGMENTS];
-        for (uint32_t topic = 0; topic < 2; topic++) {
-            const struct octo_file file = topic_file(topic, numbers[i]);
+        for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
+            const struct octo_file file = copy_file(log_copy, numbers[i]);
             uint64_t size = 0;
             if (!octo_simdisk_durable_size(world->disk, file, &size))
                 continue;
@@ -40,7 +40,7 @@ static void remember(const struct world *world)
             segment->size = (uint32_t)size;
             for (uint32_t sector = 0; sector < size / 512; sector++) {
                 const uint8_t *at = octo_simdisk_durable_sector(world->disk, file, sector);
-                uint8_t *to = segment->bytes[topic] + 512ull * sector;
+                uint8_t *to = segment->bytes[log_copy] + 512ull * sector;
                 if (at != NULL)
                     memcpy(to, at, 512);
                 else
@@ -52,13 +52,13 @@ static void remember(const struct world *world)
 
 static void bring_back(struct world *world, uint32_t number)
 {
-    for (uint32_t topic = 0; topic < 2; topic++) {
-        const struct octo_file file = topic_file(topic, number);
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
+        const struct octo_file file = copy_file(log_copy, number);
         const struct octo_disk_op ops[] = {
             {.kind = OCTO_DISK_CREATE, .file = file},
             {.kind = OCTO_DISK_WRITE,
              .file = file,
-             .data = segments[number].bytes[topic],
+             .data = segments[number].bytes[log_copy],
              .length = segments[number].size},
             {.kind = OCTO_DISK_SYNC, .file = file},
             {.kind = OCTO_DISK_DIR_SYNC},
@@ -260,7 +260,7 @@ static struct octo_disk_op place_of_last(const struct world *world)
             if (octo_get_u32(record) != OCTO_RECORD_MAGIC || record[5] != OCTO_RECORD_ENTRY ||
                 octo_get_u64(record + 24) != last)
                 continue;
-            found.file = topic_file(0, number);
+            found.file = copy_file(0, number);
             found.offset = at / 512 * 512;
             found.data = segments[number].bytes[0] + found.offset;
         }
@@ -269,8 +269,8 @@ static struct octo_disk_op place_of_last(const struct world *world)
     return found;
 }
 
-/* An entry that was never acknowledged cannot be read at one boot, in either topic, and can at the
- * next one. Meanwhile another one has its index and, as nobody saw it, its sequence. */
+/* An entry that was never acknowledged cannot be read at one boot, in either log copy, and can at
+ * the next one. Meanwhile another one has its index and, as nobody saw it, its sequence. */
 Test(wal_returned, nor_does_a_sector_that_could_not_be_read)
 {
     struct world *world = world_make();
@@ -287,8 +287,8 @@ Test(wal_returned, nor_does_a_sector_that_could_not_be_read)
     remember(world);
     struct octo_disk_op sector = place_of_last(world);
     world_power_loss(world, LOSE_ALL);
-    for (uint32_t topic = 0; topic < 2; topic++)
-        cr_assert(octo_simdisk_damage(world->disk, topic_file(topic, sector.file.number),
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++)
+        cr_assert(octo_simdisk_damage(world->disk, copy_file(log_copy, sector.file.number),
                                       sector.offset, 512, OCTO_DAMAGE_UNREADABLE, 1) == 1);
     boot(world);
     world->term++;
@@ -296,8 +296,8 @@ Test(wal_returned, nor_does_a_sector_that_could_not_be_read)
     world_settle(world);
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
     world_power_loss(world, LOSE_ALL);
-    for (uint32_t topic = 0; topic < 2; topic++) {
-        sector.file = topic_file(topic, sector.file.number);
+    for (uint32_t log_copy = 0; log_copy < 2; log_copy++) {
+        sector.file = copy_file(log_copy, sector.file.number);
         const struct octo_disk_op sync = {.kind = OCTO_DISK_SYNC, .file = sector.file};
         cr_assert(world_disk_do(world, &sector) == OCTO_ERR_OK);
         cr_assert(world_disk_do(world, &sync) == OCTO_ERR_OK);

@@ -13,7 +13,7 @@ static struct place acknowledge(struct world *world, octo_term now, octo_index i
     world_vote(world, now, 0);
     world_step_end(world, &step);
     world_settle(world);
-    while (octo_simdisk_durable_sector(world->disk, topic_file(0, 1), place.sector) != NULL)
+    while (octo_simdisk_durable_sector(world->disk, copy_file(0, 1), place.sector) != NULL)
         place.sector++;
     step = world_step_begin(world);
     world->term = term;

@@ -174,9 +174,9 @@ static inline void life_finish(struct world *world)
     world_finish(world);
 }
 
-static inline struct octo_file topic_file(uint32_t topic, uint32_t number)
+static inline struct octo_file copy_file(uint32_t log_copy, uint32_t number)
 {
-    const uint8_t kind = topic == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY;
+    const uint8_t kind = log_copy == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY;
     return (struct octo_file){.kind = kind, .number = number};
 }
 

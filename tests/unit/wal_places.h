@@ -13,9 +13,9 @@ struct place {
     enum octo_disk_damage damage;
 };
 
-static inline uint32_t inject(struct world *world, uint32_t topic, const struct place *place)
+static inline uint32_t inject(struct world *world, uint32_t log_copy, const struct place *place)
 {
-    return octo_simdisk_damage(world->disk, topic_file(topic, place->number),
+    return octo_simdisk_damage(world->disk, copy_file(log_copy, place->number),
                                512ull * place->sector, 512, place->damage, place->sector * 7919u);
 }
 

@@ -196,7 +196,7 @@ struct way {
     enum octo_disk_chance_kind chance;
     uint64_t answer;
     bool window;
-    bool topics; /* only for log files, whose other copy must suffice */
+    bool log_copies; /* only for log files, whose other copy must suffice */
 };
 
 static const struct way ways[] = {
@@ -220,13 +220,14 @@ static const struct way ways[] = {
 
 static bool way_applies(const struct way *way, const struct sweep_op *op)
 {
-    const bool topic = op->op.file.kind == OCTO_FILE_MAIN || op->op.file.kind == OCTO_FILE_RECOVERY;
+    const bool log_copy =
+        op->op.file.kind == OCTO_FILE_MAIN || op->op.file.kind == OCTO_FILE_RECOVERY;
     const bool changes_names = op->op.kind != OCTO_DISK_WRITE && op->op.kind != OCTO_DISK_SYNC;
 
-    if ((op->asked & 1u << way->chance) == 0 || (way->topics && !topic))
+    if ((op->asked & 1u << way->chance) == 0 || (way->log_copies && !log_copy))
         return false;
     /* Directory operations are never half done, and can fail in only one way. */
-    return way->answer == 1 || way->window || !changes_names || way->topics;
+    return way->answer == 1 || way->window || !changes_names || way->log_copies;
 }
 
 static void fail_op(struct sweep_run *run, const struct sweep_op *op)

@@ -2,21 +2,21 @@
 #include "common/command/command.h"
 #include "tools/wal/tool.h"
 
-static bool topic_take(void *member, const char *value)
+static bool copy_take(void *member, const char *value)
 {
-    uint32_t *topics = member;
+    uint32_t *log_copies = member;
 
-    *topics = strcmp(value, "main") == 0       ? IN_MAIN
-              : strcmp(value, "recovery") == 0 ? IN_RECOVERY
-                                               : 0;
-    return *topics != 0;
+    *log_copies = strcmp(value, "main") == 0       ? IN_MAIN
+                  : strcmp(value, "recovery") == 0 ? IN_RECOVERY
+                                                   : 0;
+    return *log_copies != 0;
 }
 
 #define INTO(field) COMMAND_INTO(struct tool_arguments, field)
 
 static const struct command_flag flags[] = {
     {"topic", 0, "TOPIC", "dump: main or recovery; only what that topic holds", COMMAND_CUSTOM,
-     INTO(topics), .take = topic_take, .wants = "main or recovery"},
+     INTO(log_copies), .take = copy_take, .wants = "main or recovery"},
     {"segment", 0, "N", "dump: only segment N", COMMAND_NUMBER, INTO(segment), 1, UINT32_MAX},
     {"from", 0, "SEQ", "dump: only records of sequence SEQ and above", COMMAND_NUMBER, INTO(from),
      0, UINT64_MAX},
@@ -59,7 +59,7 @@ static bool word_parse(struct tool_arguments *arguments, const char *word)
 
 static bool together(const struct tool_arguments *arguments)
 {
-    const bool dumps = arguments->topics != IN_BOTH || arguments->segment != 0 ||
+    const bool dumps = arguments->log_copies != IN_BOTH || arguments->segment != 0 ||
                        arguments->from != 0 || arguments->limit != UINT64_MAX;
 
     if (arguments->command == TOOL_NONE) {
@@ -97,7 +97,7 @@ bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv)
     const char *words[2] = {NULL, NULL};
     struct command_given given = {.words = words};
 
-    *arguments = (struct tool_arguments){.topics = IN_BOTH, .limit = UINT64_MAX};
+    *arguments = (struct tool_arguments){.log_copies = IN_BOTH, .limit = UINT64_MAX};
     const enum command_verdict verdict = command_parse(&command, argc, argv, arguments, &given);
     arguments->shown = verdict == COMMAND_SHOWN;
     arguments->path = words[1];

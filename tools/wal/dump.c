@@ -24,10 +24,10 @@ static uint32_t command_size(const struct record *record)
     return record->size - record_time_bytes(record->kind);
 }
 
-static const char *topics_text(uint32_t topics)
+static const char *copies_text(uint32_t log_copies)
 {
     static const char *const texts[] = {"", "main", "recovery", "both"};
-    return texts[topics];
+    return texts[log_copies];
 }
 
 /* Returns "ok", or a description of the record's problems. */
@@ -37,7 +37,7 @@ static const char *state_text(const struct record *record, const char *meaning)
 
     if (record->other)
         other_copy = "twin holds another";
-    else if (record->topics != IN_BOTH)
+    else if (record->log_copies != IN_BOTH)
         other_copy = "twin lacks it";
     if (other_copy[0] == '\0' && meaning[0] == '\0')
         return "ok";
@@ -50,7 +50,7 @@ static void print_json(const struct dump *dump, const struct record *record, con
 {
     struct octo_json json = json_begin(dump->out);
 
-    octo_json_text(&json, "topic", topics_text(record->topics));
+    octo_json_text(&json, "topic", copies_text(record->log_copies));
     octo_json_number(&json, "segment", record->segment);
     octo_json_number(&json, "offset", record->offset);
     octo_json_text(&json, "type", type_text(record->type));
@@ -74,16 +74,16 @@ static void print_line(const struct dump *dump, const struct record *record, con
 {
     fprintf(dump->out,
             "%-8s %7u %10llu %-6s %10llu %10llu %8llu %016llx %-7s %20llu %10llu %8u %-30s ",
-            topics_text(record->topics), record->segment, (unsigned long long)record->offset,
+            copies_text(record->log_copies), record->segment, (unsigned long long)record->offset,
             type_text(record->type), (unsigned long long)record->sequence,
             (unsigned long long)record->index, (unsigned long long)record->term,
             (unsigned long long)record->chain, kind_text(record->kind),
             (unsigned long long)record->client, (unsigned long long)record->client_sequence,
             command_size(record), time_text(record->time));
     coloured(dump->out,
-             strcmp(state, "ok") == 0      ? COLOUR_GOOD
-             : (record->topics == IN_BOTH) ? COLOUR_DIM
-                                           : COLOUR_BAD,
+             strcmp(state, "ok") == 0          ? COLOUR_GOOD
+             : (record->log_copies == IN_BOTH) ? COLOUR_DIM
+                                               : COLOUR_BAD,
              state, 0);
     fputc('\n', dump->out);
 }
@@ -92,7 +92,7 @@ static bool wanted(const struct dump *dump, const struct record *record)
 {
     const struct tool_arguments *arguments = dump->arguments;
 
-    if ((record->topics & arguments->topics) == 0 || dump->printed >= arguments->limit)
+    if ((record->log_copies & arguments->log_copies) == 0 || dump->printed >= arguments->limit)
         return false;
     if (arguments->segment != 0 && record->segment != arguments->segment)
         return false;
@@ -135,6 +135,6 @@ void dump_print(struct survey *survey, FILE *out)
                 "topic", "segment", "offset", "type", "sequence", "index", "term", "chain", "kind",
                 "client", "client-seq", "size", "time", "state");
     log_begin(&survey->log, &begin);
-    scan_topics(&survey->directory, &survey->owner, survey->segments, survey->segment_count,
+    scan_copies(&survey->directory, &survey->owner, survey->segments, survey->segment_count,
                 &visitor);
 }

@@ -7,10 +7,11 @@ static unsigned long long wide(uint64_t value)
 }
 
 /* Prints one paragraph, as text or as a JSON object. */
-static void tell(const struct survey *survey, FILE *out, const char *topic, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+static void tell(const struct survey *survey, FILE *out, const char *log_copy, const char *format,
+                 ...) __attribute__((format(printf, 4, 5)));
 
-static void tell(const struct survey *survey, FILE *out, const char *topic, const char *format, ...)
+static void tell(const struct survey *survey, FILE *out, const char *log_copy, const char *format,
+                 ...)
 {
     va_list list;
 
@@ -19,12 +20,12 @@ static void tell(const struct survey *survey, FILE *out, const char *topic, cons
     va_end(list);
     if (survey->arguments->json) {
         struct octo_json json = json_begin(out);
-        octo_json_text(&json, "topic", topic);
+        octo_json_text(&json, "topic", log_copy);
         octo_json_text(&json, "text", text);
         octo_json_line(&json);
         return;
     }
-    coloured(out, COLOUR_DIM, topic, 10);
+    coloured(out, COLOUR_DIM, log_copy, 10);
     fprintf(out, " %s\n", text);
 }
 

@@ -209,19 +209,19 @@ static void boot_foresee(struct survey *survey)
 
 static void judge_files(struct survey *survey)
 {
-    static const uint8_t kinds[TOPICS] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
+    static const uint8_t kinds[LOG_COPIES] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
     char name[NAME_BYTES];
 
     for (uint32_t i = 0; i < survey->segment_count; i++) {
         const struct segment *segment = &survey->segments[i];
         const bool used = segment->records > 0;
-        for (uint32_t topic = 0; topic < TOPICS; topic++) {
-            file_name(kinds[topic], segment->number, name);
-            if (segment->unreadable[topic] > 0)
+        for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++) {
+            file_name(kinds[log_copy], segment->number, name);
+            if (segment->unreadable[log_copy] > 0)
                 found(survey, SEVERITY_DAMAGE, name, "the disk does not give %llu of its bytes",
-                      wide(segment->unreadable[topic]))
+                      wide(segment->unreadable[log_copy]))
                     ->remedy = "they count as zeros: the twin must do";
-            if (segment->present[topic])
+            if (segment->present[log_copy])
                 continue;
             struct finding *finding = found(survey, used ? SEVERITY_DAMAGE : SEVERITY_NOTE, name,
                                             "the file is not there, and its twin is");
@@ -237,7 +237,8 @@ static void judge_records(struct survey *survey, const struct lack *lack)
     const bool covered = octo_segment_place(lack->segment, lack->offset) < survey->covered_end;
     char name[NAME_BYTES];
 
-    file_name(lack->topics == IN_MAIN ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY, lack->segment, name);
+    file_name(lack->log_copies == IN_MAIN ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY, lack->segment,
+              name);
     struct finding *finding =
         found(survey, covered ? SEVERITY_DAMAGE : SEVERITY_NOTE, name,
               covered ? "%llu records (sequence %llu to %llu) are damaged here"
@@ -261,13 +262,13 @@ static void judge_rubble(struct survey *survey, const struct lack *lack, bool lo
     if (after && !lack->looks_like_ours)
         return; /* leftovers of a recycled file after the log's end are harmless */
     const bool guilty = lost && !after;
-    file_name(lack->topics == IN_RECOVERY ? OCTO_FILE_RECOVERY : OCTO_FILE_MAIN, lack->segment,
+    file_name(lack->log_copies == IN_RECOVERY ? OCTO_FILE_RECOVERY : OCTO_FILE_MAIN, lack->segment,
               name);
     struct finding *finding =
         found(survey, guilty ? SEVERITY_DAMAGE : SEVERITY_NOTE, name,
               lack->version ? "what stands in %s is no record of a version that this program knows"
                             : "what stands in %s is no valid record",
-              where[lack->topics]);
+              where[lack->log_copies]);
     finding->placed = true;
     finding->offset = lack->offset;
     finding->bytes = lack->end - lack->offset;

@@ -38,7 +38,7 @@ void log_note(struct log *log, const struct record *record)
         .floor_term = record->client,
         .floor_index = record->client_sequence,
         .place = record_place(record),
-        .topics = record->topics,
+        .log_copies = record->log_copies,
     };
 }
 

@@ -123,7 +123,7 @@ struct scan {
     const struct owner *owner;
     const struct scan_visitor *visitor;
     struct segment *segment;
-    struct content files[TOPICS];
+    struct content files[LOG_COPIES];
     struct rubble rubble; /* bytes 0: none so far */
 };
 
@@ -137,20 +137,21 @@ static void rubble_over(struct scan *scan)
 static void rubble_found(struct scan *scan, uint64_t offset, uint64_t end)
 {
     struct rubble *rubble = &scan->rubble;
-    uint32_t topics = 0;
+    uint32_t log_copies = 0;
 
-    for (uint32_t topic = 0; topic < TOPICS; topic++)
-        topics |= content_zeros(&scan->files[topic], offset, end - offset) ? 0 : 1u << topic;
-    if (topics == 0 || (rubble->bytes > 0 && rubble->offset + rubble->bytes != offset))
+    for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++)
+        log_copies |=
+            content_zeros(&scan->files[log_copy], offset, end - offset) ? 0 : 1u << log_copy;
+    if (log_copies == 0 || (rubble->bytes > 0 && rubble->offset + rubble->bytes != offset))
         rubble_over(scan);
-    if (topics == 0)
+    if (log_copies == 0)
         return;
     if (rubble->bytes == 0)
         *rubble = (struct rubble){.segment = scan->segment->number, .offset = offset};
     rubble->bytes += end - offset;
-    rubble->topics |= topics;
-    for (uint32_t topic = 0; topic < TOPICS; topic++) {
-        const struct content *file = &scan->files[topic];
+    rubble->log_copies |= log_copies;
+    for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++) {
+        const struct content *file = &scan->files[log_copy];
         if (offset + 8 > file->size || octo_get_u32(file->bytes + offset) != OCTO_RECORD_MAGIC)
             continue;
         rubble->looks_like_ours = true;
@@ -161,23 +162,23 @@ static void rubble_found(struct scan *scan, uint64_t offset, uint64_t end)
 /* Finds the record at offset, and which copies hold it; false if there is none. */
 static bool record_at(const struct scan *scan, uint64_t offset, struct record *record)
 {
-    struct record found[TOPICS];
-    bool valid[TOPICS];
+    struct record found[LOG_COPIES];
+    bool valid[LOG_COPIES];
 
-    for (uint32_t topic = 0; topic < TOPICS; topic++)
-        valid[topic] = record_parse(&scan->files[topic], scan->owner, scan->segment->number, offset,
-                                    &found[topic]);
-    if (!valid[TOPIC_MAIN] && !valid[TOPIC_RECOVERY])
+    for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++)
+        valid[log_copy] = record_parse(&scan->files[log_copy], scan->owner, scan->segment->number,
+                                       offset, &found[log_copy]);
+    if (!valid[COPY_MAIN] && !valid[COPY_RECOVERY])
         return false;
-    *record = valid[TOPIC_MAIN] ? found[TOPIC_MAIN] : found[TOPIC_RECOVERY];
-    record->topics = valid[TOPIC_MAIN] ? IN_MAIN : IN_RECOVERY;
-    if (!valid[TOPIC_MAIN] || !valid[TOPIC_RECOVERY])
+    *record = valid[COPY_MAIN] ? found[COPY_MAIN] : found[COPY_RECOVERY];
+    record->log_copies = valid[COPY_MAIN] ? IN_MAIN : IN_RECOVERY;
+    if (!valid[COPY_MAIN] || !valid[COPY_RECOVERY])
         return true;
     /* Two valid records with the same length and checksum are equal. */
     const bool equal =
         found[0].size == found[1].size && octo_get_u64(scan->files[0].bytes + offset + 8) ==
                                               octo_get_u64(scan->files[1].bytes + offset + 8);
-    record->topics = equal ? IN_BOTH : IN_MAIN;
+    record->log_copies = equal ? IN_BOTH : IN_MAIN;
     record->other = !equal;
     return true;
 }
@@ -200,8 +201,8 @@ static void segment_scan(struct scan *scan)
         }
         rubble_over(scan);
         segment->records++;
-        for (uint32_t topic = 0; topic < TOPICS; topic++)
-            segment->held[topic] += (record.topics & 1u << topic) != 0 ? 1 : 0;
+        for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++)
+            segment->held[log_copy] += (record.log_copies & 1u << log_copy) != 0 ? 1 : 0;
         segment->end = at + record.bytes;
         scan->visitor->record(scan->visitor->context, &record);
         at += record.bytes;
@@ -209,23 +210,23 @@ static void segment_scan(struct scan *scan)
     rubble_over(scan);
 }
 
-void scan_topics(const struct directory *directory, const struct owner *owner,
+void scan_copies(const struct directory *directory, const struct owner *owner,
                  struct segment *segments, uint32_t count, const struct scan_visitor *visitor)
 {
-    static const uint8_t kinds[TOPICS] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
+    static const uint8_t kinds[LOG_COPIES] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
 
     for (uint32_t i = 0; i < count; i++) {
         struct scan scan = {.owner = owner, .visitor = visitor, .segment = &segments[i]};
         segments[i].records = 0;
-        for (uint32_t topic = 0; topic < TOPICS; topic++) {
-            content_read(&scan.files[topic], directory, kinds[topic], segments[i].number);
-            segments[i].present[topic] = !scan.files[topic].missing;
-            segments[i].size[topic] = scan.files[topic].size;
-            segments[i].unreadable[topic] = scan.files[topic].unreadable;
-            segments[i].held[topic] = 0;
+        for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++) {
+            content_read(&scan.files[log_copy], directory, kinds[log_copy], segments[i].number);
+            segments[i].present[log_copy] = !scan.files[log_copy].missing;
+            segments[i].size[log_copy] = scan.files[log_copy].size;
+            segments[i].unreadable[log_copy] = scan.files[log_copy].unreadable;
+            segments[i].held[log_copy] = 0;
         }
         segment_scan(&scan);
-        for (uint32_t topic = 0; topic < TOPICS; topic++)
-            content_free(&scan.files[topic]);
+        for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++)
+            content_free(&scan.files[log_copy]);
     }
 }

@@ -75,15 +75,16 @@ static struct lack *lack_add(struct survey *survey, const struct lack *lack)
 static void lack_note(struct survey *survey, const struct record *record)
 {
     struct lack *last = survey->lack_count > 0 ? &survey->lacks[survey->lack_count - 1] : NULL;
-    const uint32_t topics = IN_BOTH & ~record->topics;
+    const uint32_t log_copies = IN_BOTH & ~record->log_copies;
 
     /* Adjacent records form one damaged run, even with padding between them. */
     if (last == NULL || last->records == 0 || last->segment != record->segment ||
-        last->topics != topics || record->offset > octo_align_up(last->end, survey->owner.sector))
+        last->log_copies != log_copies ||
+        record->offset > octo_align_up(last->end, survey->owner.sector))
         last = lack_add(survey, &(struct lack){
                                     .segment = record->segment,
                                     .offset = record->offset,
-                                    .topics = topics,
+                                    .log_copies = log_copies,
                                     .first_sequence = record->sequence,
                                 });
     last->end = record->offset + record->bytes;
@@ -116,7 +117,7 @@ static void take_record(void *context, const struct record *record)
     if (record->type == OCTO_RECORD_MARKER && survey->counts[OCTO_RECORD_MARKER] == 1 &&
         survey->votes.in_use)
         survey->covered_end = octo_max_u64(survey->covered_end, end);
-    if (record->topics != IN_BOTH)
+    if (record->log_copies != IN_BOTH)
         lack_note(survey, record);
 }
 
@@ -126,7 +127,7 @@ static void take_rubble(void *context, const struct rubble *rubble)
                           .segment = rubble->segment,
                           .offset = rubble->offset,
                           .end = rubble->offset + rubble->bytes,
-                          .topics = rubble->topics,
+                          .log_copies = rubble->log_copies,
                           .looks_like_ours = rubble->looks_like_ours,
                           .version = rubble->version,
                       });
@@ -139,10 +140,10 @@ static void log_read(struct survey *survey)
     const struct position none = {0, 0, 0};
 
     survey->first_place = UINT64_MAX;
-    scan_topics(&survey->directory, &survey->owner, survey->segments, survey->segment_count,
+    scan_copies(&survey->directory, &survey->owner, survey->segments, survey->segment_count,
                 &first);
     log_begin(&survey->log, survey->snapshot != NULL ? &survey->snapshot->position : &none);
-    scan_topics(&survey->directory, &survey->owner, survey->segments, survey->segment_count,
+    scan_copies(&survey->directory, &survey->owner, survey->segments, survey->segment_count,
                 &second);
 }
 

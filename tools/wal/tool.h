@@ -9,7 +9,7 @@
  *     identity.c    whose directory it is, or may be
  *     vote.c        term and vote
  *     snapshot.c    snapshot files, block by block
- *     scan.c        the topics, place by place
+ *     scan.c        the log copies, place by place
  *     formats.c     data of a later release, which the node's own inspection finds
  *     meaning.c     from records to the log
  *     run.c         from the line to the report
@@ -42,22 +42,22 @@ enum tool_command {
     TOOL_EXPLAIN = 3,
 };
 
-enum { TOPIC_MAIN = 0, TOPIC_RECOVERY = 1, TOPICS = 2 };
-#define IN_MAIN     (1u << TOPIC_MAIN)
-#define IN_RECOVERY (1u << TOPIC_RECOVERY)
+enum { COPY_MAIN = 0, COPY_RECOVERY = 1, LOG_COPIES = 2 };
+#define IN_MAIN     (1u << COPY_MAIN)
+#define IN_RECOVERY (1u << COPY_RECOVERY)
 #define IN_BOTH     (IN_MAIN | IN_RECOVERY)
 
 struct tool_arguments {
     enum tool_command command;
     const char *path;
     bool json, quiet;
-    bool shown;       /* --help or --version has been answered */
-    uint64_t cluster; /* 0: not given */
-    uint32_t node;    /* 0: not given */
-    uint32_t topics;  /* dump: IN_MAIN, IN_RECOVERY or IN_BOTH */
-    uint32_t segment; /* dump: 0: all */
-    uint64_t from;    /* dump: records of this sequence and above */
-    uint64_t limit;   /* dump: the most lines to print */
+    bool shown;          /* --help or --version has been answered */
+    uint64_t cluster;    /* 0: not given */
+    uint32_t node;       /* 0: not given */
+    uint32_t log_copies; /* dump: IN_MAIN, IN_RECOVERY or IN_BOTH */
+    uint32_t segment;    /* dump: 0: all */
+    uint64_t from;       /* dump: records of this sequence and above */
+    uint64_t limit;      /* dump: the most lines to print */
 };
 
 /* ---- arguments.c ----------------------------------------------------------------------------- */
@@ -257,8 +257,8 @@ struct record {
     uint32_t segment;
     uint64_t offset;
     uint32_t bytes;
-    uint32_t topics; /* log copies that hold it: IN_MAIN, IN_RECOVERY, IN_BOTH */
-    bool other;      /* the other copy holds a different valid record here, which is ignored */
+    uint32_t log_copies; /* log copies that hold it: IN_MAIN, IN_RECOVERY, IN_BOTH */
+    bool other;          /* the other copy holds a different valid record here, which is ignored */
 };
 
 /* record_time_bytes returns the size of the log time that precedes the command in the payload. */
@@ -277,7 +277,7 @@ struct rubble {
     uint32_t segment;
     uint64_t offset;
     uint64_t bytes;
-    uint32_t topics;      /* log copies with nonzero bytes here */
+    uint32_t log_copies;  /* log copies with nonzero bytes here */
     bool looks_like_ours; /* it begins like a record */
     bool version;         /* its record version is unknown to this program */
 };
@@ -294,16 +294,16 @@ bool record_parse(const struct content *file, const struct owner *owner, uint32_
 
 struct segment {
     uint32_t number;
-    bool present[TOPICS];
-    uint64_t size[TOPICS];
-    uint64_t unreadable[TOPICS];
-    uint64_t records;      /* in either log copy */
-    uint64_t held[TOPICS]; /* how many of them each copy holds */
-    uint64_t end;          /* end of the last record */
+    bool present[LOG_COPIES];
+    uint64_t size[LOG_COPIES];
+    uint64_t unreadable[LOG_COPIES];
+    uint64_t records;          /* in either log copy */
+    uint64_t held[LOG_COPIES]; /* how many of them each copy holds */
+    uint64_t end;              /* end of the last record */
 };
 
-/* scan_topics visits the contents of the segments, in disk order. */
-void scan_topics(const struct directory *directory, const struct owner *owner,
+/* scan_copies visits the contents of the segments, in disk order. */
+void scan_copies(const struct directory *directory, const struct owner *owner,
                  struct segment *segments, uint32_t count, const struct scan_visitor *visitor);
 
 /* ---- meaning.c ------------------------------------------------------------------------------- */
@@ -337,7 +337,7 @@ struct marker {
     struct position at;
     uint64_t floor_term, floor_index;
     uint64_t place;
-    uint32_t topics;
+    uint32_t log_copies;
 };
 
 struct log {
@@ -397,8 +397,8 @@ uint64_t log_tail(const struct log *log);
 struct lack {
     uint32_t segment;
     uint64_t offset, end;
-    uint32_t topics;  /* log copies that lack it */
-    uint64_t records; /* 0: rubble */
+    uint32_t log_copies; /* log copies that lack it */
+    uint64_t records;    /* 0: rubble */
     uint64_t first_sequence, last_sequence;
     bool looks_like_ours;
     bool version;

@@ -64,16 +64,17 @@ static const char *snapshot_text(const struct survey *survey, uint32_t number)
 
 static const char *segment_text(const struct survey *survey, const struct file_entry *entry)
 {
-    const uint32_t topic = entry->kind == OCTO_FILE_MAIN ? TOPIC_MAIN : TOPIC_RECOVERY;
+    const uint32_t log_copy = entry->kind == OCTO_FILE_MAIN ? COPY_MAIN : COPY_RECOVERY;
 
     for (uint32_t i = 0; i < survey->segment_count; i++) {
         const struct segment *segment = &survey->segments[i];
         if (segment->number != entry->number)
             continue;
         if (segment->records == 0)
-            return text_of("no records, %llu bytes", wide(segment->size[topic]));
-        return text_of("%llu of %llu records, up to byte %llu of %llu", wide(segment->held[topic]),
-                       wide(segment->records), wide(segment->end), wide(segment->size[topic]));
+            return text_of("no records, %llu bytes", wide(segment->size[log_copy]));
+        return text_of("%llu of %llu records, up to byte %llu of %llu",
+                       wide(segment->held[log_copy]), wide(segment->records), wide(segment->end),
+                       wide(segment->size[log_copy]));
     }
     return "not read: there is no segment of this number";
 }

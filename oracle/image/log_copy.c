@@ -14,7 +14,7 @@
 struct scan {
     const struct oracle_reading *reading;
     struct octo_oracles *oracles;
-    struct oracle_topic *topic;
+    struct oracle_copy *log_copy;
     const struct oracle_point *foundation; /* the current snapshot */
     bool cuts_known; /* the scratch holds all cuts, prepared by cuts_prepare */
     uint32_t cut;    /* if cuts_known: the first cut after the current place */
@@ -25,18 +25,18 @@ struct scan {
 
 static void log_restart(struct scan *scan, const struct oracle_point *base)
 {
-    oracle_log_restart(&scan->topic->log, base);
-    scan->topic->marked = base->index;
-    scan->topic->unfounded = base != scan->foundation;
+    oracle_log_restart(&scan->log_copy->log, base);
+    scan->log_copy->marked = base->index;
+    scan->log_copy->unfounded = base != scan->foundation;
 }
 
 /* Returns true if an entry above the base continues the log before it. */
 static bool entry_connects(struct scan *scan, const struct oracle_record *record)
 {
-    const struct oracle_log *log = &scan->topic->log;
+    const struct oracle_log *log = &scan->log_copy->log;
     const octo_index previous = record->index - 1;
 
-    if (scan->topic->unfounded && previous == scan->foundation->index &&
+    if (scan->log_copy->unfounded && previous == scan->foundation->index &&
         record->chain == scan->foundation->chain)
         log_restart(scan, scan->foundation); /* the log restarts from the current snapshot */
     return oracle_log_has(log, previous, record->chain);
@@ -44,11 +44,11 @@ static bool entry_connects(struct scan *scan, const struct oracle_record *record
 
 static void entry_found(struct scan *scan, const struct oracle_record *record, uint64_t place)
 {
-    struct oracle_topic *topic = scan->topic;
-    struct oracle_log *log = &topic->log;
+    struct oracle_copy *log_copy = scan->log_copy;
+    struct oracle_log *log = &log_copy->log;
     const octo_index index = record->index;
 
-    if (record->sequence <= topic->accepted || index == 0) {
+    if (record->sequence <= log_copy->accepted || index == 0) {
         if (index > log->base.index && index <= log->last) {
             struct oracle_slot *slot = oracle_slot(log, index);
             slot->again |= slot->sequence == record->sequence && place > slot->place;
@@ -57,7 +57,7 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
     }
     if (index <= scan->foundation->index) {
         log_restart(scan, scan->foundation);
-        topic->accepted = record->sequence;
+        log_copy->accepted = record->sequence;
         return;
     }
     if (!entry_connects(scan, record))
@@ -65,8 +65,8 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
     if (!oracle_table_reserve(scan->oracles, &log->slots, index))
         return;
     log->last = index;
-    topic->accepted = record->sequence;
-    topic->marked = octo_min_u64(topic->marked, index - 1);
+    log_copy->accepted = record->sequence;
+    log_copy->marked = octo_min_u64(log_copy->marked, index - 1);
     *oracle_slot(log, index) = (struct oracle_slot){
         .term = record->term,
         .chain = record->entry_chain,
@@ -77,13 +77,13 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
 
 static void base_found(struct scan *scan, const struct oracle_record *record)
 {
-    struct oracle_topic *topic = scan->topic;
+    struct oracle_copy *log_copy = scan->log_copy;
     const struct oracle_point base = {record->index, record->term, record->chain};
     const struct oracle_point *foundation = scan->foundation;
 
-    if (record->sequence <= topic->accepted)
+    if (record->sequence <= log_copy->accepted)
         return;
-    topic->accepted = record->sequence;
+    log_copy->accepted = record->sequence;
     if (base.index < foundation->index ||
         (base.index == foundation->index && base.chain == foundation->chain))
         log_restart(scan, foundation);
@@ -93,12 +93,12 @@ static void base_found(struct scan *scan, const struct oracle_record *record)
 
 static void marker_found(struct scan *scan, const struct oracle_record *record, uint64_t place)
 {
-    struct oracle_topic *topic = scan->topic;
-    const struct oracle_log *log = &topic->log;
+    struct oracle_copy *log_copy = scan->log_copy;
+    const struct oracle_log *log = &log_copy->log;
 
-    if (topic->marker.found && record->sequence < topic->marker.sequence)
+    if (log_copy->marker.found && record->sequence < log_copy->marker.sequence)
         return; /* in a tie the later marker wins; it may raise or lower the floor */
-    topic->marker = (struct oracle_marker){
+    log_copy->marker = (struct oracle_marker){
         .found = true,
         .sequence = record->sequence,
         .index = record->index,
@@ -110,23 +110,23 @@ static void marker_found(struct scan *scan, const struct oracle_record *record, 
     };
     /* Entries that the snapshot covers have been dropped, so they are not compared. Neither is the
      * marker of a node that has lost entries, which are still in this image. */
-    const bool comparable = record->sequence == topic->accepted && !topic->unfounded &&
+    const bool comparable = record->sequence == log_copy->accepted && !log_copy->unfounded &&
                             record->index > scan->foundation->index && record->floor_index == 0;
     if (comparable &&
         (record->index != log->last || record->term != oracle_log_term(log, log->last) ||
          record->chain != oracle_log_chain(log, log->last)))
-        topic->contradiction = true;
+        log_copy->contradiction = true;
 }
 
 static void cut_found(struct scan *scan, const struct oracle_record *record, uint64_t place)
 {
-    struct oracle_topic *topic = scan->topic;
+    struct oracle_copy *log_copy = scan->log_copy;
     struct oracle_scratch *scratch = &scan->oracles->scratch;
 
     if (scan->cuts_known)
         return;
-    if (topic->accepted > record->sequence ||
-        (topic->marker.found && topic->marker.sequence > record->sequence))
+    if (log_copy->accepted > record->sequence ||
+        (log_copy->marker.found && log_copy->marker.sequence > record->sequence))
         scan->contradicted = true;
     if (!oracle_room(scan->oracles, &scratch->cuts, &scratch->cut_capacity,
                      (uint64_t)scratch->cut_count + 1, sizeof *scratch->cuts))
@@ -151,8 +151,9 @@ static void record_found(struct scan *scan, const struct oracle_record *record)
 {
     const uint64_t place = record->place;
 
-    scan->topic->places = (scan->topic->places ^ scan->topic->places >> 32 ^ place) * PLACES_FACTOR;
-    scan->topic->resume = place + record->bytes;
+    scan->log_copy->places =
+        (scan->log_copy->places ^ scan->log_copy->places >> 32 ^ place) * PLACES_FACTOR;
+    scan->log_copy->resume = place + record->bytes;
     if (record_void(scan, record->sequence, place))
         return;
     if (record->type == OCTO_RECORD_ENTRY)
@@ -167,22 +168,22 @@ static void record_found(struct scan *scan, const struct oracle_record *record)
 
 /* ---- Segments -------------------------------------------------------------------------------- */
 
-void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
-                           const struct octo_images *images)
+void oracle_copy_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t log_copy,
+                          const struct octo_images *images)
 {
     struct oracle_scratch *scratch = &oracles->scratch;
-    const uint8_t kind = oracle_topic_file(topic, 0).kind;
+    const uint8_t kind = oracle_copy_file(log_copy, 0).kind;
 
-    scratch->segment_count[topic] = 0;
-    const uint32_t count = images->files(images->context, node, kind, scratch->segments[topic],
-                                         scratch->segment_capacity[topic]);
-    if (count > scratch->segment_capacity[topic]) {
-        if (!oracle_room(oracles, &scratch->segments[topic], &scratch->segment_capacity[topic],
-                         count, sizeof(uint32_t)))
+    scratch->segment_count[log_copy] = 0;
+    const uint32_t count = images->files(images->context, node, kind, scratch->segments[log_copy],
+                                         scratch->segment_capacity[log_copy]);
+    if (count > scratch->segment_capacity[log_copy]) {
+        if (!oracle_room(oracles, &scratch->segments[log_copy],
+                         &scratch->segment_capacity[log_copy], count, sizeof(uint32_t)))
             return;
-        images->files(images->context, node, kind, scratch->segments[topic], count);
+        images->files(images->context, node, kind, scratch->segments[log_copy], count);
     }
-    scratch->segment_count[topic] = count;
+    scratch->segment_count[log_copy] = count;
 }
 
 /* Returns the first segment from `number` on in any of the copies being read, or 0. */
@@ -219,12 +220,12 @@ static inline void segment_read(struct scan *scan, uint32_t number, uint64_t at,
 {
     const struct oracle_reading *reading = scan->reading;
     const uint64_t sector = scan->oracles->config.sector_bytes;
-    struct oracle_reader readers[ORACLE_TOPICS];
+    struct oracle_reader readers[ORACLE_COPIES];
     uint64_t size = 0;
 
     for (uint32_t i = 0; i < 1u + both; i++) {
         oracle_reader_open(&readers[i], scan->oracles, reading->node->id,
-                           oracle_topic_file(reading->first + i, number), reading->images);
+                           oracle_copy_file(reading->first + i, number), reading->images);
         readers[i].wanted = octo_min_u64(readers[i].size, end);
         size = octo_max_u64(size, readers[i].size);
     }
@@ -265,11 +266,11 @@ OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t 
         segment_read(scan, number, at, end, false, NULL);
 }
 
-static void marked_advance(struct oracle_topic *topic)
+static void marked_advance(struct oracle_copy *log_copy)
 {
-    while (topic->marked < topic->log.last &&
-           oracle_slot(&topic->log, topic->marked + 1)->sequence <= topic->marker.sequence)
-        topic->marked++;
+    while (log_copy->marked < log_copy->log.last &&
+           oracle_slot(&log_copy->log, log_copy->marked + 1)->sequence <= log_copy->marker.sequence)
+        log_copy->marked++;
 }
 
 /* Reads the records that begin at a place in [from, to). */
@@ -287,8 +288,8 @@ static void places_scan(struct scan *scan, uint64_t from, uint64_t to)
         if (reading->echo != NULL)
             reading->echo->whole = false; /* the other copy may have other segments in between */
         for (uint32_t i = 0; i < reading->count; i++)
-            oracle_topic_segments(scan->oracles, reading->node->id, reading->first + i,
-                                  reading->images);
+            oracle_copy_segments(scan->oracles, reading->node->id, reading->first + i,
+                                 reading->images);
         uint32_t number = segment_next(reading, first);
         while (number != 0 && number <= last && !scan->oracles->stopped) {
             segment_scan(scan, number, number == first ? from & UINT32_MAX : 0,
@@ -296,7 +297,7 @@ static void places_scan(struct scan *scan, uint64_t from, uint64_t to)
             number = segment_next(reading, number + 1);
         }
     }
-    marked_advance(scan->topic);
+    marked_advance(scan->log_copy);
 }
 
 /* ---- Decoding -------------------------------------------------------------------------------- */
@@ -306,16 +307,16 @@ static struct scan scan_of(const struct oracle_reading *reading)
     return (struct scan){
         .reading = reading,
         .oracles = reading->oracles,
-        .topic = reading->into,
+        .log_copy = reading->into,
         .foundation = &reading->node->image.snapshot.at,
     };
 }
 
-static void topic_clear(struct scan *scan)
+static void copy_clear(struct scan *scan)
 {
-    const struct oracle_table slots = scan->topic->log.slots;
+    const struct oracle_table slots = scan->log_copy->log.slots;
 
-    *scan->topic = (struct oracle_topic){.log = {.slots = slots}};
+    *scan->log_copy = (struct oracle_copy){.log = {.slots = slots}};
     log_restart(scan, scan->foundation);
 }
 
@@ -328,49 +329,49 @@ static void cuts_prepare(struct oracle_scratch *scratch)
     }
 }
 
-void oracle_topic_whole(const struct oracle_reading *reading)
+void oracle_copy_whole(const struct oracle_reading *reading)
 {
     struct scan scan = scan_of(reading);
 
     scan.oracles->scratch.cut_count = 0;
-    topic_clear(&scan);
+    copy_clear(&scan);
     places_scan(&scan, 0, reading->end);
     if (!scan.contradicted || scan.oracles->stopped)
         return;
     cuts_prepare(&scan.oracles->scratch);
     scan.cuts_known = true;
-    topic_clear(&scan);
+    copy_clear(&scan);
     places_scan(&scan, 0, reading->end);
 }
 
-bool oracle_topic_more(const struct oracle_reading *reading)
+bool oracle_copy_more(const struct oracle_reading *reading)
 {
     struct scan scan = scan_of(reading);
-    struct oracle_topic *topic = scan.topic;
-    const uint32_t count = topic->dirty_count;
+    struct oracle_copy *log_copy = scan.log_copy;
+    const uint32_t count = log_copy->dirty_count;
 
-    octo_assert(count == 0 || topic->dirty[0].low >= topic->resume);
-    topic->dirty_count = 0;
+    octo_assert(count == 0 || log_copy->dirty[0].low >= log_copy->resume);
+    log_copy->dirty_count = 0;
     scan.oracles->scratch.cut_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         /* A newly completed record may begin before the dirty span, but in the same segment. */
-        const struct oracle_span *span = &topic->dirty[i];
+        const struct oracle_span *span = &log_copy->dirty[i];
         const uint64_t segment = span->low >> 32 << 32;
-        places_scan(&scan, octo_max_u64(segment, topic->resume), span->high);
+        places_scan(&scan, octo_max_u64(segment, log_copy->resume), span->high);
     }
     return !scan.contradicted;
 }
 
-OCTO_FLAT bool oracle_topic_echo(const struct oracle_reading *reading,
-                                 const struct oracle_echo *echo)
+OCTO_FLAT bool oracle_copy_echo(const struct oracle_reading *reading,
+                                const struct oracle_echo *echo)
 {
     struct scan scan = scan_of(reading);
 
     octo_assert(echo->whole);
-    scan.topic->dirty_count = 0;
+    scan.log_copy->dirty_count = 0;
     scan.oracles->scratch.cut_count = 0;
     for (uint32_t i = 0; i < echo->count && !scan.oracles->stopped; i++)
         record_found(&scan, &echo->records[i]);
-    marked_advance(scan.topic);
+    marked_advance(scan.log_copy);
     return !scan.contradicted;
 }
