@@ -268,7 +268,7 @@ static void files_build(struct wal_host *host, const uint8_t *head, const uint8_
 
 struct state {
     enum octo_wal_stage stage;
-    struct octo_position base, end, floor;
+    struct octo_position base, end, watermark;
     bool recovering;
 };
 
@@ -283,7 +283,7 @@ static void state_look(const struct wal_host *host, struct state *state)
         return;
     state->base = log->base;
     state->end = octo_log_position(log, log->last);
-    state->recovering = octo_wal_floor(host->wal, &state->floor);
+    state->recovering = octo_wal_watermark(host->wal, &state->watermark);
     octo_assert(octo_wal_durable(host->wal) == log->last);
     for (octo_index i = log->base.index + 1; i <= log->last; i++) {
         struct octo_entry entry;
@@ -333,8 +333,8 @@ static void state_equal(const struct state *first, const struct state *second)
     octo_assert(second->end.index == first->end.index);
     octo_assert(second->end.chain == first->end.chain);
     octo_assert(second->recovering == first->recovering);
-    octo_assert(!second->recovering || second->floor.index == first->floor.index);
-    octo_assert(!second->recovering || second->floor.term == first->floor.term);
+    octo_assert(!second->recovering || second->watermark.index == first->watermark.index);
+    octo_assert(!second->recovering || second->watermark.term == first->watermark.term);
 }
 
 /* The same again, and one entry more. */

@@ -24,7 +24,7 @@ oracle_sources = files(
   'history/value.c',
   'image/compare.c',
   'image/durable_ack.c',
-  'image/floor.c',
+  'image/watermark.c',
   'image/image.c',
   'image/record.c',
   'image/repair.c',

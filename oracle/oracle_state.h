@@ -50,7 +50,7 @@ struct oracle_asked {
     uint64_t event;
 };
 
-/* ---- Nodes --------------------------------------------------------------------------------- */
+/* ---- Nodes ----------------------------------------------------------------------------------- */
 
 struct oracle_node {
     const struct octo_release *release;
@@ -97,7 +97,7 @@ struct oracle_node {
     octo_node_id vote;
     uint64_t vote_event;
 
-    /* Lost data (floor.c). */
+    /* Lost data (watermark.c). */
     bool impaired; /* it is allowed to lose acknowledged data */
     bool lied;  /* its disk has corrupted data: it repairs one log copy from the other, in place */
     bool wiped; /* its disk was replaced */
@@ -129,7 +129,7 @@ struct oracle_node {
     struct oracle_image image;
 };
 
-/* ---- Terms (election.c) -------------------------------------------------------------------- */
+/* ---- Terms (election.c) ---------------------------------------------------------------------- */
 
 struct oracle_term {
     octo_term term;
@@ -146,7 +146,7 @@ struct oracle_terms {
     uint32_t capacity;
 };
 
-/* ---- Entries ------------------------------------------------------------------------------- */
+/* ---- Entries --------------------------------------------------------------------------------- */
 
 /* The log prefix that (index, term) identifies. There is one list per index, which nearly always
  * has one item. */
@@ -194,7 +194,7 @@ struct oracle_clients {
     uint32_t count;
 };
 
-/* ---- Operations (history/clients.c) --------------------------------------------------------- */
+/* ---- Operations (history/clients.c) ---------------------------------------------------------- */
 
 enum oracle_outcome {
     ORACLE_PENDING = 1, /* at the end of a run: the outcome is unknown */
@@ -221,7 +221,7 @@ struct oracle_operation {
     struct octo_history_operation history; /* its times are valid even if it is not checkable */
 };
 
-/* ---- Members (members.c) ------------------------------------------------------------------- */
+/* ---- Members (members.c) --------------------------------------------------------------------- */
 
 /* A membership. Sets of nodes are bit masks, 1 << id. A node that was replaced has the bit
  * ORACLE_RETIRED + id. */
@@ -241,7 +241,7 @@ struct oracle_changes {
     uint32_t capacity;
 };
 
-/* ---- The whole ----------------------------------------------------------------------------- */
+/* ---- The whole ------------------------------------------------------------------------------- */
 
 #define ORACLE_UNJUDGED_MAX 64u
 
@@ -398,7 +398,7 @@ void oracle_undecided(struct octo_oracles *oracles, const char *format, ...)
  * the same data has already been read step by step. */
 bool oracle_thorough(const struct octo_oracles *oracles, octo_node_id id);
 
-/* ---- election.c ---------------------------------------------------------------------------- */
+/* ---- election.c ------------------------------------------------------------------------------ */
 
 /* oracle_term_of returns the item of a term, which it adds if necessary, or NULL if memory is full.
  * The item is valid until the next call. */
@@ -428,7 +428,7 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
 /* oracle_elected checks a node that has just become the leader of its term. */
 void oracle_elected(struct octo_oracles *oracles, const struct oracle_step *step);
 
-/* ---- log_matching.c ------------------------------------------------------------------------ */
+/* ---- log_matching.c -------------------------------------------------------------------------- */
 
 /* oracle_log_base tracks the base of the node's log. If `ready`, the whole log is new. Entries may
  * be dropped from the front only if a durable snapshot of committed entries covers them. Returns
@@ -439,7 +439,7 @@ octo_index oracle_log_base(struct octo_oracles *oracles, const struct oracle_ste
 /* oracle_log_read copies the node's log from entry `from` (base + 1 .. last + 1) on. */
 void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *step, octo_index from);
 
-/* ---- log_time.c ---------------------------------------------------------------------------- */
+/* ---- log_time.c ------------------------------------------------------------------------------ */
 
 /* oracle_time_runs checks the rate of log time after a step of a leader. */
 void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *step);
@@ -456,7 +456,7 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
 void oracle_time_committed(struct octo_oracles *oracles, octo_index index,
                            const struct octo_entry *entry);
 
-/* ---- raft/stable_leader.c ------------------------------------------------------------------ */
+/* ---- raft/stable_leader.c -------------------------------------------------------------------- */
 
 /* These are called when:
  * - oracle_lead_message: the node has received a message
@@ -471,7 +471,7 @@ void oracle_lead_helped(struct octo_oracles *oracles, const struct oracle_step *
                         octo_node_id candidate);
 void oracle_lead_begins(struct octo_oracles *oracles, const struct oracle_step *step);
 
-/* ---- leader.c ------------------------------------------------------------------------------ */
+/* ---- leader.c -------------------------------------------------------------------------------- */
 
 /* oracle_log_changes checks that the node may change its log from index `from` on, given the term
  * that it has led. */
@@ -492,7 +492,7 @@ void oracle_candidate_says(struct octo_oracles *oracles, const struct oracle_ste
 void oracle_voter_decides(struct octo_oracles *oracles, const struct oracle_step *step,
                           const uint8_t *request);
 
-/* ---- commit.c ------------------------------------------------------------------------------ */
+/* ---- commit.c -------------------------------------------------------------------------------- */
 
 /* oracle_commit tracks view.commit. `ready` is true if the node became READY in this step. */
 void oracle_commit(struct octo_oracles *oracles, const struct oracle_step *step, bool ready);
@@ -519,7 +519,7 @@ void oracle_reply(struct octo_oracles *oracles, const struct oracle_step *step,
 octo_index oracle_committed_common(const struct octo_oracles *oracles,
                                    const struct oracle_log *log);
 
-/* ---- reads.c ------------------------------------------------------------------------------- */
+/* ---- reads.c --------------------------------------------------------------------------------- */
 
 bool oracle_reads_init(struct octo_oracles *oracles, struct oracle_node *node);
 
@@ -537,7 +537,7 @@ uint32_t oracle_read_answer(const struct octo_oracles *oracles,
                             const struct oracle_operation *operation, octo_time_ns time,
                             struct octo_buffer *answer);
 
-/* ---- durable_ack.c ------------------------------------------------------------------------- */
+/* ---- durable_ack.c --------------------------------------------------------------------------- */
 
 /* oracle_send judges a promise: VOTE_REQUEST, VOTE_RESPONSE, APPEND_RESPONSE or
  * SNAPSHOT_RESPONSE. */
@@ -563,22 +563,23 @@ void oracle_promise_move(struct octo_oracles *oracles, struct oracle_node *node,
  * term. */
 bool oracle_vote_own(struct octo_oracles *oracles, const struct oracle_step *step);
 
-/* ---- floor.c ------------------------------------------------------------------------------- */
+/* ---- watermark.c ----------------------------------------------------------------------------- */
 
-/* oracle_floor_ready checks a node that is READY without all the entries that it acknowledged. The
- * loss must be allowed, and the node's acknowledged high-water mark must cover the missing entries.
- * oracle_floor_follow checks that the node keeps that mark until its log has reached it. */
-void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *step);
-void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step *step);
+/* oracle_watermark_ready checks a node that is READY without all the entries that it acknowledged.
+ * The loss must be allowed, and the node's acknowledged high-water mark must cover the missing
+ * entries. oracle_watermark_follow checks that the node keeps that mark until its log has reached
+ * it. */
+void oracle_watermark_ready(struct octo_oracles *oracles, const struct oracle_step *step);
+void oracle_watermark_follow(struct octo_oracles *oracles, const struct oracle_step *step);
 
-/* oracle_floor_position returns the log position by which the node votes, whether it is up or down:
- * the end of `log`, or the end of the entries that it lost. oracle_floor_ahead returns true if that
- * position is not the end of its log. */
-struct oracle_point oracle_floor_position(const struct oracle_node *node,
-                                          const struct oracle_log *log);
-bool oracle_floor_ahead(const struct oracle_node *node, const struct oracle_log *log);
-/* oracle_floor_durable returns the position by which the node would vote after a power loss. */
-struct oracle_point oracle_floor_durable(const struct oracle_node *node);
+/* oracle_watermark_position returns the log position by which the node votes, whether it is up or
+ * down: the end of `log`, or the end of the entries that it lost. oracle_watermark_ahead returns
+ * true if that position is not the end of its log. */
+struct oracle_point oracle_watermark_position(const struct oracle_node *node,
+                                              const struct oracle_log *log);
+bool oracle_watermark_ahead(const struct oracle_node *node, const struct oracle_log *log);
+/* oracle_watermark_durable returns the position by which the node would vote after a power loss. */
+struct oracle_point oracle_watermark_durable(const struct oracle_node *node);
 
 /* oracle_predict is called when the node's process has ended, and predicts the state of its next
  * boot. oracle_predicted checks the next READY against that prediction. */
@@ -587,14 +588,14 @@ void oracle_predict(struct octo_oracles *oracles, struct oracle_node *node, bool
 void oracle_predicted(struct octo_oracles *oracles, const struct oracle_step *step,
                       const struct octo_trace *ready);
 
-/* ---- repair.c ------------------------------------------------------------------------------ */
+/* ---- repair.c -------------------------------------------------------------------------------- */
 
 /* oracle_repair_expect is called when the node's process has ended with its current image.
  * oracle_repair_failed is called when one of its disk operations has failed. */
 void oracle_repair_expect(struct oracle_node *node);
 void oracle_repair_failed(struct oracle_node *node, const struct octo_trace *trace);
 
-/* ---- snapshots.c --------------------------------------------------------------------------- */
+/* ---- snapshots.c ----------------------------------------------------------------------------- */
 
 /* These are called when the node:
  * - oracle_snapshot_saved: reports that its snapshot is durable
@@ -616,7 +617,7 @@ void oracle_snapshot_replayed(struct octo_oracles *oracles,
                               const struct octo_machine_context *context, octo_index index,
                               uint32_t *next, struct octo_arena scratch);
 
-/* ---- replay.c ------------------------------------------------------------------------------ */
+/* ---- replay.c -------------------------------------------------------------------------------- */
 
 /* oracle_replay applies the committed sequence to a fresh state machine, each command once, and
  * checks exactly-once, linearizability and no-lost-write. *digest receives the final digest. It
@@ -633,7 +634,7 @@ octo_index oracle_replay_again(struct octo_oracles *oracles, struct octo_arena s
  * state. If they do not, the state machine is at fault, and no kernel could make up for that. */
 bool oracle_machine_steady(struct octo_oracles *oracles);
 
-/* ---- replies.c ----------------------------------------------------------------------------- */
+/* ---- replies.c ------------------------------------------------------------------------------- */
 
 /* oracle_reply_says returns true if a reply with this status makes a claim about the committed
  * sequence. oracle_replied records such a REPLY effect. */
@@ -657,7 +658,7 @@ void oracle_replies_judge(const struct octo_oracles *oracles,
                           struct octo_buffer *answer, struct oracle_wrong *wrong);
 void oracle_reply_broken(struct octo_oracles *oracles, const struct oracle_wrong *wrong);
 
-/* ---- history/clients.c --------------------------------------------------------------------- */
+/* ---- history/clients.c ----------------------------------------------------------------------- */
 
 static inline struct oracle_operation *oracle_operation_at(const struct octo_oracles *oracles,
                                                            uint32_t operation)
@@ -670,7 +671,7 @@ static inline struct oracle_operation *oracle_operation_at(const struct octo_ora
  * not matter if the search cannot finish. */
 void oracle_history_check(struct octo_oracles *oracles, struct octo_arena scratch, bool witness);
 
-/* ---- history/redis_calls.c ----------------------------------------------------------------- */
+/* ---- history/redis_calls.c ------------------------------------------------------------------- */
 
 /* oracle_calls_history converts a Redis command to an operation on a register. If that is possible,
  * it returns true and sets *call. Otherwise the keys that the command may write are left out of the
@@ -682,7 +683,7 @@ bool oracle_calls_result(struct octo_history_operation *history, uint8_t call,
                          const uint8_t *result, uint32_t size);
 bool oracle_key_unjudged(const struct octo_oracles *oracles, uint64_t key);
 
-/* ---- convergence.c ------------------------------------------------------------------------- */
+/* ---- convergence.c --------------------------------------------------------------------------- */
 
 /* oracle_convergence compares the nodes (NULL: exempt) with the committed sequence and, unless
  * `digest` is NULL, with the digest of its replay. */

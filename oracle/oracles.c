@@ -365,7 +365,7 @@ static void node_follow(struct octo_oracles *oracles, const struct oracle_step *
 
     log_follow(oracles, step, found);
     if (!oracles->stopped)
-        oracle_floor_follow(oracles, step);
+        oracle_watermark_follow(oracles, step);
     if (oracles->stopped)
         return;
     if (found->installed != NULL) /* the leader of this term sent it */

@@ -1,5 +1,5 @@
-/* Appends: the log on an idle disk, the log with batches outstanding, and the floor, in turns, so
- * that whatever else goes on on the machine affects all of them. */
+/* Appends: the log on an idle disk, the log with batches outstanding, and the baseline, in turns,
+ * so that whatever else goes on on the machine affects all of them. */
 #include "bench/wal/wal.h"
 
 static uint32_t room_of(const struct series *series)
@@ -125,13 +125,13 @@ static uint32_t write_bytes(const struct append_bench *bench, const struct appen
     return (uint32_t)octo_align_up(counts->bytes_written / counts->writes, bench->sector_bytes);
 }
 
-static bool floor_series(const struct append_bench *bench, uint32_t bytes, uint32_t files,
-                         struct series *series, uint32_t round)
+static bool baseline_series(const struct append_bench *bench, uint32_t bytes, uint32_t files,
+                            struct series *series, uint32_t round)
 {
     uint64_t rounds = 0, spent_ns = 0;
 
-    if (!floor_run(bench->floor, files, bytes, bench->slice_ns,
-                   series->samples + series->sample_count, room_of(series), &rounds, &spent_ns))
+    if (!baseline_run(bench->baseline, files, bytes, bench->slice_ns,
+                      series->samples + series->sample_count, room_of(series), &rounds, &spent_ns))
         return false;
     series->sample_count += (uint32_t)octo_min_u64(rounds, room_of(series));
     series_add(series, round, rounds * files * bytes, rounds, spent_ns);
@@ -144,10 +144,10 @@ bool append_round(struct append_bench *bench, struct append *append, uint32_t ro
     if (!steady_run(bench, bench->host, append, &append->steady, round))
         return false;
     const uint32_t bytes = write_bytes(bench, append);
-    return floor_series(bench, bytes, 2, &append->same, round) &&
-           floor_series(bench, bytes, 1, &append->single, round) &&
+    return baseline_series(bench, bytes, 2, &append->same, round) &&
+           baseline_series(bench, bytes, 1, &append->single, round) &&
            alone_run(bench, bench->host, append, &append->alone, round) &&
-           floor_series(bench, batch_bytes(bench, append), 2, &append->pair, round) &&
+           baseline_series(bench, batch_bytes(bench, append), 2, &append->pair, round) &&
            alone_run(bench, bench->lazy, append, &append->lazy, round);
 }
 

@@ -45,7 +45,7 @@ struct bench {
     uint32_t rounds;
     struct report report;
     struct host host, lazy;
-    struct floor *floor;
+    struct baseline *baseline;
     uint8_t *commands;
 };
 
@@ -233,7 +233,7 @@ static void appends_free(struct bench *bench)
     free(bench->commands);
 }
 
-/* The log twice, with and without the lazy marker, and the floor: one directory each. */
+/* The log twice, with and without the lazy marker, and the baseline: one directory each. */
 static bool append_open(struct bench *bench, struct append_bench *append)
 {
     struct report *report = &bench->report;
@@ -249,16 +249,16 @@ static bool append_open(struct bench *bench, struct append_bench *append)
     path_in(bench, "lazy", path);
     if (!host_open(&bench->lazy, &config, path, true, &unused))
         return false;
-    bench->floor = floor_open(bench->directory, report->segment_bytes);
+    bench->baseline = baseline_open(bench->directory, report->segment_bytes);
     *append = (struct append_bench){
         .host = &bench->host,
         .lazy = &bench->lazy,
-        .floor = bench->floor,
+        .baseline = bench->baseline,
         .commands = bench->commands,
         .sector_bytes = config.sector_bytes,
         .slice_ns = report->slice_ns,
     };
-    return bench->floor != NULL && append_warm_up(append, &bench->host) &&
+    return bench->baseline != NULL && append_warm_up(append, &bench->host) &&
            append_warm_up(append, &bench->lazy);
 }
 
@@ -276,7 +276,7 @@ static bool appends_measure(struct bench *bench)
     progress_end();
     host_close(&bench->host);
     host_close(&bench->lazy);
-    floor_close(bench->floor);
+    baseline_close(bench->baseline);
     return good;
 }
 

@@ -6,7 +6,7 @@
 
 /* The targets that are printed with the figures. */
 #define TARGET_BATCH     256u
-#define TARGET_FLOOR     0.60
+#define TARGET_BASELINE  0.60
 #define TARGET_RECOVERY  1.0 /* GiB/s */
 #define TARGET_RECORD_NS 400.0
 
@@ -168,8 +168,8 @@ static void targets(struct report *report)
         const double part = usual_rate(&append->steady) / usual_rate(&append->same);
         if (append->batch == TARGET_BATCH)
             printf("  %u B x %u: %.0f %% of the floor's usual MB/s, at least %.0f: %s\n",
-                   append->size, append->batch, 100.0 * part, 100.0 * TARGET_FLOOR,
-                   reached(part >= TARGET_FLOOR));
+                   append->size, append->batch, 100.0 * part, 100.0 * TARGET_BASELINE,
+                   reached(part >= TARGET_BASELINE));
     }
     if (report->recovery.entries > 0)
         printf("  recovery: %.2f GiB/s, at least %.2f: %s\n", gib_per_second(report),

@@ -80,18 +80,18 @@ bool host_settle(struct host *host);
  * lie one after the other. Unless the host keeps them all, durable ones make room where needed. */
 bool host_append(struct host *host, const uint8_t *commands, uint32_t size, uint32_t count);
 
-/* ---- The floor (floor.c) --------------------------------------------------------------------- */
+/* ---- The baseline (baseline.c) --------------------------------------------------------------- */
 
-struct floor;
+struct baseline;
 
-/* floor_open makes two files of file_bytes in directory, their space written. */
-struct floor *floor_open(const char *directory, uint32_t file_bytes);
-void floor_close(struct floor *floor);
+/* baseline_open makes two files of file_bytes in directory, their space written. */
+struct baseline *baseline_open(const char *directory, uint32_t file_bytes);
+void baseline_close(struct baseline *baseline);
 
-/* floor_run writes `bytes` and syncs, to one file or to two in parallel, again and again for
+/* baseline_run writes `bytes` and syncs, to one file or to two in parallel, again and again for
  * for_ns. rounds: how often; the duration of each goes to samples, at most room of them. */
-bool floor_run(struct floor *floor, uint32_t files, uint32_t bytes, uint64_t for_ns,
-               uint64_t *samples, uint32_t room, uint64_t *rounds, uint64_t *spent_ns);
+bool baseline_run(struct baseline *baseline, uint32_t files, uint32_t bytes, uint64_t for_ns,
+                  uint64_t *samples, uint32_t room, uint64_t *rounds, uint64_t *spent_ns);
 
 /* ---- Measurements ---------------------------------------------------------------------------- */
 
@@ -111,11 +111,11 @@ struct series {
 struct append {
     uint32_t size, batch;
     struct series steady; /* APPEND_WINDOW batches outstanding at a time */
-    struct series same;   /* the floor with as many bytes a write as that had, on average */
+    struct series same;   /* the baseline with as many bytes a write as that had, on average */
     struct series single; /* the same with one file */
     struct series alone;  /* on an idle log: append, wait for the acknowledgement */
     struct series lazy;   /* likewise, with marker_lazy */
-    struct series pair;   /* the floor with the bytes of one batch */
+    struct series pair;   /* the baseline with the bytes of one batch */
 };
 
 #define APPEND_WINDOW 4u
@@ -123,7 +123,7 @@ struct append {
 struct append_bench {
     struct host *host;
     struct host *lazy;
-    struct floor *floor;
+    struct baseline *baseline;
     uint8_t *commands; /* enough for a batch */
     uint32_t sector_bytes;
     uint64_t slice_ns;

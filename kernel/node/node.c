@@ -375,14 +375,14 @@ const char *octo_role_text(enum octo_role role)
     return "unknown";
 }
 
-__attribute__((noinline)) static void floor_look(const struct octo_wal *wal,
-                                                 struct octo_node_view *view)
+__attribute__((noinline)) static void watermark_look(const struct octo_wal *wal,
+                                                     struct octo_node_view *view)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
 
-    if (octo_wal_floor(wal, &floor)) {
-        view->floor_term = floor.term;
-        view->floor_index = floor.index;
+    if (octo_wal_watermark(wal, &watermark)) {
+        view->floor_term = watermark.term;
+        view->floor_index = watermark.index;
     }
 }
 
@@ -415,7 +415,7 @@ void octo_node_look(const struct octo_node *node, struct octo_node_view *view)
     view->due = node->machine.due;
     view->clock = octo_raft_time(&node->raft, node->now);
     if (octo_wal_has_lost(wal))
-        floor_look(wal, view);
+        watermark_look(wal, view);
 }
 
 bool octo_node_entry(const struct octo_node *node, octo_index index, struct octo_entry *entry)

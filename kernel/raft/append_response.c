@@ -39,7 +39,7 @@ void octo_raft_append_refuse(struct octo_raft *raft, struct octo_step *step,
     const octo_index hint =
         octo_raft_log_term_search(raft, from, request->append_request.prev_term);
 
-    struct octo_position floor;
+    struct octo_position watermark;
     struct octo_message response = {
         .type = OCTO_MESSAGE_APPEND_RESPONSE,
         .term = octo_raft_term(raft),
@@ -47,7 +47,7 @@ void octo_raft_append_refuse(struct octo_raft *raft, struct octo_step *step,
                             .index = request->append_request.prev_index,
                             .hint_index = hint,
                             .hint_term = hint < log->base.index ? 0 : octo_log_term(log, hint),
-                            .lost = octo_wal_floor(raft->wal, &floor),
+                            .lost = octo_wal_watermark(raft->wal, &watermark),
                             .round = request->append_request.round},
     };
     octo_raft_reply(raft, step, &response, request->from);

@@ -42,10 +42,10 @@ void octo_raft_election_awaited(struct octo_raft *raft, const struct octo_step *
 bool octo_raft_able(const struct octo_raft *raft)
 {
     const enum octo_disk_state disk = octo_wal_disk_state(raft->wal);
-    struct octo_position floor;
+    struct octo_position watermark;
 
     return !raft->config->never_leads && octo_raft_votes(raft) &&
-           !octo_wal_floor(raft->wal, &floor) && disk != OCTO_DISK_STATE_FULL &&
+           !octo_wal_watermark(raft->wal, &watermark) && disk != OCTO_DISK_STATE_FULL &&
            disk != OCTO_DISK_STATE_FAILED;
 }
 
@@ -65,8 +65,9 @@ static void election_timeout(struct octo_raft *raft, struct octo_step *step)
         octo_raft_election_reset(raft, step);
         return;
     }
-    struct octo_position floor;
-    if (octo_wal_floor(raft->wal, &floor)) { /* it cannot lead: it has lost acknowledged entries */
+    struct octo_position watermark;
+    if (octo_wal_watermark(raft->wal,
+                           &watermark)) { /* it cannot lead: it has lost acknowledged entries */
         octo_raft_follow(raft, step, 0);
         octo_raft_election_reset(raft, step);
         octo_raft_fetch_ask(raft, step);

@@ -23,7 +23,7 @@ void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,
     const octo_index prev = message->fetch_request.index - 1;
     const octo_index last = octo_wal_last(raft->wal);
 
-    if (message->fetch_request.index == OCTO_FLOOR_UNKNOWN) {
+    if (message->fetch_request.index == OCTO_WATERMARK_UNKNOWN) {
         octo_raft_log_end_answer(raft, step, message);
         return;
     }

@@ -29,16 +29,17 @@ enum octo_err octo_raft_fetch_response(struct octo_raft *raft, struct octo_step 
 {
     const struct octo_log *log = octo_raft_log(raft);
     const octo_index first = octo_wal_last(raft->wal) + 1;
-    struct octo_position floor;
+    struct octo_position watermark;
     uint32_t at = 0;
 
     /* Use the response only if entries are still missing, no leader is there to send them, and it
      * continues from the end of the log. */
-    if (!octo_wal_floor(raft->wal, &floor) || raft->leader != 0 ||
+    if (!octo_wal_watermark(raft->wal, &watermark) || raft->leader != 0 ||
         message->fetch_response.prev_index != log->last ||
         message->fetch_response.prev_term != octo_log_term(log, log->last))
         return OCTO_ERR_OK;
-    for (uint32_t i = 0; i < message->fetch_response.entry_count && log->last < floor.index; i++) {
+    for (uint32_t i = 0; i < message->fetch_response.entry_count && log->last < watermark.index;
+         i++) {
         struct octo_entry entry;
         uint32_t used;
         enum octo_err err =
@@ -53,10 +54,10 @@ enum octo_err octo_raft_fetch_response(struct octo_raft *raft, struct octo_step 
             return err == OCTO_ERR_FULL ? OCTO_ERR_OK : err;
         at += used;
     }
-    octo_assert(octo_wal_last(raft->wal) < first || log->last >= floor.index); /* all or none */
+    octo_assert(octo_wal_last(raft->wal) < first || log->last >= watermark.index); /* all or none */
     if (octo_wal_last(raft->wal) >= first)
         recovered(raft, step, first);
-    else if (log->last < floor.index)
+    else if (log->last < watermark.index)
         ask_on(raft, step, message->from);
     return OCTO_ERR_OK;
 }

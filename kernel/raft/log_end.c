@@ -14,11 +14,11 @@
 
 static bool needs_bound(const struct octo_raft *raft)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
 
     return raft->role == OCTO_ROLE_FOLLOWER && raft->leader != 0 &&
-           octo_wal_floor(raft->wal, &floor) && floor.index == OCTO_FLOOR_UNKNOWN &&
-           floor.term == octo_raft_term(raft);
+           octo_wal_watermark(raft->wal, &watermark) && watermark.index == OCTO_WATERMARK_UNKNOWN &&
+           watermark.term == octo_raft_term(raft);
 }
 
 void octo_raft_log_end_ask(struct octo_raft *raft, struct octo_step *step)
@@ -28,7 +28,7 @@ void octo_raft_log_end_ask(struct octo_raft *raft, struct octo_step *step)
     struct octo_message message = {
         .type = OCTO_MESSAGE_FETCH_REQUEST,
         .term = octo_raft_term(raft),
-        .fetch_request = {.index = OCTO_FLOOR_UNKNOWN, .chain = raft->log_end_number},
+        .fetch_request = {.index = OCTO_WATERMARK_UNKNOWN, .chain = raft->log_end_number},
     };
     octo_raft_reply(raft, step, &message, raft->leader);
     raft->log_end_at = step->now + raft->config->heartbeat_ns;
@@ -56,7 +56,7 @@ enum octo_err octo_raft_log_end(struct octo_raft *raft, struct octo_step *step,
 {
     const struct octo_log_end *end = &message->log_end;
 
-    if (end->last_term > message->term || end->last_index >= OCTO_FLOOR_UNKNOWN)
+    if (end->last_term > message->term || end->last_index >= OCTO_WATERMARK_UNKNOWN)
         return OCTO_ERR_RANGE;
     /* A response to an earlier incarnation may predate that incarnation's acknowledgements. */
     if (!needs_bound(raft) || message->term != octo_raft_term(raft) ||
@@ -65,6 +65,6 @@ enum octo_err octo_raft_log_end(struct octo_raft *raft, struct octo_step *step,
     const struct octo_position bound = {
         .index = end->last_index, .term = end->last_term, .chain = end->chain};
     octo_step_probe(step, OCTO_MARK_FLOOR_LEARNED);
-    octo_wal_floor_learn(raft->wal, &bound);
+    octo_wal_watermark_learn(raft->wal, &bound);
     return OCTO_ERR_OK;
 }

@@ -93,7 +93,7 @@ struct octo_log_clock {
 struct octo_transfer {
     octo_node_id to;      /* target; 0 if no transfer is in progress */
     octo_time_ns until;   /* deadline for the transfer */
-    octo_index floor;     /* appends stop once the target has reached this index */
+    octo_index watermark; /* appends stop once the target has reached this index */
     octo_time_ns sent_at; /* when TIMEOUT_NOW was last sent; 0: not yet */
     enum octo_err failed; /* why the last transfer was abandoned */
 };

@@ -82,7 +82,7 @@ enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step,
     raft->transfer = (struct octo_transfer){
         .to = to != 0 ? to : best(raft, 0),
         .until = step->now + raft->config->election_timeout_ns,
-        .floor = octo_raft_log(raft)->last,
+        .watermark = octo_raft_log(raft)->last,
     };
     octo_step_probe(step, OCTO_MARK_TRANSFER_BEGUN);
     return OCTO_ERR_OK;
@@ -92,7 +92,8 @@ bool octo_raft_transfer_holds(const struct octo_raft *raft)
 {
     const struct octo_transfer *transfer = &raft->transfer;
 
-    return transfer->to != 0 && raft->peers[octo_slot(transfer->to) - 1].match >= transfer->floor;
+    return transfer->to != 0 &&
+           raft->peers[octo_slot(transfer->to) - 1].match >= transfer->watermark;
 }
 
 static void give_up(struct octo_raft *raft, struct octo_step *step, enum octo_err why)

@@ -102,7 +102,7 @@ static void put(struct octo_wal *wal, struct wal_batch *batch, const struct octo
 
 static void put_position(struct octo_wal *wal, struct wal_batch *batch, uint8_t type,
                          octo_sequence sequence, const struct octo_position *at,
-                         const struct octo_position *floor)
+                         const struct octo_position *watermark)
 {
     put(wal, batch,
         &(struct octo_record){
@@ -111,8 +111,8 @@ static void put_position(struct octo_wal *wal, struct wal_batch *batch, uint8_t 
             .index = at->index,
             .term = at->term,
             .chain = at->chain,
-            .client = floor->term,
-            .client_sequence = floor->index,
+            .client = watermark->term,
+            .client_sequence = watermark->index,
         });
 }
 
@@ -139,13 +139,13 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
         /* Entries that the marker found at boot covered may be lost, whatever position it names. So
          * when it is rewritten, it carries the high-water mark. */
         const bool of_boot = flush->due.sequence <= wal->scan.marker.sequence;
-        const bool below =
-            wal->floor.index != 0 && (of_boot || octo_wal_ahead(&wal->floor, &flush->due.at));
+        const bool below = wal->watermark.index != 0 &&
+                           (of_boot || octo_wal_ahead(&wal->watermark, &flush->due.at));
         batch->has_marker = true;
         batch->marker = flush->due.sequence;
-        batch->floor = below ? wal->floor : none;
+        batch->watermark = below ? wal->watermark : none;
         put_position(wal, batch, OCTO_RECORD_MARKER, flush->due.sequence, &flush->due.at,
-                     &batch->floor);
+                     &batch->watermark);
         flush->marker_sent = true;
         flush->marker_last = flush->due.sequence;
     }

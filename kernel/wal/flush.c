@@ -121,7 +121,7 @@ static bool marker_put_off(struct octo_wal *wal, struct octo_step *step)
     const octo_time_ns until = flush->due_at + wal->config.heartbeat_ns / 8;
 
     if (!flush->unhurried || flush->behind || wal->stage != OCTO_WAL_READY ||
-        wal->floor.index != 0 || !octo_wal_fill_marker(wal))
+        wal->watermark.index != 0 || !octo_wal_fill_marker(wal))
         return false;
     if (step->now < until) {
         octo_step_deadline(step, until);
@@ -212,11 +212,12 @@ __attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct oc
             if (wal->stage == OCTO_WAL_READY) /* segments may have waited for it */
                 (void)octo_wal_reclaim(wal);
         }
-        if (wal->floor.index != 0 && batch->floor.index == 0) { /* the recovery is now durable */
+        if (wal->watermark.index != 0 &&
+            batch->watermark.index == 0) { /* the recovery is now durable */
             octo_step_probe(step, OCTO_MARK_RECOVERED);
             octo_step_trace(step, OCTO_TRACE_RECOVERED, wal->log.last,
                             octo_log_term(&wal->log, wal->log.last), 0, 0);
-            wal->floor = (struct octo_position){0};
+            wal->watermark = (struct octo_position){0};
         }
     }
     durable_advance(wal);

@@ -9,7 +9,7 @@
  * Let m be the sequence of the newest valid marker and p its position. Every record up to m was
  * once durable in both copies. So if the log does not reach p, and no later record truncated it,
  * acknowledged entries are lost. The log then ends before the first of them, and p becomes the
- * high-water mark (`floor`).
+ * high-water mark (`watermark`).
  *
  * The tail, the live records above m, may be readable without being durable, after a killed process
  * or a failed sync. It is rewritten with its old sequences and then covered by a marker; only then
@@ -27,7 +27,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->base_sequence = 0;
     scan->marked = false;
     scan->marker = (struct wal_position){0};
-    scan->floor = (struct octo_position){0};
+    scan->watermark = (struct octo_position){0};
     scan->marker_copies = 0;
     scan->used = false;
     scan->edge = 0;
@@ -156,29 +156,29 @@ static void entry_found(struct octo_wal *wal, const struct octo_record *record)
     scan->torn = false;
 }
 
-static void floor_raise(struct octo_position *floor, const struct octo_position *to)
+static void watermark_raise(struct octo_position *watermark, const struct octo_position *to)
 {
-    if (octo_wal_ahead(to, floor))
-        *floor = *to;
+    if (octo_wal_ahead(to, watermark))
+        *watermark = *to;
 }
 
 /* A tail is kept because its marker may have been lost. After a gap it cannot be kept, so it raises
  * the high-water mark instead. */
-static void marked_owed(const struct wal_scan *scan, struct octo_position *floor)
+static void marked_owed(const struct wal_scan *scan, struct octo_position *watermark)
 {
-    floor_raise(floor, &scan->marker.at);
+    watermark_raise(watermark, &scan->marker.at);
     if (scan->unreached.sequence > octo_max_u64(scan->accepted, scan->marker.sequence))
-        floor_raise(floor, &scan->unreached.at);
+        watermark_raise(watermark, &scan->unreached.at);
 }
 
 /* The log cannot continue from its base, so the high-water mark must cover all entries read so
  * far. */
-static void log_owed(const struct octo_wal *wal, struct octo_position *floor)
+static void log_owed(const struct octo_wal *wal, struct octo_position *watermark)
 {
     const struct octo_position end = octo_log_position(&wal->log, wal->log.last);
 
-    floor_raise(floor, &end);
-    marked_owed(&wal->scan, floor);
+    watermark_raise(watermark, &end);
+    marked_owed(&wal->scan, watermark);
 }
 
 /* A base record above the log's base means that the log continued from a snapshot that is now
@@ -194,7 +194,7 @@ static void base_found(struct octo_wal *wal, const struct octo_record *record)
     if (record->sequence <= wal->scan.accepted)
         return;
     if (base.index < wal->log.base.index)
-        log_owed(wal, &wal->scan.floor);
+        log_owed(wal, &wal->scan.watermark);
     if (base.index == snapshot->index && base.chain == snapshot->chain)
         octo_log_reset(&wal->log, snapshot);
     else if (base.index > wal->log.base.index)
@@ -212,22 +212,22 @@ static void marker_found(struct octo_wal *wal, const struct octo_record *record,
 {
     struct wal_scan *scan = &wal->scan;
 
-    struct octo_position floor = {.index = record->client_sequence, .term = record->client};
+    struct octo_position watermark = {.index = record->client_sequence, .term = record->client};
 
     if (scan->marked && record->sequence < scan->marker.sequence)
         return;
     /* A marker has no field for the high-water mark's chain. An earlier marker at that position has
      * it. */
-    if (same_place(&floor, &scan->marker.at))
-        floor.chain = scan->marker.at.chain;
-    else if (same_place(&floor, &scan->floor))
-        floor.chain = scan->floor.chain;
+    if (same_place(&watermark, &scan->marker.at))
+        watermark.chain = scan->marker.at.chain;
+    else if (same_place(&watermark, &scan->watermark))
+        watermark.chain = scan->watermark.chain;
     scan->marked = true;
     scan->dark = 0;
     scan->marker.sequence = record->sequence;
     scan->marker.at = (struct octo_position){
         .index = record->index, .term = record->term, .chain = record->chain};
-    scan->floor = floor;
+    scan->watermark = watermark;
     scan->marker_copies = log_copies;
 }
 
@@ -327,28 +327,30 @@ static void uncovered_drop(struct octo_wal *wal)
 /* Returns true if a recovering node has lost data again, and its high-water mark cannot show that.
  * A later leader may have replaced the entries at the mark with those of an earlier term, and
  * committed these without one of its own (raft/noop.c). The node must not fetch the former. */
-static bool floor_hides_loss(const struct octo_wal *wal, const struct octo_position *floor)
+static bool watermark_hides_loss(const struct octo_wal *wal, const struct octo_position *watermark)
 {
     const struct wal_scan *scan = &wal->scan;
 
-    return scan->lost && scan->marker.at.term < scan->floor.term && floor->term < wal->votes.term;
+    return scan->lost && scan->marker.at.term < scan->watermark.term &&
+           watermark->term < wal->votes.term;
 }
 
 /* Computes the high-water mark of the entries that were acknowledged and are lost. */
-static void floor_find(struct octo_wal *wal, octo_index tail)
+static void watermark_find(struct octo_wal *wal, octo_index tail)
 {
     struct wal_scan *scan = &wal->scan;
     const bool replaced = scan->base_sequence > scan->marker.sequence || other_was_marked(scan);
-    struct octo_position floor = scan->floor;
+    struct octo_position watermark = scan->watermark;
 
     if (!scan->marked && wal->boot.in_use)
-        floor = (struct octo_position){.index = OCTO_FLOOR_UNKNOWN, .term = wal->votes.term};
+        watermark =
+            (struct octo_position){.index = OCTO_WATERMARK_UNKNOWN, .term = wal->votes.term};
     if (scan->unfounded) {
-        log_owed(wal, &floor);
+        log_owed(wal, &watermark);
         octo_log_reset(&wal->log, &scan->snapshot);
         scan->lost = true;
     } else if (scan->marked && !replaced && !marked_is_there(wal, tail)) {
-        marked_owed(scan, &floor);
+        marked_owed(scan, &watermark);
         uncovered_drop(wal);
         scan->lost = true;
     }
@@ -359,9 +361,10 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
     const bool given_up = (scan->lost && !scan->unfounded) ||
                           scan->stranded > octo_max_u64(scan->accepted, scan->marker.sequence);
     if ((wal->config.marker_lazy && scan->torn) || scan->dark > (given_up ? 0 : 1) ||
-        floor_hides_loss(wal, &floor))
-        floor = (struct octo_position){.index = OCTO_FLOOR_UNKNOWN, .term = wal->votes.term};
-    wal->floor = floor;
+        watermark_hides_loss(wal, &watermark))
+        watermark =
+            (struct octo_position){.index = OCTO_WATERMARK_UNKNOWN, .term = wal->votes.term};
+    wal->watermark = watermark;
 }
 
 static void flush_begin(struct octo_wal *wal, octo_index tail)
@@ -398,7 +401,7 @@ static void probes(const struct octo_wal *wal, struct octo_step *step, octo_inde
 {
     const struct wal_scan *scan = &wal->scan;
     const struct octo_log *log = &wal->log;
-    struct octo_position floor;
+    struct octo_position watermark;
 
     if (tail <= log->last)
         octo_step_probe(step, OCTO_MARK_TAIL_KEPT);
@@ -406,10 +409,10 @@ static void probes(const struct octo_wal *wal, struct octo_step *step, octo_inde
         octo_step_probe(step, OCTO_MARK_TAIL_TORN);
     if (scan->marker.sequence > 0 && scan->marker_copies != WAL_BOTH)
         octo_step_probe(step, OCTO_MARK_MARKER_ONE_TOPIC);
-    if (!octo_wal_floor(wal, &floor))
+    if (!octo_wal_watermark(wal, &watermark))
         return;
     octo_step_probe(step, OCTO_MARK_RECOVERING);
-    octo_step_trace(step, OCTO_TRACE_RECOVERING, log->last + 1, floor.term, floor.index, 0);
+    octo_step_trace(step, OCTO_TRACE_RECOVERING, log->last + 1, watermark.term, watermark.index, 0);
 }
 
 void octo_wal_recovery_end(struct octo_wal *wal, struct octo_step *step)
@@ -417,7 +420,7 @@ void octo_wal_recovery_end(struct octo_wal *wal, struct octo_step *step)
     octo_index tail = tail_first(wal);
 
     wal->scan.unfounded = wal->log.base.index != wal->scan.snapshot.index;
-    floor_find(wal, tail);
+    watermark_find(wal, tail);
     tail = (octo_index)octo_min_u64(tail, wal->log.last + 1);
     flush_begin(wal, tail);
     probes(wal, step, tail);

@@ -368,31 +368,32 @@ octo_index octo_wal_last(const struct octo_wal *wal)
 
 bool octo_wal_has_lost(const struct octo_wal *wal)
 {
-    return wal->floor.index != 0;
+    return wal->watermark.index != 0;
 }
 
-bool octo_wal_floor(const struct octo_wal *wal, struct octo_position *floor)
+bool octo_wal_watermark(const struct octo_wal *wal, struct octo_position *watermark)
 {
-    *floor = wal->floor;
-    if (wal->floor.index == 0)
+    *watermark = wal->watermark;
+    if (wal->watermark.index == 0)
         return false;
     const struct octo_position end = octo_log_position(&wal->log, octo_wal_last(wal));
-    return octo_wal_ahead(&wal->floor, &end);
+    return octo_wal_ahead(&wal->watermark, &end);
 }
 
-void octo_wal_floor_learn(struct octo_wal *wal, const struct octo_position *bound)
+void octo_wal_watermark_learn(struct octo_wal *wal, const struct octo_position *bound)
 {
     octo_assert(wal->stage == OCTO_WAL_READY);
-    octo_assert(wal->floor.index == OCTO_FLOOR_UNKNOWN);
-    wal->floor = *bound;
+    octo_assert(wal->watermark.index == OCTO_WATERMARK_UNKNOWN);
+    wal->watermark = *bound;
     wal->flush.marker_sent = false; /* Of two markers with one sequence, the later one counts. */
 }
 
 struct octo_position octo_wal_vote_position(const struct octo_wal *wal)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
 
-    return octo_wal_floor(wal, &floor) ? floor : octo_log_position(&wal->log, octo_wal_last(wal));
+    return octo_wal_watermark(wal, &watermark) ? watermark
+                                               : octo_log_position(&wal->log, octo_wal_last(wal));
 }
 
 void octo_wal_fetched_drop(struct octo_wal *wal)
@@ -404,20 +405,20 @@ void octo_wal_fetched_drop(struct octo_wal *wal)
 
 enum octo_err octo_wal_fetched(struct octo_wal *wal, const struct octo_entry *entry)
 {
-    const struct octo_position *floor = &wal->floor;
+    const struct octo_position *watermark = &wal->watermark;
 
     octo_assert(wal->stage == OCTO_WAL_READY);
     octo_assert(entry->index == wal->log.last + 1);
-    if (entry->index > floor->index || floor->chain == 0)
+    if (entry->index > watermark->index || watermark->chain == 0)
         return OCTO_ERR_RANGE;
     if (entry->size > wal->config.command_bytes_max ||
         octo_log_append(&wal->log, entry, 0) != OCTO_ERR_OK)
         return OCTO_ERR_FULL;
     if (wal->unproven == 0)
         wal->unproven = entry->index;
-    if (entry->index < floor->index)
+    if (entry->index < watermark->index)
         return OCTO_ERR_OK;
-    if (octo_log_chain(&wal->log, entry->index) != floor->chain) {
+    if (octo_log_chain(&wal->log, entry->index) != watermark->chain) {
         octo_wal_fetched_drop(wal);
         return OCTO_ERR_RANGE;
     }

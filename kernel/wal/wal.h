@@ -163,12 +163,12 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
 
 /* ---- Loss ------------------------------------------------------------------------------------ */
 
-/* octo_wal_floor returns the acknowledged high-water mark (the floor): the position up to which
- * lost entries are known to have been acknowledged. The node is *recovering* until its log reaches
- * it: it votes as if its log ended there, does not campaign, and fetches the missing entries from
- * any peer. Returns false if there is no such mark. chain is 0 if it is unknown. */
-bool octo_wal_floor(const struct octo_wal *wal, struct octo_position *floor);
-/* octo_wal_has_lost is a quicker test: if it returns false, so does octo_wal_floor. */
+/* octo_wal_watermark returns the acknowledged high-water mark (the watermark): the position up to
+ * which lost entries are known to have been acknowledged. The node is *recovering* until its log
+ * reaches it: it votes as if its log ended there, does not campaign, and fetches the missing
+ * entries from any peer. Returns false if there is no such mark. chain is 0 if it is unknown. */
+bool octo_wal_watermark(const struct octo_wal *wal, struct octo_position *watermark);
+/* octo_wal_has_lost is a quicker test: if it returns false, so does octo_wal_watermark. */
 bool octo_wal_has_lost(const struct octo_wal *wal);
 
 /* octo_wal_fetched appends a lost entry, the one after the log's end, from a peer that need not be
@@ -180,14 +180,14 @@ enum octo_err octo_wal_fetched(struct octo_wal *wal, const struct octo_entry *en
 void octo_wal_fetched_drop(struct octo_wal *wal);
 octo_index octo_wal_last(const struct octo_wal *wal);
 
-/* OCTO_FLOOR_UNKNOWN: the high-water mark's index is unknown, for example because no marker could
- * be read. The node does not vote until its log holds an entry of a later term than floor.term, or
- * until it learns a bound. */
-#define OCTO_FLOOR_UNKNOWN (UINT64_MAX / 8)
+/* OCTO_WATERMARK_UNKNOWN: the high-water mark's index is unknown, for example because no marker
+ * could be read. The node does not vote until its log holds an entry of a later term than
+ * floor.term, or until it learns a bound. */
+#define OCTO_WATERMARK_UNKNOWN (UINT64_MAX / 8)
 
-/* octo_wal_floor_learn replaces an unknown high-water mark with an upper bound on all that this
+/* octo_wal_watermark_learn replaces an unknown high-water mark with an upper bound on all that this
  * node has acknowledged. It schedules a marker, so that the bound survives a restart. */
-void octo_wal_floor_learn(struct octo_wal *wal, const struct octo_position *bound);
+void octo_wal_watermark_learn(struct octo_wal *wal, const struct octo_position *bound);
 
 /* octo_wal_ahead returns whether a voter at position a would refuse a candidate whose log ends at b
  * (section 5.4.1). */

@@ -164,14 +164,14 @@ struct wal_scan {
     octo_sequence seen; /* highest sequence of any record, including void and stray ones */
     /* sequence of the last accepted base record, or entry at or below the base; 0 if none */
     octo_sequence base_sequence;
-    bool marked;                /* a marker was found */
-    struct wal_position marker; /* the newest valid marker */
-    struct octo_position floor; /* that marker's high-water mark; index 0: none */
-    uint32_t marker_copies;     /* log copies that hold that marker */
-    uint32_t used_segment;      /* last segment with any record, even a rejected one */
-    uint64_t used_end;          /* where its last record ends */
-    bool used;                  /* any record was found */
-    uint64_t edge;              /* end of the contiguous run of records and dark sectors */
+    bool marked;                    /* a marker was found */
+    struct wal_position marker;     /* the newest valid marker */
+    struct octo_position watermark; /* that marker's high-water mark; index 0: none */
+    uint32_t marker_copies;         /* log copies that hold that marker */
+    uint32_t used_segment;          /* last segment with any record, even a rejected one */
+    uint64_t used_end;              /* where its last record ends */
+    bool used;                      /* any record was found */
+    uint64_t edge;                  /* end of the contiguous run of records and dark sectors */
     uint32_t dark;  /* sectors in that run, after the marker, unreadable in both copies */
     bool unfounded; /* the log continued from a snapshot that is missing */
     uint64_t other[WAL_OTHER_MAX]; /* chains, by index, of a log that the snapshot replaced */
@@ -216,10 +216,10 @@ struct wal_batch {
     uint32_t bytes; /* used, rounded up to a sector */
     uint64_t place; /* segment and offset that its checksums were computed for */
     uint64_t ops[WAL_COPIES];
-    uint8_t *buffer;            /* flush_bytes_max; unchanged while writes are outstanding */
-    octo_sequence marker;       /* covered by the batch's marker */
-    struct octo_position floor; /* high-water mark in that marker */
-    struct wal_position last;   /* of the batch's last entry or base; sequence 0 if it has none */
+    uint8_t *buffer;                /* flush_bytes_max; unchanged while writes are outstanding */
+    octo_sequence marker;           /* covered by the batch's marker */
+    struct octo_position watermark; /* high-water mark in that marker */
+    struct wal_position last; /* of the batch's last entry or base; sequence 0 if it has none */
 };
 
 struct wal_sync {
@@ -399,9 +399,9 @@ struct octo_wal {
     enum octo_wal_stage stage;
     enum octo_err reason;
     struct octo_log log;
-    struct octo_position floor; /* acknowledged high-water mark; index 0: none */
-    octo_index snapshot;        /* index of the newest durable snapshot */
-    octo_index keep;            /* entries up to here leave memory once they are durable */
+    struct octo_position watermark; /* acknowledged high-water mark; index 0: none */
+    octo_index snapshot;            /* index of the newest durable snapshot */
+    octo_index keep;                /* entries up to here leave memory once they are durable */
     /* Entries from this index on were fetched from a peer, and may differ from the lost ones. 0:
      * none. */
     octo_index unproven;

@@ -349,7 +349,7 @@ static bool snapshot_contradicts(const struct octo_oracles *oracles, const struc
 /* Returns true if the image still holds what the node acknowledged, in one of these forms:
  * - in its log
  * - in a snapshot, which may have another entry there if a leader has replaced it
- * - as its floor (the acknowledged high-water mark), if the node is allowed to lose data
+ * - as its watermark (the acknowledged high-water mark), if the node is allowed to lose data
  * - after silent corruption, in only one log copy, if a crash has torn the sector under repair */
 static bool acked_kept(struct octo_oracles *oracles, struct oracle_node *node,
                        const struct octo_images *images)
@@ -367,7 +367,7 @@ static bool acked_kept(struct octo_oracles *oracles, struct oracle_node *node,
      * rewrites them, over the marker if that was the last record, and writes a new marker. */
     if (oracle_may_lose(node) && oracle_image_holds(oracles, node, node->acked, node->acked_chain))
         return true;
-    /* If a log's snapshot is lost, a boot takes the log's end as the floor, with or without a
+    /* If a log's snapshot is lost, a boot takes the log's end as the watermark, with or without a
      * commit marker. */
     if (oracle_may_lose(node) && found.unfounded &&
         oracle_position_reaches(found.last.term, found.last.index, node->acked_term, node->acked))
@@ -379,8 +379,8 @@ static bool acked_kept(struct octo_oracles *oracles, struct oracle_node *node,
             oracle_position_reaches(marker->term, marker->index, node->acked_term, node->acked));
 }
 
-/* Entries that were lost earlier are still owed: the image must cover them with the node's floor,
- * or hold them again. */
+/* Entries that were lost earlier are still owed: the image must cover them with the node's
+ * watermark, or hold them again. */
 static bool owed_kept(const struct oracle_node *node, const struct oracle_found *found)
 {
     const struct oracle_marker *marker = &found->marker;
@@ -451,7 +451,7 @@ void oracle_promises_remembered(struct octo_oracles *oracles, const struct oracl
     const octo_term term = ready->words[0];
     const octo_node_id vote = (octo_node_id)ready->words[1];
 
-    oracle_floor_ready(oracles, step);
+    oracle_watermark_ready(oracles, step);
     if (oracles->stopped)
         return;
     if (term < node->promised) {

@@ -97,7 +97,7 @@ static void marker_found(struct scan *scan, const struct oracle_record *record, 
     const struct oracle_log *log = &log_copy->log;
 
     if (log_copy->marker.found && record->sequence < log_copy->marker.sequence)
-        return; /* in a tie the later marker wins; it may raise or lower the floor */
+        return; /* in a tie the later marker wins; it may raise or lower the watermark */
     log_copy->marker = (struct oracle_marker){
         .found = true,
         .sequence = record->sequence,

@@ -23,7 +23,7 @@ octo_index oracle_committed_common(const struct octo_oracles *oracles, const str
     return low;
 }
 
-/* ---- Clients' newest commands -------------------------------------------------------------- */
+/* ---- Clients' newest commands ---------------------------------------------------------------- */
 
 /* Returns the client's item, or the free slot where it belongs. */
 static struct oracle_client *client_at(const struct oracle_clients *clients, octo_client_id client)
@@ -80,12 +80,12 @@ void oracle_reply(struct octo_oracles *oracles, const struct oracle_step *step,
                  step->node->id, sequence, client);
 }
 
-/* ---- What being committed rests on --------------------------------------------------------- */
+/* ---- What being committed rests on ----------------------------------------------------------- */
 
 /* Returns true if `voter`, after a power loss, would vote for a node with the log `candidate`. */
 static bool would_vote(const struct oracle_log *candidate, const struct oracle_node *voter)
 {
-    const struct oracle_point own = oracle_floor_durable(voter);
+    const struct oracle_point own = oracle_watermark_durable(voter);
 
     /* Its next boot finds the log gone, and it then votes for no log that ends in its term. */
     if (voter->log_erased)
@@ -123,7 +123,7 @@ static octo_node_id eraser_find(const struct octo_oracles *oracles, octo_index i
         const struct oracle_log *image = oracle_image_log(node);
         const bool on_disk = lacks(image, index, chain);
         const bool in_memory = node->ready && lacks(&node->log, index, chain);
-        if ((!on_disk && !in_memory) || node->wiped || oracle_floor_ahead(node, image))
+        if ((!on_disk && !in_memory) || node->wiped || oracle_watermark_ahead(node, image))
             continue;
         if ((on_disk && could_lead(oracles, image)) ||
             (in_memory && could_lead(oracles, &node->log)))
@@ -148,7 +148,7 @@ static bool counts_as_holder(const struct octo_oracles *oracles, const struct or
     /* oracle_durable checks the leader's own report from this step later, after the commit. */
     if (node->lied && node == step->node && index <= step->view.durable)
         return true;
-    if (!node->lied && !(node->impaired && oracle_floor_ahead(node, oracle_image_log(node))))
+    if (!node->lied && !(node->impaired && oracle_watermark_ahead(node, oracle_image_log(node))))
         return false;
     return (index <= node->owed_index && term <= node->owed_term) ||
            (index <= node->acked && term <= node->acked_term);
@@ -213,7 +213,7 @@ static void committed_held(struct octo_oracles *oracles, const struct oracle_ste
                      step->node->id, index, term, step->view.term, eraser);
 }
 
-/* ---- Commit -------------------------------------------------------------------------------- */
+/* ---- Commit ---------------------------------------------------------------------------------- */
 
 static bool agrees(struct octo_oracles *oracles, const struct oracle_step *step, octo_index commit)
 {
@@ -371,7 +371,7 @@ void oracle_verified(struct oracle_node *node, octo_term term, octo_index index)
     node->verified = octo_max_u64(node->verified, index);
 }
 
-/* ---- Apply --------------------------------------------------------------------------------- */
+/* ---- Apply ----------------------------------------------------------------------------------- */
 
 void oracle_apply(struct octo_oracles *oracles, const struct oracle_step *step,
                   const struct octo_trace *trace)

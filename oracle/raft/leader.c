@@ -48,7 +48,7 @@ void oracle_log_changes(struct octo_oracles *oracles, const struct oracle_step *
     committed_removed(oracles, step, from);
 }
 
-/* ---- Completeness -------------------------------------------------------------------------- */
+/* ---- Completeness ---------------------------------------------------------------------------- */
 
 static void complete_up_to(struct octo_oracles *oracles, const struct oracle_node *node,
                            octo_term term, octo_index index)
@@ -89,7 +89,7 @@ void oracle_leaders_complete(struct octo_oracles *oracles, octo_term term, octo_
     }
 }
 
-/* ---- Elections ----------------------------------------------------------------------------- */
+/* ---- Elections ------------------------------------------------------------------------------- */
 
 void oracle_candidate_says(struct octo_oracles *oracles, const struct oracle_step *step,
                            const uint8_t *request)
@@ -98,13 +98,13 @@ void oracle_candidate_says(struct octo_oracles *oracles, const struct oracle_ste
     const octo_index index = octo_get_u64(request + ORACLE_VOTE_LAST_INDEX);
     const octo_term term = octo_get_u64(request + ORACLE_VOTE_LAST_TERM);
 
-    if (oracle_floor_ahead(step->node, log)) {
-        const struct oracle_point floor = oracle_floor_position(step->node, log);
+    if (oracle_watermark_ahead(step->node, log)) {
+        const struct oracle_point watermark = oracle_watermark_position(step->node, log);
         oracle_break(oracles, OCTO_PROPERTY_LEADER_COMPLETENESS,
                      ABOUT_ELECTION SAY_NODE
                      " asks for votes with a log up to index " SAY_ENTRY " (term %" PRIu64
                      "), having lost what it acknowledged up to " SAY_ENTRY " (term %" PRIu64 ")",
-                     step->node->id, index, term, floor.index, floor.term);
+                     step->node->id, index, term, watermark.index, watermark.term);
         return;
     }
     if (index == log->last && term == oracle_log_term(log, log->last))
@@ -122,7 +122,7 @@ void oracle_voter_decides(struct octo_oracles *oracles, const struct oracle_step
     const struct oracle_log *log = &step->node->log;
     const octo_index index = octo_get_u64(request + ORACLE_VOTE_LAST_INDEX);
     const octo_term term = octo_get_u64(request + ORACLE_VOTE_LAST_TERM);
-    const struct oracle_point own = oracle_floor_position(step->node, log);
+    const struct oracle_point own = oracle_watermark_position(step->node, log);
 
     if (oracle_position_reaches(term, index, own.term, own.index))
         return;

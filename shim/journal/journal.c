@@ -138,14 +138,14 @@ static enum octo_err memory_take(struct octo_journal *journal)
 static enum octo_err term_begin(struct octo_journal *journal, bool after_loss)
 {
     const struct octo_log *log = octo_wal_log(journal->wal);
-    struct octo_position floor;
+    struct octo_position watermark;
     struct octo_event event;
 
     journal->term = octo_max_u64(octo_log_term(log, log->last), 1);
-    if (octo_wal_floor(journal->wal, &floor)) {
+    if (octo_wal_watermark(journal->wal, &watermark)) {
         if (!after_loss)
             return OCTO_ERR_DAMAGED;
-        journal->term = octo_max_u64(journal->term, floor.term) + 1;
+        journal->term = octo_max_u64(journal->term, watermark.term) + 1;
     }
     if (octo_wal_term(journal->wal) < journal->term)
         octo_wal_set_vote(journal->wal, journal->term, 0);

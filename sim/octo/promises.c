@@ -26,8 +26,8 @@ enum {
     AT_SEQUENCE = 16,
     AT_INDEX = 24,
     AT_TERM = 32,
-    AT_FLOOR_TERM = 48,
-    AT_FLOOR_INDEX = 56,
+    AT_WATERMARK_TERM = 48,
+    AT_WATERMARK_INDEX = 56,
     AT_SIZE = 64,
 };
 
@@ -88,12 +88,12 @@ static void mark_judge(const struct look *look)
 
 static void marker_written(const struct look *look, const uint8_t *record)
 {
-    const bool floor =
-        ahead(octo_get_u64(record + AT_FLOOR_TERM), octo_get_u64(record + AT_FLOOR_INDEX),
+    const bool watermark =
+        ahead(octo_get_u64(record + AT_WATERMARK_TERM), octo_get_u64(record + AT_WATERMARK_INDEX),
               octo_get_u64(record + AT_TERM), octo_get_u64(record + AT_INDEX));
 
-    look->writes->marker_term = octo_get_u64(record + (floor ? AT_FLOOR_TERM : AT_TERM));
-    look->writes->marker_index = octo_get_u64(record + (floor ? AT_FLOOR_INDEX : AT_INDEX));
+    look->writes->marker_term = octo_get_u64(record + (watermark ? AT_WATERMARK_TERM : AT_TERM));
+    look->writes->marker_index = octo_get_u64(record + (watermark ? AT_WATERMARK_INDEX : AT_INDEX));
     if (look->writes->ready)
         mark_judge(look);
 }

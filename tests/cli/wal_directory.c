@@ -275,7 +275,7 @@ static void print(void)
     const struct octo_log *log = octo_wal_log(host.wal);
     const bool ready = octo_wal_stage(host.wal) == OCTO_WAL_READY;
     struct octo_position floor = {0};
-    const bool recovering = ready && octo_wal_floor(host.wal, &floor);
+    const bool recovering = ready && octo_wal_watermark(host.wal, &floor);
 
     printf("{\"ready\":%s,\"reason\":\"%s\"", ready ? "true" : "false",
            ready ? "" : octo_err_text(octo_wal_reason(host.wal)));
@@ -286,7 +286,7 @@ static void print(void)
                (unsigned long long)log->base.index, (unsigned long long)log->last,
                (unsigned long long)octo_log_term(log, log->last),
                (unsigned long long)octo_log_chain(log, log->last), recovering ? "true" : "false",
-               floor.index == OCTO_FLOOR_UNKNOWN ? "true" : "false",
+               floor.index == OCTO_WATERMARK_UNKNOWN ? "true" : "false",
                (unsigned long long)(recovering ? floor.index : 0),
                (unsigned long long)(recovering ? floor.term : 0),
                (unsigned long long)octo_wal_term(host.wal), octo_wal_vote(host.wal));

@@ -96,8 +96,9 @@ static inline struct octo_images rig_images(struct rig_disks *disks)
 struct rig_record {
     uint8_t type;
     octo_sequence sequence;
-    uint64_t chain;          /* as in the record */
-    struct octo_entry entry; /* else index and term; marker: client and sequence are the floor */
+    uint64_t chain; /* as in the record */
+    struct octo_entry
+        entry; /* else index and term; marker: client and sequence are the watermark */
 };
 
 /* rig_record_put writes a record at offset `at` of a segment of node and returns its length. */

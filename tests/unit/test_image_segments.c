@@ -267,7 +267,7 @@ Test(image_segments, a_cut_voids_what_was_taken)
     refresh();
     cr_assert(holds(&script, 5));
     struct rig_record records[] = {script_cut(&after), script_marker(&after)};
-    records[1].entry.client = 1; /* the floor */
+    records[1].entry.client = 1; /* the watermark */
     records[1].entry.sequence = 5;
     segment = 2;
     batch_durable(records, 2);

@@ -152,7 +152,7 @@ Test(log_full, commits_a_pile_that_all_members_hold)
     bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_FETCH_REQUEST,
                                             .from = 3,
                                             .term = term,
-                                            .fetch_request = {.index = OCTO_FLOOR_UNKNOWN}});
+                                            .fetch_request = {.index = OCTO_WATERMARK_UNKNOWN}});
     cr_assert_eq(bench_count(bench, OCTO_MESSAGE_LOG_END, 3), 0);
 
     bench_ack(bench, 3, term, ENTRIES);

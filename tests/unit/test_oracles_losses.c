@@ -11,7 +11,7 @@ static bool crash_lying(octo_node_id id)
     return octo_oracles_crash(rig.oracles, id, rig.event, true, true, &rig.images);
 }
 
-/* n2 acknowledged up to 4, is to lose what is after `left`, and starts with this floor. */
+/* n2 acknowledged up to 4, is to lose what is after `left`, and starts with this watermark. */
 static bool lose(octo_index left, octo_term floor_term, octo_index floor_index)
 {
     struct octo_node *node = &rig.nodes[2];
@@ -73,22 +73,22 @@ Test(oracles_losses, a_loss_that_the_budget_does_not_cover)
     rig_broke(DURABLE_ACK);
 }
 
-Test(oracles_losses, a_floor_below_what_was_acknowledged)
+Test(oracles_losses, a_watermark_below_what_was_acknowledged)
 {
     static const struct {
         octo_term term;
         octo_index index;
-    } floors[] = {{0, 0}, {1, 3}, {0, 9}};
+    } watermarks[] = {{0, 0}, {1, 3}, {0, 9}};
 
-    for (size_t i = 0; i < sizeof floors / sizeof floors[0]; i++) {
+    for (size_t i = 0; i < sizeof watermarks / sizeof watermarks[0]; i++) {
         steady();
         octo_oracles_impaired(rig.oracles, 2, true);
-        cr_assert_not(lose(2, floors[i].term, floors[i].index), "%zu", i);
+        cr_assert_not(lose(2, watermarks[i].term, watermarks[i].index), "%zu", i);
         rig_broke(DURABLE_ACK);
     }
 }
 
-Test(oracles_losses, a_floor_that_is_forgotten)
+Test(oracles_losses, a_watermark_that_is_forgotten)
 {
     steady(); /* in memory */
     octo_oracles_impaired(rig.oracles, 2, true);
@@ -108,7 +108,7 @@ Test(oracles_losses, a_floor_that_is_forgotten)
     rig_broke(DURABLE_ACK);
 }
 
-Test(oracles_losses, a_campaign_below_the_floor)
+Test(oracles_losses, a_campaign_below_the_watermark)
 {
     steady();
     octo_oracles_impaired(rig.oracles, 2, true);
@@ -119,7 +119,7 @@ Test(oracles_losses, a_campaign_below_the_floor)
     rig_broke(LEADER_COMPLETENESS);
 }
 
-Test(oracles_losses, a_vote_for_a_log_behind_the_floor)
+Test(oracles_losses, a_vote_for_a_log_behind_the_watermark)
 {
     steady();
     cr_assert(rig_replicate(1, 3, 2));

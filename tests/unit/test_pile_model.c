@@ -29,7 +29,7 @@ enum weakness {
     WITHOUT_LEARNERS, /* All voters are enough. */
     VOTES_FOR_REMOVED,
     KEEPS_UNCOVERED, /* A node whose loss uncovers replaced entries keeps them. */
-    KEEPS_FLOOR,     /* A second loss of entries of an earlier term leaves the mark as it is. */
+    KEEPS_WATERMARK, /* A second loss of entries of an earlier term leaves the mark as it is. */
 };
 
 /* Sets have bit n for node n. A joint membership has two sets of voters. */
@@ -51,8 +51,8 @@ struct model {
 /* A log has an entry in each nibble, from the lowest on. */
 struct node {
     uint16_t log;
-    uint16_t replaced; /* This was the log before its last truncation, if a loss can matter. */
-    uint16_t floor;    /* A recovering node has acknowledged this log. */
+    uint16_t replaced;  /* This was the log before its last truncation, if a loss can matter. */
+    uint16_t watermark; /* A recovering node has acknowledged this log. */
     uint8_t term : 3, leads : 1, commit : 4;
     uint8_t match; /* A leader has two bits for each node. */
 };
@@ -198,7 +198,7 @@ static bool grants(const struct model *model, const struct node *voter, uint32_t
     if (removed && length(voter->log) > last_change(voter->log) &&
         model->weakness != VOTES_FOR_REMOVED)
         return false;
-    return recency(log) >= recency(voter->log) && recency(log) >= recency(voter->floor);
+    return recency(log) >= recency(voter->log) && recency(log) >= recency(voter->watermark);
 }
 
 /* Any node stands that is not recovering, also a learner and one that its own log removes. */
@@ -206,7 +206,7 @@ static uint32_t supporters(const struct model *model, const struct state *state,
 {
     uint32_t set = 1u << candidate;
 
-    if (state->nodes[candidate].floor != 0)
+    if (state->nodes[candidate].watermark != 0)
         return 0;
     for (uint32_t i = 0; i < model->nodes; i++)
         set |= grants(model, &state->nodes[i], candidate, state->nodes[candidate].log) << i;
@@ -327,8 +327,8 @@ static void log_take(const struct model *model, struct state *state, uint32_t id
     if (uncovers && (model->lossy >> id & 1) != 0 && !holds(log, node->log))
         node->replaced = node->log;
     node->log = log;
-    if (recency(log) >= recency(node->floor))
-        node->floor = 0;
+    if (recency(log) >= recency(node->watermark))
+        node->watermark = 0;
 }
 
 /* The follower acknowledges what the two logs share, or takes one more entry first. */
@@ -345,9 +345,9 @@ static void replicate(struct search *search, const struct state *state, uint32_t
     for (uint32_t end = shared; end <= shared + 1 && end <= length(leader->log); end++) {
         struct state next = *state;
         follow(&next.nodes[to], leader->term);
-        if (next.nodes[to].floor == (UNKNOWN | leader->term) &&
+        if (next.nodes[to].watermark == (UNKNOWN | leader->term) &&
             recency(leader->log) / 8 == leader->term)
-            next.nodes[to].floor = leader->log; /* The leader bounds the loss. */
+            next.nodes[to].watermark = leader->log; /* The leader bounds the loss. */
         if (end > shared)
             log_take(search->model, &next, to, prefix(leader->log, end));
         if (end > (leader->match >> 2 * to & 3u))
@@ -363,14 +363,14 @@ static void restart_with(struct search *search, const struct state *state, uint3
 {
     struct state next = *state;
     struct node *const node = &next.nodes[id];
-    const uint32_t floor_term = recency(node->floor) / 8;
+    const uint32_t floor_term = recency(node->watermark) / 8;
 
     follow(node, node->term);
-    if (!search->model->undetected && recency(node->log) > recency(node->floor))
-        node->floor = node->log;
+    if (!search->model->undetected && recency(node->log) > recency(node->watermark))
+        node->watermark = node->log;
     else if (recency(node->log) / 8 < floor_term && floor_term < node->term &&
-             search->model->weakness != KEEPS_FLOOR)
-        node->floor = UNKNOWN | node->term;
+             search->model->weakness != KEEPS_WATERMARK)
+        node->watermark = UNKNOWN | node->term;
     node->replaced = node->log = 0;
     log_take(search->model, &next, id, log);
     reach(search, &next);
@@ -391,13 +391,13 @@ static void lose(struct search *search, const struct state *state, uint32_t id)
 /* A recovering node may fetch the lost entries from any peer, if they continue its log. */
 static void fetch(struct search *search, const struct state *state, uint32_t from, uint32_t to)
 {
-    const uint16_t floor = state->nodes[to].floor;
+    const uint16_t watermark = state->nodes[to].watermark;
     struct state next = *state;
 
-    if (floor == 0 || (floor & UNKNOWN) != 0 || !holds(floor, state->nodes[to].log) ||
-        !holds(state->nodes[from].log, floor))
+    if (watermark == 0 || (watermark & UNKNOWN) != 0 || !holds(watermark, state->nodes[to].log) ||
+        !holds(state->nodes[from].log, watermark))
         return;
-    log_take(search->model, &next, to, floor);
+    log_take(search->model, &next, to, watermark);
     reach(search, &next);
 }
 
@@ -433,7 +433,7 @@ static void path_log(const struct search *search, uint32_t at)
     for (uint32_t id = 0; id < search->model->nodes; id++) {
         const struct node *const node = &state->nodes[id];
         used += snprintf(line + used, sizeof line - used, "%c%u log %3x floor %3x | ",
-                         node->leads ? 'L' : 'f', node->term, node->log, node->floor);
+                         node->leads ? 'L' : 'f', node->term, node->log, node->watermark);
     }
     cr_log_info("%scommitted %x", line, state->committed);
 }
@@ -523,7 +523,7 @@ Test(pile_model, every_part_of_the_rule_is_needed)
     cr_assert(!is_safe(with(FIXED, 2, KEEPS_UNCOVERED)));
     cr_assert(!is_safe(with(SHRINKING, 0, VOTES_FOR_REMOVED)));
     cr_assert(!is_safe(with(GROWING, 0, WITHOUT_LEARNERS)));
-    cr_assert(!is_safe(with(GROWING, 1, KEEPS_FLOOR)));
+    cr_assert(!is_safe(with(GROWING, 1, KEEPS_WATERMARK)));
     cr_assert(is_safe(with(GROWING, 1, SOUND)));
 }
 

@@ -17,7 +17,7 @@ static const struct octo_record samples[] = {
     {OCTO_RECORD_ENTRY, OCTO_FORMAT_NUMBER_MAX, 1, OCTO_FORMAT_NUMBER_MAX, 79, 1, 8,
      OCTO_ENTRY_COMMAND, command, 8, 0},
     {OCTO_RECORD_ENTRY, 5, 4, 2, UINT64_MAX, 5, 9, OCTO_ENTRY_COMMAND, command, 1200, 0},
-    {OCTO_RECORD_MARKER, 0, 0, 0, 0, 7, 44, 0, NULL, 0, 0}, /* with a floor */
+    {OCTO_RECORD_MARKER, 0, 0, 0, 0, 7, 44, 0, NULL, 0, 0}, /* with a watermark */
     {OCTO_RECORD_BASE, 18, 900, 8, 0xfedcba, 0, 0, 0, NULL, 0, 0},
     {OCTO_RECORD_ENTRY, 6, 5, 2, 80, 5, 7, OCTO_ENTRY_TIMED, command, 3, 0x123456789a},
     {OCTO_RECORD_ENTRY, 7, 6, 2, 81, OCTO_CLIENT_OPENED + 3, 1, OCTO_ENTRY_CALL, command, 0,

@@ -435,7 +435,7 @@ Test(wal, installed_over_the_same)
 Test(wal, snapshot_over_later_term)
 {
     struct world *world = world_make();
-    struct octo_position floor;
+    struct octo_position watermark;
 
     for (octo_index end = 3; end <= 8; end++) {
         begin(world, 2);
@@ -452,7 +452,7 @@ Test(wal, snapshot_over_later_term)
         world_settle(world);
         cr_assert(world->model.complaint == NULL, "%s: end %llu", world->model.complaint,
                   (unsigned long long)end);
-        cr_assert(!octo_wal_floor(world->wal, &floor));
+        cr_assert(!octo_wal_watermark(world->wal, &watermark));
     }
     free(world);
 }

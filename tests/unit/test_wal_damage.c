@@ -11,8 +11,8 @@ static const enum octo_disk_damage damages[] = {OCTO_DAMAGE_FLIP, OCTO_DAMAGE_GA
 
 static bool recovering(const struct world *world)
 {
-    struct octo_position floor;
-    return octo_wal_floor(world->wal, &floor);
+    struct octo_position watermark;
+    return octo_wal_watermark(world->wal, &watermark);
 }
 
 /* Calls `test` for every sector of every segment, with every kind of damage. */
@@ -187,7 +187,8 @@ static octo_index first_lost(const struct world *world)
     return index;
 }
 
-/* A leader sends what is lost; where the floor is unknown, something of its own term as well. */
+/* A leader sends what is lost; where the watermark is unknown, something of its own term as
+ * well. */
 static void refill(struct world *world)
 {
     while (ready(world) && !complete(world) && !world->stopped && world->model.complaint == NULL) {
@@ -212,13 +213,13 @@ static void refill(struct world *world)
 /* Peers send it: first with a wrong entry among it, then the right one. */
 static void fetch(struct world *world, octo_index wrong)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
 
-    if (!octo_wal_floor(world->wal, &floor) || floor.chain == 0 ||
+    if (!octo_wal_watermark(world->wal, &watermark) || watermark.chain == 0 ||
         first_lost(world) != octo_wal_log(world->wal)->last + 1)
         return;
-    wrong = octo_min_u64(wrong, floor.index);
-    while (octo_wal_log(world->wal)->last < floor.index && world->model.complaint == NULL) {
+    wrong = octo_min_u64(wrong, watermark.index);
+    while (octo_wal_log(world->wal)->last < watermark.index && world->model.complaint == NULL) {
         const octo_index index = octo_wal_log(world->wal)->last + 1;
         const octo_index last = octo_wal_last(world->wal);
         const struct model_operation *operation = entry_before(index);
@@ -229,14 +230,14 @@ static void fetch(struct world *world, octo_index wrong)
             other.entry.client++;
         struct octo_step step = world_step_begin(world);
         const enum octo_err err = world_bring(world, &other, true);
-        if (wrong != 0 && index == floor.index) {
+        if (wrong != 0 && index == watermark.index) {
             world_rule(world, err == OCTO_ERR_RANGE, "a wrong entry was taken");
             world_rule(world, octo_wal_log(world->wal)->last < wrong, "a wrong entry stayed");
             world_rule(world, recovering(world), "recovered by a wrong entry");
             wrong = 0;
         } else {
             world_rule(world, err == OCTO_ERR_OK, "a right entry was refused");
-            world_rule(world, index == floor.index || octo_wal_last(world->wal) == last,
+            world_rule(world, index == watermark.index || octo_wal_last(world->wal) == last,
                        "an entry that is not proven counts");
         }
         world_step_end(world, &step);
@@ -273,18 +274,19 @@ static bool damaged_boot(struct world *world, const struct place *place)
 
 static void both_copies(struct world *world, const struct place *place)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
 
     if (!damaged_boot(world, place) || world->model.complaint != NULL)
         return;
-    const bool known = octo_wal_floor(world->wal, &floor) && floor.index != OCTO_FLOOR_UNKNOWN;
+    const bool known =
+        octo_wal_watermark(world->wal, &watermark) && watermark.index != OCTO_WATERMARK_UNKNOWN;
     if (complete(world) && !recovering(world)) {
         recovered(world);
         return;
     }
     lost_count += known;
     unknown_count += recovering(world) && !known;
-    for (uint32_t crash = 0; crash < place->sector % 3; crash++) { /* the floor is kept */
+    for (uint32_t crash = 0; crash < place->sector % 3; crash++) { /* the watermark is kept */
         world_power_loss(world, LOSE_ALL);
         boot(world);
     }
@@ -467,15 +469,15 @@ Test(wal_damage, unreadable_copies)
 Test(wal_damage, both_copies_unreadable)
 {
     struct world *world = world_make();
-    struct octo_position floor;
+    struct octo_position watermark;
 
     lived(world, 3);
     world->unreadable = 1u << OCTO_FILE_MAIN | 1u << OCTO_FILE_RECOVERY;
     world->model.lossy = true;
     boot(world);
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
-    cr_assert(octo_wal_floor(world->wal, &floor));
-    cr_assert_eq(floor.index, OCTO_FLOOR_UNKNOWN);
+    cr_assert(octo_wal_watermark(world->wal, &watermark));
+    cr_assert_eq(watermark.index, OCTO_WATERMARK_UNKNOWN);
     free(world);
 }
 
@@ -518,7 +520,7 @@ Test(wal_damage, lost_snapshot_that_the_log_never_saw)
     struct world *world = world_make();
 
     for (size_t i = 0; i < 2 * sizeof ages / sizeof ages[0]; i++) {
-        struct octo_position floor;
+        struct octo_position watermark;
         lived(world, ages[i / 2]);
         boot(world);
         const struct octo_log *log = octo_wal_log(world->wal);
@@ -540,9 +542,9 @@ Test(wal_damage, lost_snapshot_that_the_log_never_saw)
         world->model.snapshot = before_it;
         world->model.lossy = true;
         boot(world);
-        cr_assert(octo_wal_floor(world->wal, &floor), "%zu", i);
-        cr_assert(!octo_wal_ahead(&snapshot, &floor), "%zu: %llu", i,
-                  (unsigned long long)floor.index);
+        cr_assert(octo_wal_watermark(world->wal, &watermark), "%zu", i);
+        cr_assert(!octo_wal_ahead(&snapshot, &watermark), "%zu: %llu", i,
+                  (unsigned long long)watermark.index);
     }
     free(world);
 }
@@ -605,7 +607,7 @@ Test(wal_damage, a_loss_does_not_bring_replaced_entries_back)
 Test(wal_damage, all_markers)
 {
     struct world *world = world_make();
-    struct octo_position floor;
+    struct octo_position watermark;
 
     for (size_t i = 0; i < sizeof ages / sizeof ages[0]; i++) {
         uint32_t numbers[SEGMENTS];
@@ -623,10 +625,12 @@ Test(wal_damage, all_markers)
         world->model.lossy = true;
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s: age %zu", world->model.complaint, i);
-        cr_assert(octo_wal_floor(world->wal, &floor) && floor.index == OCTO_FLOOR_UNKNOWN);
+        cr_assert(octo_wal_watermark(world->wal, &watermark) &&
+                  watermark.index == OCTO_WATERMARK_UNKNOWN);
         world_power_loss(world, LOSE_ALL);
         boot(world);
-        cr_assert(octo_wal_floor(world->wal, &floor) && floor.index == OCTO_FLOOR_UNKNOWN);
+        cr_assert(octo_wal_watermark(world->wal, &watermark) &&
+                  watermark.index == OCTO_WATERMARK_UNKNOWN);
         refill(world);
         recovered(world);
         cr_assert(world->model.complaint == NULL, "%s: age %zu", world->model.complaint, i);

@@ -84,7 +84,7 @@ static uint32_t judged, unknown;
 /* A boot over the damage; the model judges what the node votes by. */
 static void dark_boot(struct world *world, const struct place *place)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
     struct found found;
 
     find(world, place, &found);
@@ -97,7 +97,8 @@ static void dark_boot(struct world *world, const struct place *place)
     cr_assert(world->model.complaint == NULL, "%s: segment %u sector %u damage %d",
               world->model.complaint, place->number, place->sector, place->damage);
     judged++;
-    unknown += octo_wal_floor(world->wal, &floor) && floor.index == OCTO_FLOOR_UNKNOWN;
+    unknown +=
+        octo_wal_watermark(world->wal, &watermark) && watermark.index == OCTO_WATERMARK_UNKNOWN;
 }
 
 Test(wal_dark, newest_marker_and_a_sector_before_it)
@@ -131,7 +132,7 @@ Test(wal_dark, rotted_marker_and_a_sector_before_it)
 
     for (uint32_t d = 0; damages[d] != OCTO_DAMAGE_OLD; d++) {
         const struct place first = {1, 1, OCTO_DAMAGE_GARBAGE};
-        struct octo_position floor;
+        struct octo_position watermark;
         struct found found;
         world_reset(world, 1);
         world_boot(world, true);
@@ -153,8 +154,8 @@ Test(wal_dark, rotted_marker_and_a_sector_before_it)
         for (uint32_t boots = 0; boots < 2; boots++) {
             boot(world);
             cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
-            cr_assert(octo_wal_floor(world->wal, &floor));
-            cr_assert_eq(floor.index, 3);
+            cr_assert(octo_wal_watermark(world->wal, &watermark));
+            cr_assert_eq(watermark.index, 3);
             world_power_loss(world, LOSE_ALL);
         }
     }

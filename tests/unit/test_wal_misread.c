@@ -56,7 +56,7 @@ Test(wal_misread, the_whole_log)
 {
     struct world *world = world_make();
     struct world *saved = world_make();
-    struct octo_position floor;
+    struct octo_position watermark;
     uint32_t noticed = 0;
 
     lived(world, 1);
@@ -69,7 +69,7 @@ Test(wal_misread, the_whole_log)
                                                     .answer = 3};
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, first);
-        cr_assert(!octo_wal_floor(world->wal, &floor));
+        cr_assert(!octo_wal_watermark(world->wal, &watermark));
         noticed += world->probes[OCTO_MARK_DAMAGE_REREAD] > 0;
     }
     cr_assert_gt(noticed, 0);

@@ -18,7 +18,7 @@ static void probe_read(struct world *world, uint8_t type, octo_sequence sequence
 
 /* A leader's snapshot and one entry were acknowledged. A boot has not found the snapshot, and only
  * its base record has survived, without the marker that follows it. */
-static struct octo_position floor_after_boot(struct octo_position snapshot)
+static struct octo_position watermark_after_boot(struct octo_position snapshot)
 {
     struct world *world = world_make();
     const struct octo_record record = {.type = OCTO_RECORD_ENTRY,
@@ -27,7 +27,7 @@ static struct octo_position floor_after_boot(struct octo_position snapshot)
                                        .index = INSTALLED.index + 1,
                                        .term = INSTALLED.term,
                                        .chain = INSTALLED.chain};
-    struct octo_position floor;
+    struct octo_position watermark;
 
     lived(world, 0);
     world_settle(world);
@@ -40,17 +40,17 @@ static struct octo_position floor_after_boot(struct octo_position snapshot)
     probe_read(world, OCTO_RECORD_BASE, 3, NOTHING);
     struct octo_step step = world_step_begin(world);
     octo_wal_recovery_end(world->wal, &step);
-    cr_assert(octo_wal_floor(world->wal, &floor));
+    cr_assert(octo_wal_watermark(world->wal, &watermark));
     free(world);
-    return floor;
+    return watermark;
 }
 
 Test(wal_records, a_lower_base_without_its_marker_keeps_the_promise)
 {
-    cr_assert_eq(floor_after_boot(NOTHING).index, INSTALLED.index + 1);
+    cr_assert_eq(watermark_after_boot(NOTHING).index, INSTALLED.index + 1);
 }
 
 Test(wal_records, it_does_so_if_the_snapshot_is_found_again)
 {
-    cr_assert_eq(floor_after_boot(INSTALLED).index, INSTALLED.index + 1);
+    cr_assert_eq(watermark_after_boot(INSTALLED).index, INSTALLED.index + 1);
 }

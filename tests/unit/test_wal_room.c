@@ -220,7 +220,7 @@ static void all_but_writes(struct world *world, uint32_t operations)
 Test(wal_room, not_of_what_is_being_replaced)
 {
     struct world *world = world_make();
-    struct octo_position floor;
+    struct octo_position watermark;
 
     for (uint32_t done = 0; done < 20; done++) {
         fill(world);
@@ -233,7 +233,7 @@ Test(wal_room, not_of_what_is_being_replaced)
         world_power_loss(world, LOSE_ALL);
         boot(world);
         cr_assert(world->model.complaint == NULL, "%u: %s", done, world->model.complaint);
-        cr_assert(!octo_wal_floor(world->wal, &floor), "%u", done);
+        cr_assert(!octo_wal_watermark(world->wal, &watermark), "%u", done);
     }
     free(world);
 }

@@ -25,15 +25,15 @@ static struct place acknowledge(struct world *world, octo_term now, octo_index i
     return place;
 }
 
-static struct octo_position floor_after_restart(struct world *world)
+static struct octo_position watermark_after_restart(struct world *world)
 {
-    struct octo_position floor;
+    struct octo_position watermark;
 
     world_power_loss(world, LOSE_ALL);
     world_boot(world, false);
     world_settle(world);
-    cr_assert(octo_wal_floor(world->wal, &floor));
-    return floor;
+    cr_assert(octo_wal_watermark(world->wal, &watermark));
+    return watermark;
 }
 
 static void lose(struct world *world, struct place place)
@@ -55,7 +55,7 @@ static struct place recovering_node(struct world *world, octo_term now)
     const struct place first = acknowledge(world, 3, 2, 2);
     (void)acknowledge(world, 3, 3, 3);
     lose(world, first);
-    cr_assert_eq(floor_after_restart(world).index, 3);
+    cr_assert_eq(watermark_after_restart(world).index, 3);
     return acknowledge(world, now, 2, 2);
 }
 
@@ -64,11 +64,13 @@ Test(wal_second_loss, under_a_later_leader_has_an_unknown_extent)
     struct world *world = world_make();
     const struct place place = recovering_node(world, 4);
 
-    cr_assert_eq(floor_after_restart(world).index, 3, "a restart without a loss changes nothing");
+    cr_assert_eq(watermark_after_restart(world).index, 3,
+                 "a restart without a loss changes nothing");
     lose(world, place);
     for (uint32_t boots = 0; boots < 2; boots++) {
-        const struct octo_position floor = floor_after_restart(world);
-        cr_assert(floor.index == OCTO_FLOOR_UNKNOWN && floor.term == 4 && floor.chain == 0);
+        const struct octo_position watermark = watermark_after_restart(world);
+        cr_assert(watermark.index == OCTO_WATERMARK_UNKNOWN && watermark.term == 4 &&
+                  watermark.chain == 0);
     }
     free(world);
 }
@@ -78,7 +80,7 @@ Test(wal_second_loss, under_the_same_leader_keeps_the_mark)
     struct world *world = world_make();
 
     lose(world, recovering_node(world, 3));
-    const struct octo_position floor = floor_after_restart(world);
-    cr_assert(floor.index == 3 && floor.term == 3);
+    const struct octo_position watermark = watermark_after_restart(world);
+    cr_assert(watermark.index == 3 && watermark.term == 3);
     free(world);
 }

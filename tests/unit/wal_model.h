@@ -160,7 +160,7 @@ static inline void model_check_recovered(struct model *model, const struct octo_
     const struct octo_log *log = octo_wal_log(wal);
     const struct octo_position end = octo_log_position(log, log->last);
     const uint32_t found = model_find(model, model->count - 1, end.index, end.chain);
-    struct octo_position floor;
+    struct octo_position watermark;
 
     model_rule(model, log->base.index == model->snapshot.index, "the log's base");
     model_rule(model, log->base.chain == model->snapshot.chain, "the log's base: chain");
@@ -168,7 +168,7 @@ static inline void model_check_recovered(struct model *model, const struct octo_
     if (!model_rule(model, found != MODEL_NONE, "a log from nowhere"))
         return;
     model_rule(model, found >= model->acked || model->lossy, "an acknowledged entry was lost");
-    model_rule(model, model->lossy || model->lazy || !octo_wal_floor(wal, &floor),
+    model_rule(model, model->lossy || model->lazy || !octo_wal_watermark(wal, &watermark),
                "recovering, with no reason");
     model_rule(model, octo_wal_durable(wal) == log->last, "READY and not durable");
     model->count = found + 1;

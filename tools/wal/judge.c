@@ -172,7 +172,7 @@ static void boot_foresee(struct survey *survey)
 {
     const struct log *log = &survey->log;
     struct position end = log_position(log, log->last);
-    struct position floor = {log->marker.floor_index, log->marker.floor_term, 0};
+    struct position watermark = {log->marker.floor_index, log->marker.floor_term, 0};
     const octo_term term = survey->votes.slots[survey->votes.slot].term;
 
     survey->tail = log_tail(log);
@@ -180,31 +180,32 @@ static void boot_foresee(struct survey *survey)
     survey->base = log->base;
     const bool lost = log_unfounded(log) || (log->marked && !marked_is_there(survey));
     if (!log->marked)
-        floor = (struct position){0, 0, 0};
+        watermark = (struct position){0, 0, 0};
     if (!log->marked && survey->votes.in_use) /* beyond everything in the newest term */
-        floor = (struct position){UINT64_MAX, term, 0};
+        watermark = (struct position){UINT64_MAX, term, 0};
     if (log_unfounded(log)) {
-        if (ahead(&end, &floor))
-            floor = end;
-        if (log->marked && ahead(&log->marker.at, &floor))
-            floor = log->marker.at;
+        if (ahead(&end, &watermark))
+            watermark = end;
+        if (log->marked && ahead(&log->marker.at, &watermark))
+            watermark = log->marker.at;
         survey->base = end = log->snapshot;
         survey->last = end.index;
         survey->tail = end.index + 1;
     } else if (lost) {
-        if (ahead(&log->marker.at, &floor))
-            floor = log->marker.at;
+        if (ahead(&log->marker.at, &watermark))
+            watermark = log->marker.at;
         survey->last = log_left_by_loss(log);
         end = log_position(log, survey->last);
     }
     if (lost && log->unreached_sequence > octo_max_u64(log->accepted, log->marker.sequence) &&
-        ahead(&log->unreached, &floor))
-        floor = log->unreached;
-    if (lost && log->marked && log->marker.at.term < log->marker.floor_term && floor.term < term)
-        floor = (struct position){UINT64_MAX, term, 0}; /* a second loss, below the first */
-    survey->floor = floor;
-    survey->recovering = floor.index != 0 && ahead(&floor, &end);
-    survey->floor_unknown = survey->recovering && floor.index == UINT64_MAX;
+        ahead(&log->unreached, &watermark))
+        watermark = log->unreached;
+    if (lost && log->marked && log->marker.at.term < log->marker.floor_term &&
+        watermark.term < term)
+        watermark = (struct position){UINT64_MAX, term, 0}; /* a second loss, below the first */
+    survey->watermark = watermark;
+    survey->recovering = watermark.index != 0 && ahead(&watermark, &end);
+    survey->watermark_unknown = survey->recovering && watermark.index == UINT64_MAX;
 }
 
 static void judge_files(struct survey *survey)
@@ -297,7 +298,7 @@ static void judge_loss(struct survey *survey)
               "%u, offset %llu",
               wide(survey->disconnected), wide(survey->first_loose.index),
               survey->first_loose.segment, wide(survey->first_loose.offset));
-    if (survey->floor_unknown) {
+    if (survey->watermark_unknown) {
         finding = found(survey, SEVERITY_DAMAGE, "",
                         "no marker can be read: how far this node had acknowledged is unknown");
         finding->other_copy = "no";
@@ -307,13 +308,13 @@ static void judge_loss(struct survey *survey)
         finding = found(survey, SEVERITY_DAMAGE, "",
                         "entries from index %llu on, up to %llu, were acknowledged and are lost "
                         "here, in both topics",
-                        wide(survey->last + 1), wide(survey->floor.index));
+                        wide(survey->last + 1), wide(survey->watermark.index));
         finding->other_copy = "no";
-        finding->remedy =
-            text_of("the node comes up recovering: it votes as if its log ended at "
-                    "index %llu of term %llu, does not campaign, and fetches from "
-                    "its peers from index %llu on",
-                    wide(survey->floor.index), wide(survey->floor.term), wide(survey->last + 1));
+        finding->remedy = text_of("the node comes up recovering: it votes as if its log ended at "
+                                  "index %llu of term %llu, does not campaign, and fetches from "
+                                  "its peers from index %llu on",
+                                  wide(survey->watermark.index), wide(survey->watermark.term),
+                                  wide(survey->last + 1));
     }
 }
 
@@ -346,7 +347,7 @@ static void judge_unknown(struct survey *survey)
     char name[NAME_BYTES];
 
     boot_foresee(survey);
-    survey->recovering = survey->floor_unknown = false;
+    survey->recovering = survey->watermark_unknown = false;
     file_name(unknown->file.kind, unknown->file.number, name);
     struct finding *finding =
         found(survey, SEVERITY_FATAL, name, "%s, with a valid checksum", what);

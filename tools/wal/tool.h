@@ -447,8 +447,8 @@ struct survey {
     bool starts;
     const char *refusal; /* why it does not start */
     bool recovering;     /* it has lost acknowledged entries */
-    bool floor_unknown;
-    struct position floor;
+    bool watermark_unknown;
+    struct position watermark;
     uint64_t tail;
     uint64_t last; /* last index of the recovered log */
     struct position base;

@@ -184,7 +184,7 @@ static void finding_print(const struct finding *finding, FILE *out)
 void summary_json(const struct survey *survey, FILE *out)
 {
     const struct log *log = &survey->log;
-    const struct position *floor = &survey->floor;
+    const struct position *watermark = &survey->watermark;
     struct octo_json json = json_begin(out);
 
     octo_json_bool(&json, "summary", true);
@@ -213,10 +213,10 @@ void summary_json(const struct survey *survey, FILE *out)
     octo_json_number(&json, "crashed_index", crash_note_read(survey).index);
     octo_json_number(&json, "diverged_index", diverged_index_read(survey));
     octo_json_bool(&json, "recovering", survey->recovering);
-    octo_json_bool(&json, "floor_unknown", survey->floor_unknown);
+    octo_json_bool(&json, "floor_unknown", survey->watermark_unknown);
     octo_json_number(&json, "floor_index",
-                     survey->recovering && !survey->floor_unknown ? floor->index : 0);
-    octo_json_number(&json, "floor_term", survey->recovering ? floor->term : 0);
+                     survey->recovering && !survey->watermark_unknown ? watermark->index : 0);
+    octo_json_number(&json, "floor_term", survey->recovering ? watermark->term : 0);
     octo_json_bool(&json, "unfounded", log_unfounded(log));
     octo_json_number(&json, "entries", survey->counts[OCTO_RECORD_ENTRY]);
     octo_json_number(&json, "markers", survey->counts[OCTO_RECORD_MARKER]);

@@ -1,6 +1,6 @@
 /* Checks which data a node may lose, and its state after a restart.
  *
- * A node that finds acknowledged entries damaged in both log copies starts with a *floor*: the
+ * A node that finds acknowledged entries damaged in both log copies starts with a *watermark*: the
  * high-water mark of its acknowledgements. It votes by that position, does not campaign, and
  * acknowledges only entries that it has received again. Only a node that the fault budget allows to
  * lose that much may do so (durable-ack). The lost entries are *owed* until its log reaches that
@@ -20,9 +20,9 @@ static void position_raise(struct oracle_point *position, octo_term term, octo_i
 }
 
 /* Raises `position` to the one that a boot will vote by if its log is shorter: the position and the
- * floor of the current commit marker. That is the marker with the highest sequence number, or the
- * later one in a tie. */
-static void image_floor_raise(const struct oracle_node *node, struct oracle_point *position)
+ * watermark of the current commit marker. That is the marker with the highest sequence number, or
+ * the later one in a tie. */
+static void image_watermark_raise(const struct oracle_node *node, struct oracle_point *position)
 {
     const struct oracle_marker *a = &node->image.log_copies[0].marker;
     const struct oracle_marker *b = &node->image.log_copies[1].marker;
@@ -37,8 +37,8 @@ static void image_floor_raise(const struct oracle_node *node, struct oracle_poin
     position_raise(position, marker->floor_term, marker->floor_index);
 }
 
-struct oracle_point oracle_floor_position(const struct oracle_node *node,
-                                          const struct oracle_log *log)
+struct oracle_point oracle_watermark_position(const struct oracle_node *node,
+                                              const struct oracle_log *log)
 {
     struct oracle_point position = {
         .index = log->last,
@@ -49,22 +49,22 @@ struct oracle_point oracle_floor_position(const struct oracle_node *node,
     position_raise(&position, node->owed_term, node->owed_index);
     position_raise(&position, node->floor_term, node->floor_index);
     if (!node->ready)
-        image_floor_raise(node, &position);
+        image_watermark_raise(node, &position);
     return position;
 }
 
-/* A running node that has its lost entries back in memory keeps its floor on disk. */
-struct oracle_point oracle_floor_durable(const struct oracle_node *node)
+/* A running node that has its lost entries back in memory keeps its watermark on disk. */
+struct oracle_point oracle_watermark_durable(const struct oracle_node *node)
 {
-    struct oracle_point position = oracle_floor_position(node, oracle_image_log(node));
+    struct oracle_point position = oracle_watermark_position(node, oracle_image_log(node));
 
-    image_floor_raise(node, &position);
+    image_watermark_raise(node, &position);
     return position;
 }
 
-bool oracle_floor_ahead(const struct oracle_node *node, const struct oracle_log *log)
+bool oracle_watermark_ahead(const struct oracle_node *node, const struct oracle_log *log)
 {
-    const struct oracle_point position = oracle_floor_position(node, log);
+    const struct oracle_point position = oracle_watermark_position(node, log);
 
     return position.index != log->last || position.term != oracle_log_term(log, log->last);
 }
@@ -122,7 +122,7 @@ static void loss_note(struct octo_oracles *oracles, const struct oracle_step *st
     oracle_promise_move(oracles, node, held ? last : node->log.base.index);
 }
 
-static void floor_allowed(struct octo_oracles *oracles, const struct oracle_step *step)
+static void watermark_allowed(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     const struct oracle_node *node = step->node;
 
@@ -133,13 +133,13 @@ static void floor_allowed(struct octo_oracles *oracles, const struct oracle_step
                      node->id, step->view.floor_index, step->view.floor_term);
 }
 
-void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *step)
+void oracle_watermark_ready(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
     const struct octo_node_view *view = &step->view;
 
     /* Entries can be durable before their term is. The node has then not acknowledged them, and a
-     * floor at the end of its last promised term covers all that it has acknowledged. */
+     * watermark at the end of its last promised term covers all that it has acknowledged. */
     if (node->log_erased && node->acked_term > node->promised &&
         oracle_position_reaches(view->floor_term, view->floor_index, node->promised, node->acked))
         oracle_promise_move(oracles, node, node->log.base.index);
@@ -151,7 +151,7 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
                      node->id, node->promised, node->acked);
         return;
     }
-    floor_allowed(oracles, step);
+    watermark_allowed(oracles, step);
     if (oracles->stopped)
         return;
     /* Terms never fall along a log, so no entry of the promised term can be committed after a
@@ -178,7 +178,7 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
     loss_note(oracles, step);
 }
 
-void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step *step)
+void oracle_watermark_follow(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
     const struct oracle_log *log = &node->log;
@@ -186,7 +186,7 @@ void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step 
 
     node->floor_term = view->floor_term;
     node->floor_index = view->floor_index;
-    floor_allowed(oracles, step);
+    watermark_allowed(oracles, step);
     if (node->owed_index == 0 || oracles->stopped)
         return;
     if (oracle_position_reaches(oracle_log_term(log, log->last), log->last, node->owed_term,
