@@ -13,7 +13,7 @@
 
 #define SELF        1u
 #define NODES       3u
-#define CALLERS     4u
+#define CLIENTS     4u
 #define ASKS        16u
 #define COMMAND_MAX 64u
 #define RESULT_MAX  96u
@@ -37,7 +37,7 @@ struct input {
 };
 
 struct client {
-    octo_caller caller; /* 0: not attached */
+    octo_gateway_client gateway_client; /* 0: not attached */
     bool busy;
     uint8_t command[COMMAND_MAX];
 };
@@ -45,7 +45,7 @@ struct client {
 struct run {
     octo_time_ns now;
     struct octo_gateway *gateway;
-    struct client clients[CALLERS];
+    struct client clients[CLIENTS];
     struct ask asked; /* of another node, the last; id 0: nothing yet */
     octo_node_id asked_node;
     struct octo_event events[ASKS]; /* that the kernel has not answered */
@@ -110,7 +110,7 @@ static void done(void *context, void *connection, enum octo_fate fate, const uin
     struct client *client = connection;
     struct run *run = context;
 
-    octo_assert(client->caller != 0 && client->busy);
+    octo_assert(client->gateway_client != 0 && client->busy);
     octo_assert(fate != OCTO_FATE_NONE && octo_fate_text(fate) != NULL);
     octo_assert(fate == OCTO_FATE_DONE || size == 0);
     if (size > 0)
@@ -174,20 +174,20 @@ static void answer_last(struct run *run, struct input *input)
 static void begin(struct run *run, struct input *input)
 {
     const uint8_t what = take(input);
-    struct client *client = &run->clients[what % CALLERS];
+    struct client *client = &run->clients[what % CLIENTS];
     uint32_t size;
 
     if (client->busy)
         return;
-    if (client->caller == 0)
-        client->caller = octo_gateway_attach(run->gateway, client);
-    if (client->caller == 0)
+    if (client->gateway_client == 0)
+        client->gateway_client = octo_gateway_attach(run->gateway, client);
+    if (client->gateway_client == 0)
         return; /* too many sessions wait to be closed */
     uint8_t *const command = piece(input, COMMAND_MAX, &size);
     memcpy(client->command, command, size);
     free(command);
     client->busy = true;
-    octo_gateway_begin(run->gateway, client->caller, run->now,
+    octo_gateway_begin(run->gateway, client->gateway_client, run->now,
                        &(struct octo_gateway_request){.command = client->command,
                                                       .size = size + (size == 0),
                                                       .reads = (what & 0x80) != 0,
@@ -196,11 +196,11 @@ static void begin(struct run *run, struct input *input)
 
 static void detach(struct run *run, struct input *input)
 {
-    struct client *client = &run->clients[take(input) % CALLERS];
+    struct client *client = &run->clients[take(input) % CLIENTS];
 
-    if (client->caller != 0)
-        octo_gateway_detach(run->gateway, client->caller, run->now);
-    *client = (struct client){.caller = 0};
+    if (client->gateway_client != 0)
+        octo_gateway_detach(run->gateway, client->gateway_client, run->now);
+    *client = (struct client){.gateway_client = 0};
 }
 
 /* What the kernel says to the oldest event, or that all of them are nobody's any more. */
@@ -299,7 +299,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input input = {data, size};
     const struct octo_gateway_options options = {.node_id = SELF,
                                                  .seed = 7,
-                                                 .callers_max = CALLERS,
+                                                 .clients_max = CLIENTS,
                                                  .asks_max = ASKS,
                                                  .asks_bytes_max = 4 * COMMAND_MAX,
                                                  .command_bytes_max = COMMAND_MAX,
@@ -323,7 +323,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         octo_gateway_tick(run.gateway, run.now);
         events(&run);
     }
-    for (uint32_t i = 0; i < CALLERS; i++)
+    for (uint32_t i = 0; i < CLIENTS; i++)
         octo_assert(!run.clients[i].busy);
     octo_gateway_free(run.gateway);
     return 0;

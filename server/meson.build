@@ -28,7 +28,7 @@ server_sources = files(
   'clients/share.c',
   'clients/waits.c',
   'gateway/admission.c',
-  'gateway/callers.c',
+  'gateway/clients.c',
   'gateway/inbound.c',
   'gateway/frames.c',
   'gateway/gateway.c',

@@ -333,7 +333,7 @@ struct octo_server_setup {
     uint8_t random[32];                     /* All of the server's randomness derives from this. */
     uint64_t process_id;
     bool redis;           /* The server has a port for Redis clients. */
-    uint32_t callers_max; /* This limits the connections to that port. It is 0 without the port. */
+    uint32_t clients_max; /* This limits the connections to that port. It is 0 without the port. */
     uint32_t calls_max;   /* This limits the CALLs in flight. It is 0 if the host makes none. */
     uint32_t lanes; /* The host uses these lanes: 1u << OCTO_LANE_RPC, 1u << OCTO_LANE_SHIP. */
     bool silent;    /* The server emits no LOG. */

@@ -16,23 +16,23 @@ bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now, void *
         if (request->stage != ADMIN_SNAPSHOT_FREE)
             continue;
         octo_assert(all->count < ADMIN_SNAPSHOTS_MAX);
-        const octo_caller caller = octo_gateway_attach(all->gateway, request);
-        if (caller == 0)
+        const octo_gateway_client gateway_client = octo_gateway_attach(all->gateway, request);
+        if (gateway_client == 0)
             return false;
         *request = (struct admin_snapshot){
-            .stage = ADMIN_SNAPSHOT_LOCATING, .caller = caller, .asker = asker};
+            .stage = ADMIN_SNAPSHOT_LOCATING, .gateway_client = gateway_client, .asker = asker};
         all->count++;
-        octo_gateway_begin(all->gateway, caller, now, &read);
+        octo_gateway_begin(all->gateway, gateway_client, now, &read);
         return true;
     }
     octo_assert(all->count == ADMIN_SNAPSHOTS_MAX);
     return false;
 }
 
-bool admin_snapshots_own(const struct admin_snapshots *all, const void *caller)
+bool admin_snapshots_own(const struct admin_snapshots *all, const void *gateway_client)
 {
     for (uint32_t i = 0; all->count > 0 && i < ADMIN_SNAPSHOTS_MAX; i++) {
-        if (caller == &all->requests[i])
+        if (gateway_client == &all->requests[i])
             return true;
     }
     return false;
@@ -67,7 +67,7 @@ static void release(struct admin_snapshots *all, struct admin_snapshot *request,
 {
     octo_assert(request->stage != ADMIN_SNAPSHOT_FREE);
     octo_assert(all->count > 0);
-    octo_gateway_detach(all->gateway, request->caller, now);
+    octo_gateway_detach(all->gateway, request->gateway_client, now);
     request->stage = ADMIN_SNAPSHOT_FREE;
     all->count--;
 }

@@ -18,7 +18,7 @@ struct admin_snapshot {
         ADMIN_SNAPSHOT_SAVING,
         ADMIN_SNAPSHOT_FAILED, /* The next admin_snapshots_turn reports `why`. */
     } stage;
-    octo_caller caller;
+    octo_gateway_client gateway_client;
     void *asker;
     octo_index index;      /* The snapshot must contain this entry. */
     octo_time_ns retry_at; /* 0 until the kernel has been asked */
@@ -61,7 +61,7 @@ void admin_snapshots_failed(struct admin_snapshots *all, enum octo_err error);
 
 /* admin_snapshots_own returns true if a caller of the gateway is one of these requests. Its
  * outcome then goes to admin_snapshot_located. */
-bool admin_snapshots_own(const struct admin_snapshots *all, const void *caller);
+bool admin_snapshots_own(const struct admin_snapshots *all, const void *gateway_client);
 void admin_snapshot_located(struct admin_snapshot *request, enum octo_fate fate,
                             const uint8_t *result, uint32_t size);
 

@@ -77,7 +77,7 @@ static void put_clients(struct octo_json *out, const struct octo_server *server)
 
     struct octo_json clients = octo_json_open(out, "clients");
     octo_json_number(&clients, "connections",
-                     server->setup.redis ? server->redis.count : counts->callers);
+                     server->setup.redis ? server->redis.count : counts->clients);
     if (server->setup.redis) {
         const struct octo_resp_facts *facts = &server->redis.protocol.facts;
         octo_json_number(&clients, "connections_max", facts->clients_max);

@@ -5,7 +5,7 @@
 
 struct server_call {
     struct server_call *next_free;
-    octo_caller caller; /* 0 until the slot is first used */
+    octo_gateway_client gateway_client; /* 0 until the slot is first used */
     bool pending, reads;
     void *token;
 };
@@ -56,9 +56,9 @@ void server_calls_done(struct octo_server *server, struct server_call *call, enu
     answer(server, call->token, fate, result, size);
 }
 
-bool server_calls_own(const struct octo_server *server, const void *caller)
+bool server_calls_own(const struct octo_server *server, const void *gateway_client)
 {
-    const uintptr_t offset = (uintptr_t)caller - (uintptr_t)server->calls.slots;
+    const uintptr_t offset = (uintptr_t)gateway_client - (uintptr_t)server->calls.slots;
 
     return offset < server->setup.calls_max * sizeof *server->calls.slots;
 }
@@ -87,9 +87,9 @@ static void forward(struct octo_server *server, void *token,
     struct server_call *call = server->calls.free;
 
     octo_assert((call == NULL) == (server->calls.pending == server->setup.calls_max));
-    if (call != NULL && call->caller == 0)
-        call->caller = octo_gateway_attach(server->gateway, call);
-    if (call == NULL || call->caller == 0) {
+    if (call != NULL && call->gateway_client == 0)
+        call->gateway_client = octo_gateway_attach(server->gateway, call);
+    if (call == NULL || call->gateway_client == 0) {
         refuse(server, token, OCTO_FATE_BUSY);
         return;
     }
@@ -99,7 +99,7 @@ static void forward(struct octo_server *server, void *token,
     call->pending = true;
     call->reads = request->reads;
     call->token = token;
-    octo_gateway_begin(server->gateway, call->caller, server->now, request);
+    octo_gateway_begin(server->gateway, call->gateway_client, server->now, request);
 }
 
 void server_calls_begin(struct octo_server *server, const struct octo_server_event *event)
@@ -162,8 +162,8 @@ void server_calls_abort(struct octo_server *server)
             continue;
         /* A write may have reached a leader. */
         const enum octo_fate fate = call->reads ? OCTO_FATE_NOT_READY : OCTO_FATE_UNKNOWN;
-        octo_gateway_detach(server->gateway, call->caller, server->now);
-        call->caller = 0;
+        octo_gateway_detach(server->gateway, call->gateway_client, server->now);
+        call->gateway_client = 0;
         server->meter.fates[fate]++;
         server_calls_done(server, call, fate, NULL, 0);
     }

@@ -9,7 +9,7 @@ void server_info_peers(struct octo_server *server)
     facts->process_id = server->setup.process_id;
     facts->node = server->options.node_id;
     facts->memory_bytes_max = server->options.memory_bytes;
-    facts->clients_max = server->setup.callers_max;
+    facts->clients_max = server->setup.clients_max;
     if (octo_address_listen(server->options.client_listen, &address) == OCTO_ERR_OK)
         facts->port = address.port;
     facts->node_count = 0;

@@ -9,7 +9,7 @@
 struct redis_client {
     struct octo_resp *resp; /* NULL if the slot is free */
     struct redis_client *next_free, *next_dirty;
-    octo_caller caller;
+    octo_gateway_client gateway_client;
     struct server_wait wait;
     uint32_t position; /* of the request in flight */
     octo_time_ns heard;
@@ -47,7 +47,7 @@ static void client_release(struct octo_server *server, struct redis_client *clie
     octo_assert(client->resp != NULL);
     octo_assert(server->redis.count > 0);
     server_wait_cancel(server, &client->wait);
-    octo_gateway_detach(server->gateway, client->caller, server->now);
+    octo_gateway_detach(server->gateway, client->gateway_client, server->now);
     octo_resp_release(client->resp);
     client->resp = NULL;
     client->next_free = server->redis.free;
@@ -111,11 +111,11 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
             client->position = request.position;
             if (client->ended)
                 request.wait_ms = 0;
-            server_wait_begin(server, &client->wait, client, client->caller, &request);
+            server_wait_begin(server, &client->wait, client, client->gateway_client, &request);
         } else {
             client->waiting = true;
             client->position = request.position;
-            octo_gateway_begin(server->gateway, client->caller, server->now,
+            octo_gateway_begin(server->gateway, client->gateway_client, server->now,
                                &(struct octo_gateway_request){.command = request.command,
                                                               .size = request.size,
                                                               .reads = request.reads,
@@ -303,7 +303,7 @@ bool server_redis_idle(const struct octo_server *server)
 static void refuse(struct octo_server *server)
 {
     static const uint8_t text[] = "-ERR max number of clients reached\r\n";
-    const octo_connection spare = octo_connection_of(OCTO_PORT_CLIENT, server->setup.callers_max);
+    const octo_connection spare = octo_connection_of(OCTO_PORT_CLIENT, server->setup.clients_max);
 
     server->redis.protocol.facts.connections_refused++;
     server_log(server, OCTO_SHIM_WARNING, "client-refused", "why=\"there are %u connections\"",
@@ -317,30 +317,30 @@ static bool client_open(struct octo_server *server, const struct octo_server_eve
 {
     struct server_redis *redis = &server->redis;
 
-    if (server->lifecycle.stopping || redis->count == server->setup.callers_max)
+    if (server->lifecycle.stopping || redis->count == server->setup.clients_max)
         return false;
     if (redis->free == NULL) {
-        octo_assert(redis->used < server->setup.callers_max);
+        octo_assert(redis->used < server->setup.clients_max);
         redis->free = &redis->slots[redis->used++];
         *redis->free = (struct redis_client){.resp = NULL};
     }
     struct redis_client *client = redis->free;
     octo_assert(client->resp == NULL);
     octo_assert(!client->wait.parked);
-    const octo_caller caller = octo_gateway_attach(server->gateway, client);
-    if (caller == 0)
+    const octo_gateway_client gateway_client = octo_gateway_attach(server->gateway, client);
+    if (gateway_client == 0)
         return false;
     struct octo_resp *resp =
         octo_resp_open(&redis->protocol, event->accepted.remote, event->accepted.local);
     if (resp == NULL) {
-        octo_gateway_detach(server->gateway, caller, server->now);
+        octo_gateway_detach(server->gateway, gateway_client, server->now);
         return false;
     }
     redis->free = client->next_free;
     redis->count++;
     *client = (struct redis_client){.resp = resp,
                                     .next_dirty = client->next_dirty,
-                                    .caller = caller,
+                                    .gateway_client = gateway_client,
                                     .heard = server->now,
                                     .linger_until = OCTO_NEVER,
                                     .dirty = client->dirty};
@@ -480,7 +480,7 @@ bool server_redis_create(struct octo_server *server)
     server_redis_passwords(server, &server->options);
     server_info_peers(server);
     redis->slots = octo_allocate_raw(&server->setup.allocator,
-                                     server->setup.callers_max * sizeof *redis->slots);
+                                     server->setup.clients_max * sizeof *redis->slots);
     return redis->slots != NULL;
 }
 
@@ -499,5 +499,5 @@ void server_redis_free(struct octo_server *server)
     }
     octo_assert(redis->buffer_bytes == 0);
     octo_deallocate(&server->setup.allocator, redis->slots,
-                    server->setup.callers_max * sizeof *redis->slots);
+                    server->setup.clients_max * sizeof *redis->slots);
 }

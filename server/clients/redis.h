@@ -13,7 +13,7 @@ struct redis_client;
 
 struct server_redis {
     struct octo_resp_server protocol;
-    struct redis_client *slots; /* setup.callers_max slots, of which `used` are initialized */
+    struct redis_client *slots; /* setup.clients_max slots, of which `used` are initialized */
     uint32_t used;
     uint32_t count; /* number of open connections */
     struct redis_client *free;

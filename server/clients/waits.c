@@ -40,17 +40,17 @@ static void read_begin(struct octo_server *server, struct server_wait *wait)
         list_remove(&server->waits, wait);
     wait->read_at = server->now;
     wait->checked = server->kernel.view.applied;
-    octo_gateway_begin(server->gateway, wait->caller, server->now,
+    octo_gateway_begin(server->gateway, wait->gateway_client, server->now,
                        &(struct octo_gateway_request){
                            .command = wait->command, .size = wait->size, .reads = true});
 }
 
 void server_wait_begin(struct octo_server *server, struct server_wait *wait,
-                       struct redis_client *client, octo_caller caller,
+                       struct redis_client *client, octo_gateway_client gateway_client,
                        const struct octo_resp_request *request)
 {
     *wait = (struct server_wait){.client = client,
-                                 .caller = caller,
+                                 .gateway_client = gateway_client,
                                  .command = request->command,
                                  .size = request->size,
                                  .tag = request->tag,

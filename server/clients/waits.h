@@ -17,7 +17,7 @@ struct redis_client;
 /* Each connection has one. It is zero unless the connection's request is an AWAIT. */
 struct server_wait {
     struct redis_client *client;
-    octo_caller caller;
+    octo_gateway_client gateway_client;
     const uint8_t *command;
     uint32_t size;
     uint64_t tag;         /* The client knows the result with this tag. */
@@ -39,7 +39,7 @@ struct server_waits {
 
 /* server_wait_begin starts the first read. Each outcome goes to server_wait_parks. */
 void server_wait_begin(struct octo_server *server, struct server_wait *wait,
-                       struct redis_client *client, octo_caller caller,
+                       struct redis_client *client, octo_gateway_client gateway_client,
                        const struct octo_resp_request *request);
 
 /* server_wait_parks takes the outcome of any request of the connection. It returns true if the wait

@@ -28,8 +28,8 @@ struct ask {
     enum ask_kind kind;
     bool frees; /* ASK_COMMAND: the command only frees space */
     uint32_t attempt;
-    uint64_t id;          /* identifies the caller */
-    uint32_t patience_ms; /* how long the caller will wait for the answer */
+    uint64_t id;          /* identifies the client */
+    uint32_t patience_ms; /* how long the client will wait for the answer */
     uint64_t session;
     uint64_t sequence;
     const uint8_t *command;

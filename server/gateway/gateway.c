@@ -18,17 +18,18 @@ const char *octo_fate_text(enum octo_fate fate)
 static bool tables_make(struct octo_gateway *gateway)
 {
     const struct octo_heap *heap = &gateway->host.heap;
-    const size_t callers = (size_t)gateway->callers_in.capacity + 1;
+    const size_t clients = (size_t)gateway->client_lists.capacity + 1;
     const size_t asks = (size_t)gateway->asks_in.capacity + 1;
 
-    gateway->callers = octo_allocate_raw(heap, callers * sizeof(struct caller));
-    gateway->callers_in.links = octo_allocate_raw(heap, callers * sizeof(struct link));
+    gateway->clients = octo_allocate_raw(heap, clients * sizeof(struct client));
+    gateway->client_lists.links = octo_allocate_raw(heap, clients * sizeof(struct link));
     gateway->asks = octo_allocate_raw(heap, asks * sizeof(struct inbound_request));
     gateway->asks_in.links = octo_allocate_raw(heap, asks * sizeof(struct link));
     gateway->buckets = octo_allocate(heap, ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
     gateway->frame = octo_allocate_raw(heap, gateway->frame_bytes);
-    return gateway->callers != NULL && gateway->callers_in.links != NULL && gateway->asks != NULL &&
-           gateway->asks_in.links != NULL && gateway->buckets != NULL && gateway->frame != NULL;
+    return gateway->clients != NULL && gateway->client_lists.links != NULL &&
+           gateway->asks != NULL && gateway->asks_in.links != NULL && gateway->buckets != NULL &&
+           gateway->frame != NULL;
 }
 
 struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *options,
@@ -46,14 +47,14 @@ struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *opti
     gateway->buckets_mask = buckets - 1;
     gateway->frame_bytes = ASK_HEADER_BYTES + (uint32_t)octo_max_u64(options->command_bytes_max,
                                                                      options->result_bytes_max);
-    /* Up to callers_max further sessions may wait for a connection, or to be closed. */
-    gateway->callers_in.capacity = 2 * options->callers_max;
+    /* Up to clients_max further sessions may wait for a connection, or to be closed. */
+    gateway->client_lists.capacity = 2 * options->clients_max;
     gateway->asks_in.capacity = options->asks_max;
     if (!tables_make(gateway)) {
         octo_gateway_free(gateway);
         return NULL;
     }
-    gateway->callers[0] = (struct caller){.phase = PHASE_NONE};
+    gateway->clients[0] = (struct client){.phase = PHASE_NONE};
     admission_init(gateway);
     return gateway;
 }
@@ -63,14 +64,14 @@ void octo_gateway_free(struct octo_gateway *gateway)
     if (gateway == NULL)
         return;
     const struct octo_heap heap = gateway->host.heap;
-    const size_t callers = (size_t)gateway->callers_in.capacity + 1;
+    const size_t clients = (size_t)gateway->client_lists.capacity + 1;
     const size_t asks = (size_t)gateway->asks_in.capacity + 1;
 
     for (uint32_t i = 1; i <= gateway->asks_in.touched; i++)
         octo_deallocate(&heap, gateway->asks[i].owned, gateway->asks[i].ask.size);
     octo_deallocate(&heap, gateway->given, gateway->given_bytes);
-    octo_deallocate(&heap, gateway->callers, callers * sizeof(struct caller));
-    octo_deallocate(&heap, gateway->callers_in.links, callers * sizeof(struct link));
+    octo_deallocate(&heap, gateway->clients, clients * sizeof(struct client));
+    octo_deallocate(&heap, gateway->client_lists.links, clients * sizeof(struct link));
     octo_deallocate(&heap, gateway->asks, asks * sizeof(struct inbound_request));
     octo_deallocate(&heap, gateway->asks_in.links, asks * sizeof(struct link));
     octo_deallocate(&heap, gateway->buckets,
@@ -90,7 +91,7 @@ void octo_gateway_received(struct octo_gateway *gateway, octo_time_ns now, octo_
         inbound_request(gateway, now, from, &ask);
         break;
     case 2:
-        callers_answer(gateway, now, &answer);
+        gateway_clients_answer(gateway, now, &answer);
         break;
     default:
         gateway->counts.frames_refused++;
@@ -107,7 +108,7 @@ void octo_gateway_leader(struct octo_gateway *gateway, octo_time_ns now, octo_no
     for (uint32_t gate = 0; gate < GATES; gate++)
         window_leader_changed(&gateway->windows[gate]);
     if (leader != 0)
-        callers_leader(gateway, now);
+        gateway_clients_leader(gateway, now);
 }
 
 void octo_gateway_applied(struct octo_gateway *gateway, octo_index applied)
@@ -117,21 +118,21 @@ void octo_gateway_applied(struct octo_gateway *gateway, octo_index applied)
 
 void octo_gateway_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node)
 {
-    callers_lost(gateway, now, node);
+    gateway_clients_lost(gateway, now, node);
     inbound_lost(gateway, node);
 }
 
 void octo_gateway_tick(struct octo_gateway *gateway, octo_time_ns now)
 {
-    callers_tick(gateway, now);
+    gateway_clients_tick(gateway, now);
     inbound_tick(gateway, now);
 }
 
 octo_time_ns octo_gateway_deadline(const struct octo_gateway *gateway, octo_time_ns now)
 {
     const bool idle =
-        gateway->counts.busy == 0 && gateway->callers_in.heads[CALLERS_BUSY].count == 0 &&
-        gateway->callers_in.heads[CALLERS_SPARE].count == 0 && gateway->counts.waiting == 0;
+        gateway->counts.busy == 0 && gateway->client_lists.heads[CLIENTS_BUSY].count == 0 &&
+        gateway->client_lists.heads[CLIENTS_SPARE].count == 0 && gateway->counts.waiting == 0;
 
     return idle ? OCTO_NEVER : now + OCTO_GATEWAY_TICK_NS;
 }

@@ -2,14 +2,14 @@
  * pure, with neither I/O nor a clock.
  *
  * A gateway has two halves:
- * - Its *callers* are the connections of this node's clients. Each has a session that the cluster
+ * - Its *clients* are the connections of this node's clients. Each has a session that the cluster
  *   opened, and one request at a time. The request is sent to the leader, and retried with the same
  *   sequence number until its outcome is known. It takes effect once, even if the leader changes.
- * - Its *server side* handles requests from its own callers and from those of other nodes. While
+ * - Its *server side* handles requests from its own clients and from those of other nodes. While
  *   this node leads, it passes them to the kernel and returns the kernel's answers.
  *
  * A gateway sends only as many requests as the cluster can answer in time. Under overload its
- * callers are served in rotation, and the other requests end as BUSY (admission.c).
+ * clients are served in rotation, and the other requests end as BUSY (admission.c).
  *
  *     octo_gateway_begin / _received / _leader / _lost / _tick    ...something happened
  *     while (octo_gateway_event(gateway, &event))                 ...then, before waiting again:
@@ -24,7 +24,7 @@
 #include "server/outcome.h"
 
 struct octo_gateway;
-typedef uint32_t octo_caller; /* a client's connection; 0 is none */
+typedef uint32_t octo_gateway_client; /* a client's connection; 0 is none */
 
 struct octo_gateway_attempt {
     const uint8_t *command; /* NULL while a session is being opened for the request */
@@ -41,23 +41,23 @@ struct octo_gateway_host {
      * it is lost. The bytes are copied. Returns false, and sends nothing, if there is no connection
      * or no space. */
     bool (*send)(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size);
-    /* Reports the outcome of a caller's request. `result` is set only for DONE, and is valid until
+    /* Reports the outcome of a client's request. `result` is set only for DONE, and is valid until
      * the callback returns or begins another request. */
-    void (*done)(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+    void (*done)(void *context, void *client, enum octo_fate fate, const uint8_t *result,
                  uint32_t size);
     /* Runs octo_node_query on the current state. */
     void (*query)(void *context, const uint8_t *command, uint32_t size, struct octo_buffer *result);
     /* This optional clock limits the time for queries to `query_ns_max` in each iteration. */
     octo_time_ns (*stopwatch)(void *context);
     void *stopwatch_context;
-    /* This optional callback observes each attempt for a caller. It must not call the gateway. */
-    void (*attempted)(void *context, void *caller, const struct octo_gateway_attempt *attempt);
+    /* This optional callback observes each attempt for a client. It must not call the gateway. */
+    void (*attempted)(void *context, void *client, const struct octo_gateway_attempt *attempt);
 };
 
 struct octo_gateway_options {
     octo_node_id node_id;
     uint64_t seed;              /* random, from the system; the source of session tokens */
-    uint32_t callers_max;       /* callers attached at a time */
+    uint32_t clients_max;       /* clients attached at a time */
     uint32_t asks_max;          /* requests from all nodes that may wait at this node */
     uint64_t asks_bytes_max;    /* bytes of waiting commands from other nodes */
     uint32_t command_bytes_max; /* the same as the kernel's */
@@ -78,8 +78,8 @@ struct octo_gateway_counts {
     uint64_t asks, asks_refused, asks_expired; /* on the server side */
     uint64_t frames_refused;                   /* invalid frames */
     uint64_t sessions_opened, sessions_reused, sessions_closed;
-    uint32_t callers; /* attached now */
-    uint32_t busy;    /* callers with a request in flight */
+    uint32_t clients; /* attached now */
+    uint32_t busy;    /* clients with a request in flight */
     uint32_t waiting; /* requests now waiting on the server side */
 };
 
@@ -90,14 +90,16 @@ void octo_gateway_free(struct octo_gateway *gateway);
 
 /* ---- Callers --------------------------------------------------------------------------------- */
 
-/* octo_gateway_attach makes a caller for a connection, and `done` later receives `connection`. It
- * returns 0 if callers_max callers are attached, or if as many sessions without a connection wait
+/* octo_gateway_attach makes a client for a connection, and `done` later receives `connection`. It
+ * returns 0 if clients_max clients are attached, or if as many sessions without a connection wait
  * to be closed. */
-octo_caller octo_gateway_attach(struct octo_gateway *gateway, void *connection) OCTO_MUST_USE;
+octo_gateway_client octo_gateway_attach(struct octo_gateway *gateway,
+                                        void *connection) OCTO_MUST_USE;
 
-/* octo_gateway_detach removes a caller. Its request in flight may still take effect, but `done` is
+/* octo_gateway_detach removes a client. Its request in flight may still take effect, but `done` is
  * not called. Its session is closed, or reused by the next connection. */
-void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_time_ns now);
+void octo_gateway_detach(struct octo_gateway *gateway, octo_gateway_client number,
+                         octo_time_ns now);
 
 /* A command for the state machine. */
 struct octo_gateway_request {
@@ -108,7 +110,7 @@ struct octo_gateway_request {
 
     /* A client may hold a session itself, and use it at any node. With `opens`, there is no
      * command, and the result is a new session as a u64. With `session`, the command is sent under
-     * that session and `sequence` in place of the caller's own. If `sequence` is 0, there is no
+     * that session and `sequence` in place of the client's own. If `sequence` is 0, there is no
      * command, and the session is closed. */
     bool opens;
     octo_client_id session;
@@ -119,8 +121,8 @@ struct octo_gateway_request {
  * this request has taken effect. */
 #define OCTO_GATEWAY_SESSION_GONE OCTO_FATE_NONE
 
-/* octo_gateway_begin starts a request for a caller, which must have none in flight. */
-void octo_gateway_begin(struct octo_gateway *gateway, octo_caller number, octo_time_ns now,
+/* octo_gateway_begin starts a request for a client, which must have none in flight. */
+void octo_gateway_begin(struct octo_gateway *gateway, octo_gateway_client number, octo_time_ns now,
                         const struct octo_gateway_request *request);
 
 /* ---- What happens ---------------------------------------------------------------------------- */
@@ -158,7 +160,7 @@ void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool rea
 /* octo_gateway_backlog reports the last index of the kernel's log and the applied index. Both are 0
  * unless the node leads. If an entry has waited for a whole request timeout, the log grows faster
  * than it is applied, and every new command would time out too. The gateway then holds commands
- * back until the log has drained, and drops those whose callers give up meanwhile. Despite
+ * back until the log has drained, and drops those whose clients give up meanwhile. Despite
  * admission control, this happens if the cluster slows down suddenly, or if nodes of earlier
  * releases forward commands.
  *

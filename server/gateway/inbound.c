@@ -1,10 +1,10 @@
-/* The server half of the gateway, which passes the requests of all nodes' callers through this
+/* The server half of the gateway, which passes the requests of all nodes' clients through this
  * node's kernel.
  *
  * A request's key is its session and sequence number, or an equivalent. A retry replaces the
  * earlier request with that key and goes to the kernel again, which deduplicates commands. The
  * kernel does not deduplicate an OPEN or a CLOSE, and each OPEN creates a session. A retry of those
- * therefore waits for the one that the kernel already has. A new session that no caller waits for
+ * therefore waits for the one that the kernel already has. A new session that no client waits for
  * any more is closed. */
 #include "server/gateway/state.h"
 
@@ -71,26 +71,26 @@ static void forget(struct octo_gateway *gateway, uint32_t number)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Sends an answer to a caller. The result may already be in gateway->frame, after the header. */
+/* Sends an answer to a client. The result may already be in gateway->frame, after the header. */
 static void tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to,
                  const struct answer *answer)
 {
     uint8_t *body = gateway->frame + ANSWER_HEADER_BYTES;
 
     if (to == gateway->options.node_id) {
-        callers_answer(gateway, now, answer);
+        gateway_clients_answer(gateway, now, answer);
         return;
     }
     octo_assert(answer->size <= gateway->frame_bytes - ANSWER_HEADER_BYTES);
     if (answer->size > 0 && answer->result != body)
         memcpy(body, answer->result, answer->size);
     answer_encode(answer, gateway->frame);
-    /* An answer that cannot be sent is dropped, and the caller retries. */
+    /* An answer that cannot be sent is dropped, and the client retries. */
     (void)gateway->host.send(gateway->host.context, to, gateway->frame,
                              ANSWER_HEADER_BYTES + answer->size);
 }
 
-/* Answers a request. It is removed first, because its caller may send a new one at once. */
+/* Answers a request. It is removed first, because its client may send a new one at once. */
 static void settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t number,
                    struct answer answer)
 {
@@ -239,7 +239,7 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
     return true;
 }
 
-/* The newest commands go first, because their callers will wait the longest for an answer. */
+/* The newest commands go first, because their clients will wait the longest for an answer. */
 static void held_release(struct octo_gateway *gateway, octo_time_ns now)
 {
     uint32_t previous;

@@ -9,25 +9,25 @@
 
 enum { GATE_WRITES, GATE_READS, GATES };
 
-enum caller_list {
-    CALLERS_QUIET = 1, /* attached, with no request in flight */
-    CALLERS_BUSY = 2,
-    CALLERS_SPARE = 3,   /* a session without a connection */
-    CALLERS_REFUSED = 4, /* its request was not admitted, and it has not been told yet */
-    CALLERS_WAITING = 5, /* it waits for admission; one list for each gate */
+enum client_list {
+    CLIENTS_QUIET = 1, /* attached, with no request in flight */
+    CLIENTS_BUSY = 2,
+    CLIENTS_SPARE = 3,   /* a session without a connection */
+    CLIENTS_REFUSED = 4, /* its request was not admitted, and it has not been told yet */
+    CLIENTS_WAITING = 5, /* it waits for admission; one list for each gate */
 };
 
-enum caller_phase {
+enum client_phase {
     PHASE_NONE = 0,
     PHASE_OPENING = 1, /* opening its session, before the first command */
     PHASE_ASKING = 2,
     PHASE_CLOSING = 3,
 };
 
-struct caller {
+struct client {
     void *connection; /* NULL: detached */
     uint32_t generation;
-    enum caller_phase phase;
+    enum client_phase phase;
     octo_client_id session; /* 0: none yet */
     uint64_t sequence;      /* of its last command */
 
@@ -79,8 +79,8 @@ struct octo_gateway {
     octo_time_ns ticked_at;
     uint64_t tokens;
 
-    struct caller *callers;
-    struct lists callers_in;
+    struct client *clients;
+    struct lists client_lists;
     struct window windows[GATES];
 
     struct inbound_request *asks;
@@ -112,28 +112,29 @@ struct octo_gateway {
     uint32_t frame_bytes;
 };
 
-/* callers_answer handles an answer from the server side of this node or another. */
-void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct answer *answer);
-void callers_tick(struct octo_gateway *gateway, octo_time_ns now);
-void callers_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node);
-void callers_leader(struct octo_gateway *gateway, octo_time_ns now);
+/* gateway_clients_answer handles an answer from the server side of this node or another. */
+void gateway_clients_answer(struct octo_gateway *gateway, octo_time_ns now,
+                            const struct answer *answer);
+void gateway_clients_tick(struct octo_gateway *gateway, octo_time_ns now);
+void gateway_clients_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node);
+void gateway_clients_leader(struct octo_gateway *gateway, octo_time_ns now);
 
-/* admission_enter returns true if the caller's request may be sent now. Otherwise the caller is
+/* admission_enter returns true if the client's request may be sent now. Otherwise the client is
  * moved to WAITING or REFUSED. admission_leave ends an admitted request, and ignores any other. */
 void admission_init(struct octo_gateway *gateway);
-bool admission_enter(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller);
-void admission_leave(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
+bool admission_enter(struct octo_gateway *gateway, octo_time_ns now, struct client *client);
+void admission_leave(struct octo_gateway *gateway, octo_time_ns now, struct client *client,
                      enum ending ending, uint32_t result_bytes);
-/* admission_next admits a caller that waits and returns it, or returns NULL. */
-struct caller *admission_next(struct octo_gateway *gateway, octo_time_ns now);
-/* admission_tick moves the callers that would wait in vain to REFUSED. */
+/* admission_next admits a client that waits and returns it, or returns NULL. */
+struct client *admission_next(struct octo_gateway *gateway, octo_time_ns now);
+/* admission_tick moves the clients that would wait in vain to REFUSED. */
 void admission_tick(struct octo_gateway *gateway, octo_time_ns now);
 /* admission_queued returns true if an unanswered attempt is only queued behind earlier ones, whose
  * answers keep arriving. Another copy would then add to the overload. */
 bool admission_queued(const struct octo_gateway *gateway, octo_time_ns now,
-                      const struct caller *caller);
+                      const struct client *client);
 
-/* inbound_request handles a request from a caller of the node `from`. A local caller's command is
+/* inbound_request handles a request from a client of the node `from`. A local client's command is
  * not copied, so inbound_forget must drop the request before those bytes are freed. */
 void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
                      const struct ask *ask);

@@ -38,24 +38,25 @@ static bool on_send(void *context, octo_node_id to, const uint8_t *bytes, uint32
     return octo_server_send(server, server->now, to, OCTO_LANE_REQUEST, bytes, size) == OCTO_ERR_OK;
 }
 
-static void on_done(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+static void on_done(void *context, void *gateway_client, enum octo_fate fate, const uint8_t *result,
                     uint32_t size)
 {
     struct octo_server *server = context;
 
-    if (admin_snapshots_own(&server->admin.snapshots, caller)) {
-        admin_snapshot_located(caller, fate, result, size);
+    if (admin_snapshots_own(&server->admin.snapshots, gateway_client)) {
+        admin_snapshot_located(gateway_client, fate, result, size);
         return;
     }
     octo_assert((uint32_t)fate < OCTO_FATE_COUNT);
     server->meter.fates[fate]++;
-    if (!server_calls_own(server, caller))
-        server_redis_done(server, caller, fate, result, size);
+    if (!server_calls_own(server, gateway_client))
+        server_redis_done(server, gateway_client, fate, result, size);
     else
-        server_calls_done(server, caller, fate, result, size);
+        server_calls_done(server, gateway_client, fate, result, size);
 }
 
-static void on_attempted(void *context, void *caller, const struct octo_gateway_attempt *made)
+static void on_attempted(void *context, void *gateway_client,
+                         const struct octo_gateway_attempt *made)
 {
     const struct octo_server *server = context;
     struct octo_server_attempt attempt = {.command = made->command,
@@ -64,12 +65,12 @@ static void on_attempted(void *context, void *caller, const struct octo_gateway_
                                           .sequence = made->sequence,
                                           .frees = made->frees};
 
-    if (admin_snapshots_own(&server->admin.snapshots, caller))
+    if (admin_snapshots_own(&server->admin.snapshots, gateway_client))
         return;
-    if (!server_calls_own(server, caller))
-        server_redis_identify(server, caller, &attempt);
+    if (!server_calls_own(server, gateway_client))
+        server_redis_identify(server, gateway_client, &attempt);
     else
-        attempt.token = server_calls_token(caller);
+        attempt.token = server_calls_token(gateway_client);
     server->setup.attempted(server->setup.kernel_context, &attempt);
 }
 
@@ -119,7 +120,7 @@ static bool gateway_create(struct octo_server *server)
     const struct octo_config *config = &server->kernel.config;
     struct octo_gateway_options options = {
         .node_id = config->node_id,
-        .callers_max = server->setup.callers_max + server->setup.calls_max + ADMIN_SNAPSHOTS_MAX,
+        .clients_max = server->setup.clients_max + server->setup.calls_max + ADMIN_SNAPSHOTS_MAX,
         .asks_max = server->sizes.forwarded_max,
         .asks_bytes_max = server->sizes.forwarded_bytes_max,
         .command_bytes_max = config->command_bytes_max,

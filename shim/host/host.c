@@ -323,7 +323,7 @@ static enum octo_err server_start(struct octo_host *host, uint32_t clients_max, 
                                       .process_id = (uint64_t)getpid(),
                                       .stopwatch = octo_stopwatch,
                                       .redis = clients_max > 0,
-                                      .callers_max = clients_max,
+                                      .clients_max = clients_max,
                                       .calls_max = calls_max,
                                       .lanes = octo_lane_handlers_lanes(host)};
     struct octo_server_event event = {.kind = OCTO_SERVER_START};

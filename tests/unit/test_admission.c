@@ -12,7 +12,7 @@
 #define TIMEOUT (2 * OCTO_SECOND)
 
 struct client {
-    octo_caller caller;
+    octo_gateway_client gateway_client;
     bool waits;
     octo_time_ns began;
     uint32_t done;
@@ -33,10 +33,10 @@ static struct {
     uint32_t fates[OCTO_FATE_COUNT], prompt, queries;
 } world;
 
-static void done(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+static void done(void *context, void *gateway_client, enum octo_fate fate, const uint8_t *result,
                  uint32_t size)
 {
-    struct client *client = caller;
+    struct client *client = gateway_client;
 
     (void)context, (void)result, (void)size;
     client->waits = false;
@@ -44,8 +44,8 @@ static void done(void *context, void *caller, enum octo_fate fate, const uint8_t
     world.fates[fate]++;
     world.prompt += fate == OCTO_FATE_BUSY && world.now - client->began <= OCTO_GATEWAY_TICK_NS;
     if (fate == OCTO_FATE_BUSY && world.reconnects && (client - world.clients) % 2 == 1) {
-        octo_gateway_detach(world.gateway, client->caller, world.now);
-        client->caller = 0;
+        octo_gateway_detach(world.gateway, client->gateway_client, world.now);
+        client->gateway_client = 0;
     }
 }
 
@@ -66,7 +66,7 @@ static void world_make_with(octo_time_ns service_ns, octo_time_ns latency_ns,
                             octo_time_ns timeout_ns)
 {
     const struct octo_gateway_options options = {.node_id = 1,
-                                                 .callers_max = BURST,
+                                                 .clients_max = BURST,
                                                  .asks_max = 2 * BURST,
                                                  .command_bytes_max = 1,
                                                  .timeout_ns = timeout_ns,
@@ -93,12 +93,12 @@ static void begin(struct client *client, bool reads)
 {
     static const uint8_t command[1];
 
-    if (client->caller == 0)
-        client->caller = octo_gateway_attach(world.gateway, client);
+    if (client->gateway_client == 0)
+        client->gateway_client = octo_gateway_attach(world.gateway, client);
     client->waits = true;
     client->began = world.now;
     octo_gateway_begin(
-        world.gateway, client->caller, world.now,
+        world.gateway, client->gateway_client, world.now,
         &(struct octo_gateway_request){.command = command, .size = 1, .reads = reads});
 }
 

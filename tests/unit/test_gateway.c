@@ -38,7 +38,7 @@ struct proposal {
 
 struct connection {
     uint32_t node;
-    octo_caller caller;
+    octo_gateway_client gateway_client;
     uint32_t request; /* 0: none on its way */
     uint32_t count;
     uint8_t command[4];
@@ -293,10 +293,10 @@ static void leader_change(void)
 
 /* ---- Clients --------------------------------------------------------------------------------- */
 
-static void done(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+static void done(void *context, void *gateway_client, enum octo_fate fate, const uint8_t *result,
                  uint32_t size)
 {
-    struct connection *connection = caller;
+    struct connection *connection = gateway_client;
     struct request *request = &world.requests[connection->request];
 
     (void)context;
@@ -323,14 +323,14 @@ static void connection_act(struct connection *connection)
 {
     struct octo_gateway *gateway = world.nodes[connection->node].gateway;
 
-    if (connection->caller != 0 && chance(1)) {
-        octo_gateway_detach(gateway, connection->caller, world.now);
-        connection->caller = 0;
+    if (connection->gateway_client != 0 && chance(1)) {
+        octo_gateway_detach(gateway, connection->gateway_client, world.now);
+        connection->gateway_client = 0;
         connection->request = 0;
     }
-    if (connection->caller == 0 && !connection->gone)
-        connection->caller = octo_gateway_attach(gateway, connection);
-    if (connection->caller == 0 || connection->request != 0 || world.quiet)
+    if (connection->gateway_client == 0 && !connection->gone)
+        connection->gateway_client = octo_gateway_attach(gateway, connection);
+    if (connection->gateway_client == 0 || connection->request != 0 || world.quiet)
         return;
     connection->request = ++world.request_count;
     cr_assert(world.request_count < REQUESTS);
@@ -339,7 +339,7 @@ static void connection_act(struct connection *connection)
     connection->reads = request.reads;
     world.requests[connection->request].begun = world.now;
     octo_put_u32(connection->command, connection->request);
-    octo_gateway_begin(gateway, connection->caller, world.now, &request);
+    octo_gateway_begin(gateway, connection->gateway_client, world.now, &request);
 }
 
 /* ---- Runs ------------------------------------------------------------------------------------ */
@@ -352,7 +352,7 @@ static void world_make(uint64_t seed)
     for (uint32_t i = 1; i <= NODES; i++) {
         const struct octo_gateway_options options = {.node_id = i,
                                                      .seed = draw(UINT64_MAX),
-                                                     .callers_max = CONNECTIONS,
+                                                     .clients_max = CONNECTIONS,
                                                      .asks_max = 2 * NODES * CONNECTIONS,
                                                      .asks_bytes_max = 1000,
                                                      .command_bytes_max = 4,
@@ -461,20 +461,20 @@ Test(gateway, no_session_is_left_behind)
         world_turn();
         struct connection *connection =
             &world.nodes[1 + draw(NODES)].connections[draw(CONNECTIONS)];
-        if (draw(50) == 0 && connection->caller != 0) {
-            octo_gateway_detach(world.nodes[connection->node].gateway, connection->caller,
+        if (draw(50) == 0 && connection->gateway_client != 0) {
+            octo_gateway_detach(world.nodes[connection->node].gateway, connection->gateway_client,
                                 world.now);
-            connection->caller = 0;
+            connection->gateway_client = 0;
             connection->request = 0;
         }
     }
     world.quiet = true;
     for (uint32_t i = 0; i < NODES * CONNECTIONS; i++) {
         struct connection *connection = &world.nodes[1 + i % NODES].connections[i / NODES];
-        if (connection->caller != 0)
-            octo_gateway_detach(world.nodes[connection->node].gateway, connection->caller,
+        if (connection->gateway_client != 0)
+            octo_gateway_detach(world.nodes[connection->node].gateway, connection->gateway_client,
                                 world.now);
-        connection->caller = 0;
+        connection->gateway_client = 0;
         connection->gone = true;
     }
     for (uint32_t turn = 0; turn < 4500; turn++)
@@ -546,12 +546,12 @@ static bool process_send(void *context, octo_node_id to, const uint8_t *bytes, u
     return true;
 }
 
-static void process_done(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
-                         uint32_t size)
+static void process_done(void *context, void *gateway_client, enum octo_fate fate,
+                         const uint8_t *result, uint32_t size)
 {
     struct process *process = context;
 
-    (void)caller;
+    (void)gateway_client;
     (void)result;
     (void)size;
     cr_assert_eq(fate, process->expected);
@@ -565,7 +565,7 @@ static void process_start(struct process *process, uint64_t seed, octo_client_id
     static const uint8_t command[1];
     const struct octo_gateway_options options = {.node_id = 1,
                                                  .seed = seed,
-                                                 .callers_max = 1,
+                                                 .clients_max = 1,
                                                  .asks_max = 1,
                                                  .command_bytes_max = sizeof command,
                                                  .result_bytes_max = 8,
@@ -660,7 +660,7 @@ static uint64_t command_next(struct octo_gateway *gateway)
 Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
 {
     const struct octo_gateway_options options = {.node_id = 1,
-                                                 .callers_max = 1,
+                                                 .clients_max = 1,
                                                  .asks_max = 8,
                                                  .asks_bytes_max = 8,
                                                  .timeout_ns = OCTO_SECOND};
@@ -694,7 +694,7 @@ Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
 Test(gateway, commands_gather_behind_a_large_batch_for_a_limited_time)
 {
     const struct octo_gateway_options options = {.node_id = 1,
-                                                 .callers_max = 1,
+                                                 .clients_max = 1,
                                                  .asks_max = 8,
                                                  .asks_bytes_max = 8,
                                                  .timeout_ns = OCTO_SECOND,
@@ -728,13 +728,13 @@ Test(gateway, commands_gather_behind_a_large_batch_for_a_limited_time)
     }
 }
 
-static void outcome_keep(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
-                         uint32_t size)
+static void outcome_keep(void *context, void *gateway_client, enum octo_fate fate,
+                         const uint8_t *result, uint32_t size)
 {
     (void)context;
     (void)result;
     (void)size;
-    *(enum octo_fate *)caller = fate;
+    *(enum octo_fate *)gateway_client = fate;
 }
 
 /* The leader keeps one request for a session and a sequence number. */
@@ -746,7 +746,7 @@ Test(gateway, two_connections_with_one_request_id_both_get_the_answer)
     const struct octo_effect reply = {.kind = OCTO_EFFECT_REPLY,
                                       .reply = {.client = FIRST + 1, .sequence = 7}};
     const struct octo_gateway_options options = {.node_id = 1,
-                                                 .callers_max = 3,
+                                                 .clients_max = 3,
                                                  .asks_max = 8,
                                                  .command_bytes_max = sizeof command,
                                                  .timeout_ns = OCTO_SECOND,
@@ -754,15 +754,15 @@ Test(gateway, two_connections_with_one_request_id_both_get_the_answer)
     struct octo_gateway *gateway = octo_gateway_create(
         &options, &(struct octo_gateway_host){.heap = TEST_HEAP, .done = outcome_keep});
     enum octo_fate outcomes[3] = {0};
-    octo_caller callers[3];
+    octo_gateway_client clients[3];
 
     octo_gateway_leader(gateway, 0, 1);
     for (uint32_t i = 0; i < 3; i++) {
-        callers[i] = octo_gateway_attach(gateway, &outcomes[i]);
-        octo_gateway_begin(gateway, callers[i], 0, &request);
+        clients[i] = octo_gateway_attach(gateway, &outcomes[i]);
+        octo_gateway_begin(gateway, clients[i], 0, &request);
         cr_assert_eq(command_next(gateway), FIRST + 1);
     }
-    octo_gateway_detach(gateway, callers[0], 0); /* This must not drop the others' request. */
+    octo_gateway_detach(gateway, clients[0], 0); /* This must not drop the others' request. */
     octo_gateway_effect(gateway, 0, &reply);
     cr_assert_eq(outcomes[2], OCTO_FATE_DONE);
     octo_gateway_tick(gateway, OCTO_GATEWAY_TICK_NS);

@@ -81,7 +81,7 @@ static void setup(void)
         .allocator = {.resize = test_heap_resize, .reserve = reserve, .release = release},
         .transport = &transport,
         .redis = true,
-        .callers_max = 1});
+        .clients_max = 1});
     bench = bench_open(SELF, 3);
     bench_append(bench, &(struct bench_append){.from = 1, .term = 1});
     bench_settle(bench);

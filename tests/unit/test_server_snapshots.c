@@ -25,12 +25,12 @@ static bool on_send(void *context, octo_node_id to, const uint8_t *bytes, uint32
     return false;
 }
 
-static void on_fate(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+static void on_fate(void *context, void *gateway_client, enum octo_fate fate, const uint8_t *result,
                     uint32_t size)
 {
     (void)context;
-    cr_assert(admin_snapshots_own(&rig.snapshots, caller));
-    admin_snapshot_located(caller, fate, result, size);
+    cr_assert(admin_snapshots_own(&rig.snapshots, gateway_client));
+    admin_snapshot_located(gateway_client, fate, result, size);
 }
 
 static void on_query(void *context, const uint8_t *command, uint32_t size,
@@ -59,7 +59,7 @@ static void setup(void)
 {
     const struct octo_gateway_options options = {.node_id = SELF,
                                                  .seed = 1,
-                                                 .callers_max = ADMIN_SNAPSHOTS_MAX,
+                                                 .clients_max = ADMIN_SNAPSHOTS_MAX,
                                                  .asks_max = 16,
                                                  .asks_bytes_max = 65536,
                                                  .command_bytes_max = 1024,

@@ -429,7 +429,7 @@ static struct octo_server *server_create(struct machine *machine)
         .quic = datagrams_begin(machine),
         .process_id = 1000 + machine->host->incarnation,
         .redis = servers->listens,
-        .callers_max = servers->listens ? options->clients_max : 0,
+        .clients_max = servers->listens ? options->clients_max : 0,
         .calls_max = servers->redis ? 0 : options->clients_max,
         .lanes = servers->lanes,
         .kernel_step = kernel_step,
