@@ -46,7 +46,7 @@ struct run {
     octo_time_ns now;
     struct octo_gateway *gateway;
     struct client clients[CLIENTS];
-    struct ask asked; /* of another node, the last; id 0: nothing yet */
+    struct request_frame asked; /* of another node, the last; id 0: nothing yet */
     octo_node_id asked_node;
     struct octo_event events[ASKS]; /* that the kernel has not answered */
     uint32_t event_count;
@@ -91,14 +91,14 @@ static bool send_frame(void *context, octo_node_id to, const uint8_t *bytes, uin
 {
     struct run *run = context;
     struct answer answer;
-    struct ask ask;
+    struct request_frame request_frame;
 
     octo_assert(to != SELF && to >= 1 && to <= NODES);
-    const int kind = frame_decode(bytes, size, &ask, &answer);
+    const int kind = frame_decode(bytes, size, &request_frame, &answer);
     octo_assert(kind != 0); /* it sends nothing that it would not take */
     if (kind == 1) {
-        octo_assert(ask.size <= COMMAND_MAX);
-        run->asked = ask;
+        octo_assert(request_frame.size <= COMMAND_MAX);
+        run->asked = request_frame;
         run->asked_node = to;
     }
     return true;
@@ -132,19 +132,20 @@ static void query(void *context, const uint8_t *command, uint32_t size, struct o
 static void frame(struct run *run, struct input *input)
 {
     const octo_node_id from = 2 + take(input) % (NODES - 1);
-    uint8_t header[ASK_HEADER_BYTES];
+    uint8_t header[REQUEST_FRAME_HEADER_BYTES];
     struct answer answer;
-    struct ask ask;
+    struct request_frame request_frame;
     uint32_t size;
     uint8_t *const bytes = piece(input, UINT32_MAX, &size);
 
-    const int kind = frame_decode(bytes, size, &ask, &answer);
+    const int kind = frame_decode(bytes, size, &request_frame, &answer);
     if (kind == 1)
-        ask_encode(&ask, header);
+        request_frame_encode(&request_frame, header);
     else if (kind == 2)
         answer_encode(&answer, header);
-    octo_assert(kind == 0 ||
-                memcmp(header, bytes, kind == 1 ? ASK_HEADER_BYTES : ANSWER_HEADER_BYTES) == 0);
+    octo_assert(
+        kind == 0 ||
+        memcmp(header, bytes, kind == 1 ? REQUEST_FRAME_HEADER_BYTES : ANSWER_HEADER_BYTES) == 0);
     octo_gateway_received(run->gateway, run->now, from, bytes, size);
     free(bytes);
 }
@@ -300,8 +301,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct octo_gateway_options options = {.node_id = SELF,
                                                  .seed = 7,
                                                  .clients_max = CLIENTS,
-                                                 .asks_max = ASKS,
-                                                 .asks_bytes_max = 4 * COMMAND_MAX,
+                                                 .inbound_max = ASKS,
+                                                 .inbound_bytes_max = 4 * COMMAND_MAX,
                                                  .command_bytes_max = COMMAND_MAX,
                                                  .result_bytes_max = RESULT_MAX,
                                                  .timeout_ns = TIMEOUT,
@@ -344,23 +345,116 @@ void fuzz_seeds(const char *directory)
         WORD_ANSWER, 7,   3 << 1,      0, WORD_ANSWER, 9,   5,           0, WORD_LOST, 1,
         WORD_TIME,   120, WORD_LEADER, 3, WORD_ANSWER, 0,   0,           0, WORD_TIME, 255};
     /* This node leads: its own callers' requests, and others', go to its kernel. */
-    static const uint8_t leads[] = {
-        WORD_LEADER, 1,           WORD_BEGIN,  2,           2,          'a',        'b',
-        WORD_KERNEL, 0,           WORD_KERNEL, 5,           WORD_BEGIN, 0x82,       1,
-        'q',         WORD_KERNEL, 0,           WORD_BEGIN,  0x43,       1,          'd',
-        WORD_KERNEL, 0,           WORD_KERNEL, 0xff,        WORD_FRAME, 0,          38,
-        1,           ASK_COMMAND, 0,           1,           0,          0,          0,
-        9,           0,           0,           0,           0,          0,          0,
-        0,           0xe8,        3,           0,           0,          77,         0,
-        0,           0,           0,           0,           0,          0,          1,
-        0,           0,           0,           0,           0,          0,          0,
-        's',         'e',         't',         WORD_KERNEL, 33,         WORD_FRAME, 1,
-        37,          1,           ASK_READ,    0,           1,          0,          0,
-        0,           9,           0,           0,           0,          0,          0,
-        0,           0,           0xe8,        3,           0,          0,          0,
-        0,           0,           0,           0,           0,          0,          0,
-        0,           0,           0,           0,           0,          0,          0,
-        0,           4,           'r',         WORD_KERNEL, 0};
+    static const uint8_t leads[] = {WORD_LEADER,
+                                    1,
+                                    WORD_BEGIN,
+                                    2,
+                                    2,
+                                    'a',
+                                    'b',
+                                    WORD_KERNEL,
+                                    0,
+                                    WORD_KERNEL,
+                                    5,
+                                    WORD_BEGIN,
+                                    0x82,
+                                    1,
+                                    'q',
+                                    WORD_KERNEL,
+                                    0,
+                                    WORD_BEGIN,
+                                    0x43,
+                                    1,
+                                    'd',
+                                    WORD_KERNEL,
+                                    0,
+                                    WORD_KERNEL,
+                                    0xff,
+                                    WORD_FRAME,
+                                    0,
+                                    38,
+                                    1,
+                                    REQUEST_COMMAND,
+                                    0,
+                                    1,
+                                    0,
+                                    0,
+                                    0,
+                                    9,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0xe8,
+                                    3,
+                                    0,
+                                    0,
+                                    77,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    1,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    's',
+                                    'e',
+                                    't',
+                                    WORD_KERNEL,
+                                    33,
+                                    WORD_FRAME,
+                                    1,
+                                    37,
+                                    1,
+                                    REQUEST_READ,
+                                    0,
+                                    1,
+                                    0,
+                                    0,
+                                    0,
+                                    9,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0xe8,
+                                    3,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    4,
+                                    'r',
+                                    WORD_KERNEL,
+                                    0};
     static const uint8_t nonsense[] = {WORD_FRAME, 0,  1,  9,  WORD_FRAME, 1,  24, 2,  255, 1,  255,
                                        1,          2,  3,  4,  5,          6,  7,  8,  9,   10, 11,
                                        12,         13, 14, 15, 16,         17, 18, 19, 20};

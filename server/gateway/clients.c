@@ -36,40 +36,40 @@ static bool is_foreign(const struct client *client)
     return client->request.opens || client->request.session != 0;
 }
 
-static struct ask ask_of(const struct octo_gateway *gateway, const struct client *client,
-                         octo_time_ns now)
+static struct request_frame request_frame_of(const struct octo_gateway *gateway,
+                                             const struct client *client, octo_time_ns now)
 {
     const octo_time_ns left = client->deadline > now ? client->deadline - now : 0;
-    struct ask ask = {.attempt = client->attempt,
-                      .id = id_of(gateway, client),
-                      .patience_ms = (uint32_t)(left / OCTO_MS) + 1};
+    struct request_frame request_frame = {.attempt = client->attempt,
+                                          .id = id_of(gateway, client),
+                                          .patience_ms = (uint32_t)(left / OCTO_MS) + 1};
 
     switch (client->phase) {
     case PHASE_NONE:
         octo_assert(false);
         break;
     case PHASE_OPENING:
-        ask.kind = ASK_OPEN;
-        ask.session = client->token;
+        request_frame.kind = REQUEST_OPEN;
+        request_frame.session = client->token;
         break;
     case PHASE_ASKING:
-        ask.kind = client->request.reads ? ASK_READ : ASK_COMMAND;
-        ask.frees = client->request.frees && !client->request.reads;
-        ask.session = client->request.reads ? 0 : client->session;
-        ask.sequence = client->request.reads ? 0 : client->sequence;
-        ask.command = client->request.command;
-        ask.size = client->request.size;
+        request_frame.kind = client->request.reads ? REQUEST_READ : REQUEST_COMMAND;
+        request_frame.frees = client->request.frees && !client->request.reads;
+        request_frame.session = client->request.reads ? 0 : client->session;
+        request_frame.sequence = client->request.reads ? 0 : client->sequence;
+        request_frame.command = client->request.command;
+        request_frame.size = client->request.size;
         break;
     case PHASE_CLOSING:
-        ask.kind = ASK_CLOSE;
-        ask.session = client->session;
+        request_frame.kind = REQUEST_CLOSE;
+        request_frame.session = client->session;
         break;
     }
     if (client->request.session != 0) {
-        ask.session = client->request.session;
-        ask.sequence = client->request.sequence;
+        request_frame.session = client->request.session;
+        request_frame.sequence = client->request.sequence;
     }
-    return ask;
+    return request_frame;
 }
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
@@ -83,14 +83,16 @@ static void pause(struct client *client, octo_time_ns now)
     client->pause = octo_min_u64(2 * client->pause, PAUSE_MAX_NS);
 }
 
-static bool ask_send(struct octo_gateway *gateway, octo_node_id to, const struct ask *ask)
+static bool request_send(struct octo_gateway *gateway, octo_node_id to,
+                         const struct request_frame *request_frame)
 {
-    octo_assert(ask->size <= gateway->frame_bytes - ASK_HEADER_BYTES);
-    ask_encode(ask, gateway->frame);
-    if (ask->size > 0)
-        memcpy(gateway->frame + ASK_HEADER_BYTES, ask->command, ask->size);
+    octo_assert(request_frame->size <= gateway->frame_bytes - REQUEST_FRAME_HEADER_BYTES);
+    request_frame_encode(request_frame, gateway->frame);
+    if (request_frame->size > 0)
+        memcpy(gateway->frame + REQUEST_FRAME_HEADER_BYTES, request_frame->command,
+               request_frame->size);
     return gateway->host.send(gateway->host.context, to, gateway->frame,
-                              ASK_HEADER_BYTES + ask->size);
+                              REQUEST_FRAME_HEADER_BYTES + request_frame->size);
 }
 
 static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct client *client,
@@ -107,23 +109,24 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct clien
         pause(client, now);
         return;
     }
-    const struct ask ask = ask_of(gateway, client, now);
+    const struct request_frame request_frame = request_frame_of(gateway, client, now);
 
-    octo_assert((ask.session == 0) == (ask.kind == ASK_READ));
-    octo_assert(ask.kind != ASK_COMMAND || ask.sequence != 0);
-    octo_assert(ask.kind != ASK_COMMAND || client->admitted);
+    octo_assert((request_frame.session == 0) == (request_frame.kind == REQUEST_READ));
+    octo_assert(request_frame.kind != REQUEST_COMMAND || request_frame.sequence != 0);
+    octo_assert(request_frame.kind != REQUEST_COMMAND || client->admitted);
     if (gateway->host.attempted != NULL && client->connection != NULL)
-        gateway->host.attempted(gateway->host.context, client->connection,
-                                &(struct octo_gateway_attempt){ask.command, ask.size, ask.session,
-                                                               ask.sequence,
-                                                               client->request.frees});
+        gateway->host.attempted(
+            gateway->host.context, client->connection,
+            &(struct octo_gateway_attempt){request_frame.command, request_frame.size,
+                                           request_frame.session, request_frame.sequence,
+                                           client->request.frees});
     gateway->counts.attempts++;
     client->asked = true;
     client->node = to;
     client->again = now + gateway->options.attempt_ns;
     if (to == gateway->options.node_id)
-        inbound_request(gateway, now, to, &ask); /* may refuse the request at once */
-    else if (!ask_send(gateway, to, &ask))
+        inbound_request(gateway, now, to, &request_frame); /* may refuse the request at once */
+    else if (!request_send(gateway, to, &request_frame))
         pause(client, now);
 }
 
@@ -186,9 +189,9 @@ static void waiting_send(struct octo_gateway *gateway, octo_time_ns now)
  * about to be freed. */
 static void inbound_clear(struct octo_gateway *gateway, const struct client *client)
 {
-    const struct ask ask = ask_of(gateway, client, 0);
+    const struct request_frame request_frame = request_frame_of(gateway, client, 0);
 
-    inbound_forget(gateway, &ask);
+    inbound_forget(gateway, &request_frame);
 }
 
 static void client_free(struct octo_gateway *gateway, struct client *client)

@@ -1,6 +1,7 @@
-/* The frames between gateways: a request (`ask`) and its `answer`. Private to server/gateway/.
+/* The frames between gateways: a request (`request_frame`) and its `answer`. Private to
+ * server/gateway/.
  *
- *   ask    = 1 u8 | kind u8 | frees u8 | attempt u32 | id u64 | patience u32, ms | session u64
+ *   request = 1 u8 | kind u8 | frees u8 | attempt u32 | id u64 | patience u32, ms | session u64
  *            | sequence u64 | command
  *   answer = 2 u8 | status u8, negated | doubt u8 | leader u8 | attempt u32 | id u64 | session u64
  *            | result
@@ -13,20 +14,20 @@
 
 #include "kernel/kernel.h"
 
-enum ask_kind {
-    ASK_COMMAND = 1,
-    ASK_READ = 2,
-    ASK_OPEN = 3,  /* session is the token */
-    ASK_CLOSE = 4, /* sequence is 0 */
+enum request_kind {
+    REQUEST_COMMAND = 1,
+    REQUEST_READ = 2,
+    REQUEST_OPEN = 3,  /* session is the token */
+    REQUEST_CLOSE = 4, /* sequence is 0 */
 };
 
 /* This bit of a token says that the session is for an ordinary command. Without it, the command
  * only frees space. Earlier releases always set the bit, and accept any token. */
 #define TOKEN_NEEDS_SPACE 1u
 
-struct ask {
-    enum ask_kind kind;
-    bool frees; /* ASK_COMMAND: the command only frees space */
+struct request_frame {
+    enum request_kind kind;
+    bool frees; /* REQUEST_COMMAND: the command only frees space */
     uint32_t attempt;
     uint64_t id;          /* identifies the client */
     uint32_t patience_ms; /* how long the client will wait for the answer */
@@ -42,20 +43,21 @@ struct answer {
     octo_node_id leader;
     uint32_t attempt;
     uint64_t id;
-    uint64_t session; /* for ASK_OPEN: the new session */
+    uint64_t session; /* for REQUEST_OPEN: the new session */
     const uint8_t *result;
     uint32_t size;
 };
 
-#define ASK_HEADER_BYTES    35u
-#define ANSWER_HEADER_BYTES 24u
+#define REQUEST_FRAME_HEADER_BYTES 35u
+#define ANSWER_HEADER_BYTES        24u
 
 /* These encode only the header. The command or the result follows it. */
-void ask_encode(const struct ask *ask, uint8_t *at);
+void request_frame_encode(const struct request_frame *request_frame, uint8_t *at);
 void answer_encode(const struct answer *answer, uint8_t *at);
 
 /* frame_decode returns 1 and fills *ask, returns 2 and fills *answer, or returns 0 for an invalid
  * frame. Pointers in the result point into `bytes`. */
-int frame_decode(const uint8_t *bytes, uint32_t size, struct ask *ask, struct answer *answer);
+int frame_decode(const uint8_t *bytes, uint32_t size, struct request_frame *request_frame,
+                 struct answer *answer);
 
 #endif

@@ -19,17 +19,17 @@ static bool tables_make(struct octo_gateway *gateway)
 {
     const struct octo_heap *heap = &gateway->host.heap;
     const size_t clients = (size_t)gateway->client_lists.capacity + 1;
-    const size_t asks = (size_t)gateway->asks_in.capacity + 1;
+    const size_t inbound = (size_t)gateway->inbound_lists.capacity + 1;
 
     gateway->clients = octo_allocate_raw(heap, clients * sizeof(struct client));
     gateway->client_lists.links = octo_allocate_raw(heap, clients * sizeof(struct link));
-    gateway->asks = octo_allocate_raw(heap, asks * sizeof(struct inbound_request));
-    gateway->asks_in.links = octo_allocate_raw(heap, asks * sizeof(struct link));
+    gateway->inbound = octo_allocate_raw(heap, inbound * sizeof(struct inbound_request));
+    gateway->inbound_lists.links = octo_allocate_raw(heap, inbound * sizeof(struct link));
     gateway->buckets = octo_allocate(heap, ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
     gateway->frame = octo_allocate_raw(heap, gateway->frame_bytes);
     return gateway->clients != NULL && gateway->client_lists.links != NULL &&
-           gateway->asks != NULL && gateway->asks_in.links != NULL && gateway->buckets != NULL &&
-           gateway->frame != NULL;
+           gateway->inbound != NULL && gateway->inbound_lists.links != NULL &&
+           gateway->buckets != NULL && gateway->frame != NULL;
 }
 
 struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *options,
@@ -42,14 +42,15 @@ struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *opti
         return NULL;
     gateway->options = *options;
     gateway->host = *host;
-    while (buckets < options->asks_max)
+    while (buckets < options->inbound_max)
         buckets *= 2;
     gateway->buckets_mask = buckets - 1;
-    gateway->frame_bytes = ASK_HEADER_BYTES + (uint32_t)octo_max_u64(options->command_bytes_max,
-                                                                     options->result_bytes_max);
+    gateway->frame_bytes =
+        REQUEST_FRAME_HEADER_BYTES +
+        (uint32_t)octo_max_u64(options->command_bytes_max, options->result_bytes_max);
     /* Up to clients_max further sessions may wait for a connection, or to be closed. */
     gateway->client_lists.capacity = 2 * options->clients_max;
-    gateway->asks_in.capacity = options->asks_max;
+    gateway->inbound_lists.capacity = options->inbound_max;
     if (!tables_make(gateway)) {
         octo_gateway_free(gateway);
         return NULL;
@@ -65,15 +66,15 @@ void octo_gateway_free(struct octo_gateway *gateway)
         return;
     const struct octo_heap heap = gateway->host.heap;
     const size_t clients = (size_t)gateway->client_lists.capacity + 1;
-    const size_t asks = (size_t)gateway->asks_in.capacity + 1;
+    const size_t inbound = (size_t)gateway->inbound_lists.capacity + 1;
 
-    for (uint32_t i = 1; i <= gateway->asks_in.touched; i++)
-        octo_deallocate(&heap, gateway->asks[i].owned, gateway->asks[i].ask.size);
+    for (uint32_t i = 1; i <= gateway->inbound_lists.touched; i++)
+        octo_deallocate(&heap, gateway->inbound[i].owned, gateway->inbound[i].request_frame.size);
     octo_deallocate(&heap, gateway->given, gateway->given_bytes);
     octo_deallocate(&heap, gateway->clients, clients * sizeof(struct client));
     octo_deallocate(&heap, gateway->client_lists.links, clients * sizeof(struct link));
-    octo_deallocate(&heap, gateway->asks, asks * sizeof(struct inbound_request));
-    octo_deallocate(&heap, gateway->asks_in.links, asks * sizeof(struct link));
+    octo_deallocate(&heap, gateway->inbound, inbound * sizeof(struct inbound_request));
+    octo_deallocate(&heap, gateway->inbound_lists.links, inbound * sizeof(struct link));
     octo_deallocate(&heap, gateway->buckets,
                     ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
     octo_deallocate(&heap, gateway->frame, gateway->frame_bytes);
@@ -83,12 +84,12 @@ void octo_gateway_free(struct octo_gateway *gateway)
 void octo_gateway_received(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
                            const uint8_t *bytes, uint32_t size)
 {
-    struct ask ask;
+    struct request_frame request_frame;
     struct answer answer;
 
-    switch (frame_decode(bytes, size, &ask, &answer)) {
+    switch (frame_decode(bytes, size, &request_frame, &answer)) {
     case 1:
-        inbound_request(gateway, now, from, &ask);
+        inbound_request(gateway, now, from, &request_frame);
         break;
     case 2:
         gateway_clients_answer(gateway, now, &answer);

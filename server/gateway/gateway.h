@@ -58,8 +58,8 @@ struct octo_gateway_options {
     octo_node_id node_id;
     uint64_t seed;              /* random, from the system; the source of session tokens */
     uint32_t clients_max;       /* clients attached at a time */
-    uint32_t asks_max;          /* requests from all nodes that may wait at this node */
-    uint64_t asks_bytes_max;    /* bytes of waiting commands from other nodes */
+    uint32_t inbound_max;       /* requests from all nodes that may wait at this node */
+    uint64_t inbound_bytes_max; /* bytes of waiting commands from other nodes */
     uint32_t command_bytes_max; /* the same as the kernel's */
     uint32_t result_bytes_max;  /* for reads; the kernel limits the results of commands */
     octo_time_ns timeout_ns;    /* a request's outcome is reported within this time */
@@ -75,8 +75,8 @@ struct octo_gateway_options {
 
 struct octo_gateway_counts {
     uint64_t requests, attempts, fates_unknown;
-    uint64_t asks, asks_refused, asks_expired; /* on the server side */
-    uint64_t frames_refused;                   /* invalid frames */
+    uint64_t inbound, inbound_refused, inbound_expired; /* on the server side */
+    uint64_t frames_refused;                            /* invalid frames */
     uint64_t sessions_opened, sessions_reused, sessions_closed;
     uint32_t clients; /* attached now */
     uint32_t busy;    /* clients with a request in flight */

@@ -15,11 +15,11 @@ struct key {
     uint64_t first, second;
 };
 
-static struct key key_of(const struct ask *ask, octo_node_id from)
+static struct key key_of(const struct request_frame *request_frame, octo_node_id from)
 {
-    if (ask->kind == ASK_READ) /* no session's sequence number is this high */
-        return (struct key){ask->id, ~(uint64_t)from};
-    return (struct key){ask->session, ask->sequence};
+    if (request_frame->kind == REQUEST_READ) /* no session's sequence number is this high */
+        return (struct key){request_frame->id, ~(uint64_t)from};
+    return (struct key){request_frame->session, request_frame->sequence};
 }
 
 static uint32_t *bucket_of(const struct octo_gateway *gateway, struct key key)
@@ -34,37 +34,39 @@ static uint32_t find(const struct octo_gateway *gateway, struct key key)
     uint32_t at = *bucket_of(gateway, key);
 
     while (at != 0) {
-        const struct key other = key_of(&gateway->asks[at].ask, gateway->asks[at].from);
+        const struct key other =
+            key_of(&gateway->inbound[at].request_frame, gateway->inbound[at].from);
         if (other.first == key.first && other.second == key.second)
             break;
-        at = gateway->asks[at].bucket;
+        at = gateway->inbound[at].bucket;
     }
     return at;
 }
 
-static void command_free(struct octo_gateway *gateway, struct inbound_request *ask)
+static void command_free(struct octo_gateway *gateway, struct inbound_request *request_frame)
 {
-    octo_assert(ask->owned == NULL || gateway->owned_bytes >= ask->ask.size);
-    if (ask->owned != NULL)
-        gateway->owned_bytes -= ask->ask.size;
-    octo_deallocate(&gateway->host.heap, ask->owned, ask->ask.size);
-    ask->owned = NULL;
-    ask->ask.command = NULL;
+    octo_assert(request_frame->owned == NULL ||
+                gateway->owned_bytes >= request_frame->request_frame.size);
+    if (request_frame->owned != NULL)
+        gateway->owned_bytes -= request_frame->request_frame.size;
+    octo_deallocate(&gateway->host.heap, request_frame->owned, request_frame->request_frame.size);
+    request_frame->owned = NULL;
+    request_frame->request_frame.command = NULL;
 }
 
 static void forget(struct octo_gateway *gateway, uint32_t number)
 {
-    struct inbound_request *ask = &gateway->asks[number];
-    uint32_t *link = bucket_of(gateway, key_of(&ask->ask, ask->from));
+    struct inbound_request *request_frame = &gateway->inbound[number];
+    uint32_t *link = bucket_of(gateway, key_of(&request_frame->request_frame, request_frame->from));
 
-    octo_assert(lists_in(&gateway->asks_in, number) != LIST_FREE);
+    octo_assert(lists_in(&gateway->inbound_lists, number) != LIST_FREE);
     octo_assert(*link != 0);
     octo_assert(gateway->counts.waiting > 0);
     while (*link != number)
-        link = &gateway->asks[*link].bucket;
-    *link = ask->bucket;
-    command_free(gateway, ask);
-    lists_move(&gateway->asks_in, number, LIST_FREE);
+        link = &gateway->inbound[*link].bucket;
+    *link = request_frame->bucket;
+    command_free(gateway, request_frame);
+    lists_move(&gateway->inbound_lists, number, LIST_FREE);
     gateway->counts.waiting--;
     octo_assert(gateway->counts.waiting > 0 || gateway->owned_bytes == 0);
 }
@@ -94,20 +96,21 @@ static void tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to
 static void settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t number,
                    struct answer answer)
 {
-    const octo_node_id from = gateway->asks[number].from;
+    const octo_node_id from = gateway->inbound[number].from;
 
-    answer.id = gateway->asks[number].ask.id;
-    answer.attempt = gateway->asks[number].ask.attempt;
+    answer.id = gateway->inbound[number].request_frame.id;
+    answer.attempt = gateway->inbound[number].request_frame.attempt;
     forget(gateway, number);
     tell(gateway, now, from, &answer);
 }
 
 static void refuse(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
-                   const struct ask *ask)
+                   const struct request_frame *request_frame)
 {
-    const struct answer answer = {.status = OCTO_ERR_FULL, .id = ask->id, .attempt = ask->attempt};
+    const struct answer answer = {
+        .status = OCTO_ERR_FULL, .id = request_frame->id, .attempt = request_frame->attempt};
 
-    gateway->counts.asks_refused++;
+    gateway->counts.inbound_refused++;
     tell(gateway, now, from, &answer);
 }
 
@@ -116,55 +119,59 @@ static void refuse(struct octo_gateway *gateway, octo_time_ns now, octo_node_id 
 /* Copies the command of another node's request. Returns false if there is no space. */
 static bool command_keep(struct octo_gateway *gateway, struct inbound_request *kept)
 {
-    const uint32_t size = kept->ask.size;
+    const uint32_t size = kept->request_frame.size;
 
     if (size == 0)
         return true;
-    if (gateway->owned_bytes + size > gateway->options.asks_bytes_max)
+    if (gateway->owned_bytes + size > gateway->options.inbound_bytes_max)
         return false;
     kept->owned = octo_allocate_raw(&gateway->host.heap, size);
     if (kept->owned == NULL)
         return false;
-    memcpy(kept->owned, kept->ask.command, size);
-    kept->ask.command = kept->owned;
+    memcpy(kept->owned, kept->request_frame.command, size);
+    kept->request_frame.command = kept->owned;
     gateway->owned_bytes += size;
     return true;
 }
 
 void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
-                     const struct ask *ask)
+                     const struct request_frame *request_frame)
 {
-    const struct key key = key_of(ask, from);
+    const struct key key = key_of(request_frame, from);
     const uint32_t former = find(gateway, key);
 
-    gateway->counts.asks++;
-    if (former != 0 && (ask->kind == ASK_OPEN || ask->kind == ASK_CLOSE) &&
-        lists_in(&gateway->asks_in, former) == INBOUND_KERNEL) {
-        octo_assert(gateway->asks[former].owned == NULL);
-        gateway->asks[former].ask = *ask;
-        gateway->asks[former].from = from;
-        gateway->asks[former].expires = now + ask->patience_ms * OCTO_MS;
+    gateway->counts.inbound++;
+    if (former != 0 &&
+        (request_frame->kind == REQUEST_OPEN || request_frame->kind == REQUEST_CLOSE) &&
+        lists_in(&gateway->inbound_lists, former) == INBOUND_KERNEL) {
+        octo_assert(gateway->inbound[former].owned == NULL);
+        gateway->inbound[former].request_frame = *request_frame;
+        gateway->inbound[former].from = from;
+        gateway->inbound[former].expires = now + request_frame->patience_ms * OCTO_MS;
         return;
     }
     /* A client has repeated its request on another connection. The first connection may still be
      * waiting, and is told to retry. */
-    if (former != 0 && ask->kind == ASK_COMMAND &&
-        (gateway->asks[former].from != from || gateway->asks[former].ask.id != ask->id))
+    if (former != 0 && request_frame->kind == REQUEST_COMMAND &&
+        (gateway->inbound[former].from != from ||
+         gateway->inbound[former].request_frame.id != request_frame->id))
         settle(gateway, now, former, (struct answer){.status = OCTO_ERR_FULL, .doubt = true});
     else if (former != 0)
         forget(gateway, former);
     const uint32_t number =
-        lists_take(&gateway->asks_in, ask->kind == ASK_READ ? INBOUND_GATHERED : INBOUND_READY);
+        lists_take(&gateway->inbound_lists,
+                   request_frame->kind == REQUEST_READ ? INBOUND_GATHERED : INBOUND_READY);
     if (number == 0) {
-        refuse(gateway, now, from, ask);
+        refuse(gateway, now, from, request_frame);
         return;
     }
-    struct inbound_request *kept = &gateway->asks[number];
-    *kept = (struct inbound_request){
-        .ask = *ask, .from = from, .expires = now + ask->patience_ms * OCTO_MS};
+    struct inbound_request *kept = &gateway->inbound[number];
+    *kept = (struct inbound_request){.request_frame = *request_frame,
+                                     .from = from,
+                                     .expires = now + request_frame->patience_ms * OCTO_MS};
     if (from != gateway->options.node_id && !command_keep(gateway, kept)) {
-        lists_move(&gateway->asks_in, number, LIST_FREE);
-        refuse(gateway, now, from, ask);
+        lists_move(&gateway->inbound_lists, number, LIST_FREE);
+        refuse(gateway, now, from, request_frame);
         return;
     }
     uint32_t *bucket = bucket_of(gateway, key);
@@ -172,15 +179,15 @@ void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_i
     *bucket = number;
     gateway->counts.waiting++;
     octo_assert(gateway->counts.waiting ==
-                gateway->asks_in.touched - gateway->asks_in.heads[LIST_FREE].count);
+                gateway->inbound_lists.touched - gateway->inbound_lists.heads[LIST_FREE].count);
 }
 
-void inbound_forget(struct octo_gateway *gateway, const struct ask *ask)
+void inbound_forget(struct octo_gateway *gateway, const struct request_frame *request_frame)
 {
-    const uint32_t number = find(gateway, key_of(ask, gateway->options.node_id));
+    const uint32_t number = find(gateway, key_of(request_frame, gateway->options.node_id));
 
-    if (number != 0 && gateway->asks[number].from == gateway->options.node_id &&
-        gateway->asks[number].ask.id == ask->id)
+    if (number != 0 && gateway->inbound[number].from == gateway->options.node_id &&
+        gateway->inbound[number].request_frame.id == request_frame->id)
         forget(gateway, number);
 }
 
@@ -192,10 +199,10 @@ static uint32_t forget_if(struct octo_gateway *gateway, octo_node_id from, octo_
 
     for (uint32_t list = INBOUND_READY; list < INBOUND_ROUNDS + ROUNDS_MAX; list++) {
         uint32_t next = 0;
-        for (uint32_t at = gateway->asks_in.heads[list].first; at != 0; at = next) {
-            const struct inbound_request *ask = &gateway->asks[at];
-            next = gateway->asks_in.links[at].next;
-            if (from == 0 ? ask->expires > now : ask->from != from)
+        for (uint32_t at = gateway->inbound_lists.heads[list].first; at != 0; at = next) {
+            const struct inbound_request *request_frame = &gateway->inbound[at];
+            next = gateway->inbound_lists.links[at].next;
+            if (from == 0 ? request_frame->expires > now : request_frame->from != from)
                 continue;
             forget(gateway, at);
             forgotten++;
@@ -209,7 +216,7 @@ void inbound_tick(struct octo_gateway *gateway, octo_time_ns now)
     if (now < gateway->swept + SWEEP_NS)
         return;
     gateway->swept = now;
-    gateway->counts.asks_expired += forget_if(gateway, 0, now);
+    gateway->counts.inbound_expired += forget_if(gateway, 0, now);
 }
 
 void inbound_lost(struct octo_gateway *gateway, octo_node_id node)
@@ -225,12 +232,12 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
     const uint64_t round = gateway->last_round + 1;
     const uint32_t at = (uint32_t)(round % ROUNDS_MAX);
 
-    if (gateway->asks_in.heads[INBOUND_GATHERED].count == 0 || gateway->rounds[at] != 0)
+    if (gateway->inbound_lists.heads[INBOUND_GATHERED].count == 0 || gateway->rounds[at] != 0)
         return false;
     /* A read must not share a round that began before it arrived. */
-    octo_assert(gateway->asks_in.heads[INBOUND_ROUNDS + at].count == 0);
-    while (gateway->asks_in.heads[INBOUND_GATHERED].first != 0)
-        lists_move(&gateway->asks_in, gateway->asks_in.heads[INBOUND_GATHERED].first,
+    octo_assert(gateway->inbound_lists.heads[INBOUND_ROUNDS + at].count == 0);
+    while (gateway->inbound_lists.heads[INBOUND_GATHERED].first != 0)
+        lists_move(&gateway->inbound_lists, gateway->inbound_lists.heads[INBOUND_GATHERED].first,
                    INBOUND_ROUNDS + at);
     gateway->last_round = round;
     gateway->rounds[at] = round;
@@ -244,10 +251,10 @@ static void held_release(struct octo_gateway *gateway, octo_time_ns now)
 {
     uint32_t previous;
 
-    gateway->counts.asks_expired += forget_if(gateway, 0, now);
-    for (uint32_t at = gateway->asks_in.heads[INBOUND_READY].last; at != 0; at = previous) {
-        previous = gateway->asks_in.links[at].previous;
-        lists_move(&gateway->asks_in, at, INBOUND_READY);
+    gateway->counts.inbound_expired += forget_if(gateway, 0, now);
+    for (uint32_t at = gateway->inbound_lists.heads[INBOUND_READY].last; at != 0; at = previous) {
+        previous = gateway->inbound_lists.links[at].previous;
+        lists_move(&gateway->inbound_lists, at, INBOUND_READY);
     }
 }
 
@@ -269,7 +276,7 @@ static void gather_follow(struct octo_gateway *gateway, octo_time_ns now, octo_i
 
 octo_time_ns octo_gateway_gathers_until(const struct octo_gateway *gateway)
 {
-    return gateway->gather.awaited != 0 && gateway->asks_in.heads[INBOUND_READY].first != 0
+    return gateway->gather.awaited != 0 && gateway->inbound_lists.heads[INBOUND_READY].first != 0
                ? gateway->gather.until
                : OCTO_NEVER;
 }
@@ -293,47 +300,50 @@ void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_i
 }
 
 /* The kernel copies a command, so its bytes are freed at the next event and not at the answer. */
-static void command_give(struct octo_gateway *gateway, struct inbound_request *ask)
+static void command_give(struct octo_gateway *gateway, struct inbound_request *request_frame)
 {
     octo_assert(gateway->given == NULL);
-    octo_assert((ask->owned != NULL) ==
-                (ask->from != gateway->options.node_id && ask->ask.size > 0));
-    octo_assert(ask->owned == NULL || gateway->owned_bytes >= ask->ask.size);
-    gateway->given = ask->owned;
-    gateway->given_bytes = ask->ask.size;
-    if (ask->owned != NULL)
-        gateway->owned_bytes -= ask->ask.size;
-    ask->owned = NULL;
-    ask->ask.command = NULL;
+    octo_assert(
+        (request_frame->owned != NULL) ==
+        (request_frame->from != gateway->options.node_id && request_frame->request_frame.size > 0));
+    octo_assert(request_frame->owned == NULL ||
+                gateway->owned_bytes >= request_frame->request_frame.size);
+    gateway->given = request_frame->owned;
+    gateway->given_bytes = request_frame->request_frame.size;
+    if (request_frame->owned != NULL)
+        gateway->owned_bytes -= request_frame->request_frame.size;
+    request_frame->owned = NULL;
+    request_frame->request_frame.command = NULL;
 }
 
 bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
 {
-    const uint32_t number = gateway->asks_in.heads[INBOUND_READY].first;
+    const uint32_t number = gateway->inbound_lists.heads[INBOUND_READY].first;
 
     octo_deallocate(&gateway->host.heap, gateway->given, gateway->given_bytes);
     gateway->given = NULL;
     if (number == 0 || gateway->backlog.draining || gateway->gather.awaited != 0)
         return round_begin(gateway, event);
-    const struct ask *ask = &gateway->asks[number].ask;
-    octo_assert(ask->kind != ASK_READ);
-    lists_move(&gateway->asks_in, number, INBOUND_KERNEL);
-    if (ask->kind == ASK_COMMAND)
+    const struct request_frame *request_frame = &gateway->inbound[number].request_frame;
+    octo_assert(request_frame->kind != REQUEST_READ);
+    lists_move(&gateway->inbound_lists, number, INBOUND_KERNEL);
+    if (request_frame->kind == REQUEST_COMMAND)
         *event = (struct octo_event){.kind = OCTO_EVENT_REQUEST,
-                                     .request = {.client = ask->session,
-                                                 .sequence = ask->sequence,
-                                                 .command = ask->command,
-                                                 .size = ask->size,
-                                                 .frees = ask->frees,
+                                     .request = {.client = request_frame->session,
+                                                 .sequence = request_frame->sequence,
+                                                 .command = request_frame->command,
+                                                 .size = request_frame->size,
+                                                 .frees = request_frame->frees,
                                                  .opened = true}};
-    else if (ask->kind == ASK_OPEN)
+    else if (request_frame->kind == REQUEST_OPEN)
         *event = (struct octo_event){
             .kind = OCTO_EVENT_SESSION,
-            .session = {.token = ask->session, .frees = (ask->session & TOKEN_NEEDS_SPACE) == 0}};
+            .session = {.token = request_frame->session,
+                        .frees = (request_frame->session & TOKEN_NEEDS_SPACE) == 0}};
     else
-        *event =
-            (struct octo_event){.kind = OCTO_EVENT_SESSION, .session = {.close = ask->session}};
-    command_give(gateway, &gateway->asks[number]);
+        *event = (struct octo_event){.kind = OCTO_EVENT_SESSION,
+                                     .session = {.close = request_frame->session}};
+    command_give(gateway, &gateway->inbound[number]);
     return true;
 }
 
@@ -343,7 +353,7 @@ static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key
 {
     const uint32_t number = find(gateway, key);
 
-    if (number == 0 || lists_in(&gateway->asks_in, number) != INBOUND_KERNEL)
+    if (number == 0 || lists_in(&gateway->inbound_lists, number) != INBOUND_KERNEL)
         return false;
     settle(gateway, now, number, *answer);
     return true;
@@ -360,8 +370,8 @@ static void session_reply(struct octo_gateway *gateway, octo_time_ns now,
 
     if (reply(gateway, now, key, &answer) || !opened || answer.status != OCTO_ERR_OK)
         return;
-    const struct ask close = {
-        .kind = ASK_CLOSE, .session = answer.session, .patience_ms = CLOSE_PATIENCE_MS};
+    const struct request_frame close = {
+        .kind = REQUEST_CLOSE, .session = answer.session, .patience_ms = CLOSE_PATIENCE_MS};
     inbound_request(gateway, now, gateway->options.node_id, &close);
 }
 
@@ -375,19 +385,20 @@ static octo_time_ns stopwatch_read(const struct octo_gateway *gateway)
 /* Returns false if the reads of this iteration have used up their time. */
 static bool read_answer(struct octo_gateway *gateway, octo_time_ns now, uint32_t number)
 {
-    const struct ask *ask = &gateway->asks[number].ask;
+    const struct request_frame *request_frame = &gateway->inbound[number].request_frame;
     struct octo_buffer result = {.bytes = gateway->frame + ANSWER_HEADER_BYTES,
                                  .capacity = gateway->options.result_bytes_max};
 
-    octo_assert(lists_in(&gateway->asks_in, number) >= INBOUND_CONFIRMED);
-    octo_assert(ask->kind == ASK_READ);
+    octo_assert(lists_in(&gateway->inbound_lists, number) >= INBOUND_CONFIRMED);
+    octo_assert(request_frame->kind == REQUEST_READ);
     if (now != gateway->query_at)
         gateway->query_ns = 0;
     gateway->query_at = now;
     if (gateway->query_ns > gateway->options.query_ns_max)
         return false;
     const octo_time_ns began = stopwatch_read(gateway);
-    gateway->host.query(gateway->host.context, ask->command, ask->size, &result);
+    gateway->host.query(gateway->host.context, request_frame->command, request_frame->size,
+                        &result);
     settle(gateway, now, number, (struct answer){.result = result.bytes, .size = result.size});
     gateway->query_ns += stopwatch_read(gateway) - began;
     return true;
@@ -395,7 +406,7 @@ static bool read_answer(struct octo_gateway *gateway, octo_time_ns now, uint32_t
 
 bool octo_gateway_reads_wait(const struct octo_gateway *gateway)
 {
-    return gateway->asks_in.heads[INBOUND_CONFIRMED].count != 0;
+    return gateway->inbound_lists.heads[INBOUND_CONFIRMED].count != 0;
 }
 
 /* Any later state may answer a confirmed read. After a restart, the kernel's state may be an
@@ -403,9 +414,9 @@ bool octo_gateway_reads_wait(const struct octo_gateway *gateway)
 void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool readable)
 {
     while (octo_gateway_reads_wait(gateway)) {
-        const uint32_t number = gateway->asks_in.heads[INBOUND_CONFIRMED].first;
+        const uint32_t number = gateway->inbound_lists.heads[INBOUND_CONFIRMED].first;
         if (!readable || gateway->applied < gateway->confirmed)
-            lists_move(&gateway->asks_in, number, INBOUND_GATHERED);
+            lists_move(&gateway->inbound_lists, number, INBOUND_GATHERED);
         else if (!read_answer(gateway, now, number))
             return;
     }
@@ -421,13 +432,13 @@ static void round_end(struct octo_gateway *gateway, octo_time_ns now,
 
     if (gateway->rounds[at] != effect->read.id)
         return;
-    while (gateway->asks_in.heads[list].first != 0) {
-        const uint32_t number = gateway->asks_in.heads[list].first;
+    while (gateway->inbound_lists.heads[list].first != 0) {
+        const uint32_t number = gateway->inbound_lists.heads[list].first;
         if (effect->read.status != OCTO_ERR_OK) {
             settle(gateway, now, number,
                    (struct answer){.status = effect->read.status, .leader = effect->read.leader});
         } else if (octo_gateway_reads_wait(gateway) || !read_answer(gateway, now, number)) {
-            lists_move(&gateway->asks_in, number, INBOUND_CONFIRMED);
+            lists_move(&gateway->inbound_lists, number, INBOUND_CONFIRMED);
             gateway->confirmed = octo_max_u64(gateway->confirmed, gateway->applied);
         }
     }
@@ -440,8 +451,8 @@ static void abandoned(struct octo_gateway *gateway, octo_time_ns now)
     const struct answer answer = {
         .status = OCTO_ERR_NOT_LEADER, .doubt = true, .leader = gateway->leader};
 
-    while (gateway->asks_in.heads[INBOUND_KERNEL].first != 0)
-        settle(gateway, now, gateway->asks_in.heads[INBOUND_KERNEL].first, answer);
+    while (gateway->inbound_lists.heads[INBOUND_KERNEL].first != 0)
+        settle(gateway, now, gateway->inbound_lists.heads[INBOUND_KERNEL].first, answer);
 }
 
 void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,

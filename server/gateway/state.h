@@ -63,7 +63,7 @@ enum inbound_list {
 #define ROUNDS_MAX 8u
 
 struct inbound_request {
-    struct ask ask;
+    struct request_frame request_frame;
     octo_node_id from;
     octo_time_ns expires;
     uint8_t *owned;  /* the command's bytes, if they came from another node */
@@ -83,8 +83,8 @@ struct octo_gateway {
     struct lists client_lists;
     struct window windows[GATES];
 
-    struct inbound_request *asks;
-    struct lists asks_in;
+    struct inbound_request *inbound;
+    struct lists inbound_lists;
     uint32_t *buckets;
     uint32_t buckets_mask;
     uint64_t owned_bytes;
@@ -137,8 +137,8 @@ bool admission_queued(const struct octo_gateway *gateway, octo_time_ns now,
 /* inbound_request handles a request from a client of the node `from`. A local client's command is
  * not copied, so inbound_forget must drop the request before those bytes are freed. */
 void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
-                     const struct ask *ask);
-void inbound_forget(struct octo_gateway *gateway, const struct ask *ask);
+                     const struct request_frame *request_frame);
+void inbound_forget(struct octo_gateway *gateway, const struct request_frame *request_frame);
 void inbound_tick(struct octo_gateway *gateway, octo_time_ns now);
 void inbound_lost(struct octo_gateway *gateway, octo_node_id node);
 

@@ -121,8 +121,8 @@ static bool gateway_create(struct octo_server *server)
     struct octo_gateway_options options = {
         .node_id = config->node_id,
         .clients_max = server->setup.clients_max + server->setup.calls_max + ADMIN_SNAPSHOTS_MAX,
-        .asks_max = server->sizes.forwarded_max,
-        .asks_bytes_max = server->sizes.forwarded_bytes_max,
+        .inbound_max = server->sizes.forwarded_max,
+        .inbound_bytes_max = server->sizes.forwarded_bytes_max,
         .command_bytes_max = config->command_bytes_max,
         .result_bytes_max = config->result_bytes_max,
         .timeout_ns = server->options.request_timeout_ms * OCTO_MS,

@@ -67,7 +67,7 @@ static void world_make_with(octo_time_ns service_ns, octo_time_ns latency_ns,
 {
     const struct octo_gateway_options options = {.node_id = 1,
                                                  .clients_max = BURST,
-                                                 .asks_max = 2 * BURST,
+                                                 .inbound_max = 2 * BURST,
                                                  .command_bytes_max = 1,
                                                  .timeout_ns = timeout_ns,
                                                  .attempt_ns = OCTO_SECOND,

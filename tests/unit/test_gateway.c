@@ -353,8 +353,8 @@ static void world_make(uint64_t seed)
         const struct octo_gateway_options options = {.node_id = i,
                                                      .seed = draw(UINT64_MAX),
                                                      .clients_max = CONNECTIONS,
-                                                     .asks_max = 2 * NODES * CONNECTIONS,
-                                                     .asks_bytes_max = 1000,
+                                                     .inbound_max = 2 * NODES * CONNECTIONS,
+                                                     .inbound_bytes_max = 1000,
                                                      .command_bytes_max = 4,
                                                      .result_bytes_max = 8,
                                                      .timeout_ns = OCTO_SECOND,
@@ -537,11 +537,13 @@ static bool process_send(void *context, octo_node_id to, const uint8_t *bytes, u
 {
     struct process *process = context;
     struct answer answer;
-    struct ask ask;
+    struct request_frame request_frame;
 
     cr_assert_eq(to, 2);
-    cr_assert_eq(frame_decode(bytes, size, &ask, &answer), 1);
-    answer_encode(&(struct answer){.status = process->status, .id = ask.id, .attempt = ask.attempt},
+    cr_assert_eq(frame_decode(bytes, size, &request_frame, &answer), 1);
+    answer_encode(&(struct answer){.status = process->status,
+                                   .id = request_frame.id,
+                                   .attempt = request_frame.attempt},
                   process->answer);
     return true;
 }
@@ -566,7 +568,7 @@ static void process_start(struct process *process, uint64_t seed, octo_client_id
     const struct octo_gateway_options options = {.node_id = 1,
                                                  .seed = seed,
                                                  .clients_max = 1,
-                                                 .asks_max = 1,
+                                                 .inbound_max = 1,
                                                  .command_bytes_max = sizeof command,
                                                  .result_bytes_max = 8,
                                                  .timeout_ns = OCTO_SECOND,
@@ -641,11 +643,14 @@ Test(gateway, the_pause_after_a_refusal_doubles_up_to_a_limit)
 
 static void command_forward(struct octo_gateway *gateway, octo_time_ns now, uint64_t session)
 {
-    const struct ask ask = {
-        .kind = ASK_COMMAND, .id = session, .patience_ms = 1000, .session = session, .sequence = 1};
-    uint8_t frame[ASK_HEADER_BYTES + 1] = {0};
+    const struct request_frame request_frame = {.kind = REQUEST_COMMAND,
+                                                .id = session,
+                                                .patience_ms = 1000,
+                                                .session = session,
+                                                .sequence = 1};
+    uint8_t frame[REQUEST_FRAME_HEADER_BYTES + 1] = {0};
 
-    ask_encode(&ask, frame);
+    request_frame_encode(&request_frame, frame);
     octo_gateway_received(gateway, now, 2, frame, sizeof frame);
 }
 
@@ -661,8 +666,8 @@ Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
 {
     const struct octo_gateway_options options = {.node_id = 1,
                                                  .clients_max = 1,
-                                                 .asks_max = 8,
-                                                 .asks_bytes_max = 8,
+                                                 .inbound_max = 8,
+                                                 .inbound_bytes_max = 8,
                                                  .timeout_ns = OCTO_SECOND};
     struct octo_gateway *gateway =
         octo_gateway_create(&options, &(struct octo_gateway_host){.heap = TEST_HEAP});
@@ -695,8 +700,8 @@ Test(gateway, commands_gather_behind_a_large_batch_for_a_limited_time)
 {
     const struct octo_gateway_options options = {.node_id = 1,
                                                  .clients_max = 1,
-                                                 .asks_max = 8,
-                                                 .asks_bytes_max = 8,
+                                                 .inbound_max = 8,
+                                                 .inbound_bytes_max = 8,
                                                  .timeout_ns = OCTO_SECOND,
                                                  .gather_entries = 8,
                                                  .gather_ns = OCTO_MS};
@@ -747,7 +752,7 @@ Test(gateway, two_connections_with_one_request_id_both_get_the_answer)
                                       .reply = {.client = FIRST + 1, .sequence = 7}};
     const struct octo_gateway_options options = {.node_id = 1,
                                                  .clients_max = 3,
-                                                 .asks_max = 8,
+                                                 .inbound_max = 8,
                                                  .command_bytes_max = sizeof command,
                                                  .timeout_ns = OCTO_SECOND,
                                                  .attempt_ns = OCTO_SECOND};
