@@ -45,7 +45,7 @@ static void act(struct net *net, enum action action, const uint8_t *bytes, uint3
         break;
     case FORGE:
         net->nodes[2].forged = bytes;
-        net->nodes[2].forged_size = net->nodes[2].forged_room = size;
+        net->nodes[2].forged_size = net->nodes[2].forged_space = size;
         break;
     case STEP:
         for (uint32_t i = 0; i < size % 32; i++)

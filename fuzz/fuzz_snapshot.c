@@ -48,13 +48,13 @@ static void block_seal(uint8_t *at, uint64_t size, uint32_t number, uint64_t see
     octo_put_u32(at, OCTO_BLOCK_MAGIC);
     octo_put_u32(at + 4, number);
     if ((flags & SIZES_OK) != 0) {
-        const uint64_t room = (size - OCTO_BLOCK_HEADER_BYTES) / 8 * 8;
+        const uint64_t space = (size - OCTO_BLOCK_HEADER_BYTES) / 8 * 8;
         const uint32_t stored =
-            (uint32_t)octo_min_u64(octo_get_u32(at + 16) % (OCTO_BLOCK_RAW_MAX + 1), room);
+            (uint32_t)octo_min_u64(octo_get_u32(at + 16) % (OCTO_BLOCK_RAW_MAX + 1), space);
         uint32_t raw = octo_get_u32(at + 20) % (OCTO_BLOCK_RAW_MAX + 1);
         if (raw < stored && raw != 0)
             raw = stored;
-        octo_put_u32(at + 16, raw == 0 && room >= 16 ? 16 : stored);
+        octo_put_u32(at + 16, raw == 0 && space >= 16 ? 16 : stored);
         octo_put_u32(at + 20, raw);
         octo_put_u64(at + 24, 0);
     }
@@ -164,17 +164,17 @@ static bool forget(void *context, const uint8_t *bytes, uint32_t size)
 
 static void adopt(const uint8_t *bytes, uint64_t size)
 {
-    void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
+    void *space = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
     uint64_t hash = 0;
     struct octo_snapshot_facts facts;
     const struct octo_adoption adoption = {.cluster = 8, .context = &hash, .write = forget};
 
-    if (room == NULL)
+    if (space == NULL)
         abort();
-    const enum octo_err err = octo_snapshot_look(bytes, size, room, &facts);
-    octo_assert(octo_snapshot_adopt(bytes, size, room, &adoption) == err);
+    const enum octo_err err = octo_snapshot_look(bytes, size, space, &facts);
+    octo_assert(octo_snapshot_adopt(bytes, size, space, &adoption) == err);
     octo_assert(err != OCTO_ERR_OK || (facts.bytes <= size && facts.index > 0));
-    free(room);
+    free(space);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

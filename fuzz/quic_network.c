@@ -22,7 +22,7 @@ int ngtcp2_crypto_encrypt_cb(uint8_t *dest, const ngtcp2_crypto_aead *aead,
 
     if (real == NULL)
         *(void **)&real = dlsym(RTLD_NEXT, __func__);
-    if (acting != NULL && acting->forged != NULL && plaintextlen >= acting->forged_room) {
+    if (acting != NULL && acting->forged != NULL && plaintextlen >= acting->forged_space) {
         plaintext = memcpy(frames, acting->forged, octo_min_u64(acting->forged_size, plaintextlen));
         acting->forged = NULL;
     }

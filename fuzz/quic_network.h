@@ -21,9 +21,9 @@ struct net_node {
     struct octo_quic_endpoint *endpoint;
     bool passive;            /* The node does not dial. */
     bool without_parameters; /* Its TLS sessions omit the transport parameters. */
-    /* These bytes replace the frames of its next packet that has at least `forged_room` bytes. */
+    /* These bytes replace the frames of its next packet that has at least `forged_space` bytes. */
     const uint8_t *forged;
-    size_t forged_size, forged_room;
+    size_t forged_size, forged_space;
 
     uint32_t ups, downs; /* These count the events of the lane KERNEL. */
     uint32_t dials, receiving;

@@ -23,8 +23,8 @@ __attribute__((noinline)) bool oracle_table_grow(struct octo_oracles *oracles,
                                                  struct oracle_table *table, uint64_t count)
 {
     while ((uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS < count) {
-        if (!oracle_room(oracles, &table->chunks, &table->chunks_max, table->chunk_count + 1ull,
-                         sizeof *table->chunks))
+        if (!oracle_space(oracles, &table->chunks, &table->chunks_max, table->chunk_count + 1ull,
+                          sizeof *table->chunks))
             return false;
         void *chunk =
             octo_arena_alloc(oracles->arena, (size_t)table->item_bytes * ORACLE_CHUNK_ITEMS);
@@ -40,10 +40,10 @@ __attribute__((noinline)) bool oracle_table_grow(struct octo_oracles *oracles,
 
 const uint8_t *oracle_keep(struct octo_oracles *oracles, const uint8_t *bytes, uint32_t size)
 {
-    if (size > oracles->keep_room) {
-        const uint32_t room = size > KEEP_BYTES ? size : KEEP_BYTES;
-        oracles->keep = octo_arena_alloc(oracles->arena, room);
-        oracles->keep_room = oracles->keep == NULL ? 0 : room;
+    if (size > oracles->keep_space) {
+        const uint32_t space = size > KEEP_BYTES ? size : KEEP_BYTES;
+        oracles->keep = octo_arena_alloc(oracles->arena, space);
+        oracles->keep_space = oracles->keep == NULL ? 0 : space;
         if (oracles->keep == NULL) {
             oracle_memory_full(oracles);
             return NULL;
@@ -53,12 +53,12 @@ const uint8_t *oracle_keep(struct octo_oracles *oracles, const uint8_t *bytes, u
     if (size > 0)
         memcpy(kept, bytes, size);
     oracles->keep += size;
-    oracles->keep_room -= size;
+    oracles->keep_space -= size;
     return kept;
 }
 
-bool oracle_room(struct octo_oracles *oracles, void *items, uint32_t *capacity, uint64_t want,
-                 uint32_t item_bytes)
+bool oracle_space(struct octo_oracles *oracles, void *items, uint32_t *capacity, uint64_t want,
+                  uint32_t item_bytes)
 {
     uint64_t count = *capacity == 0 ? 16 : *capacity;
     void *before;

@@ -287,7 +287,7 @@ struct octo_oracles {
     uint64_t unjudged[ORACLE_UNJUDGED_MAX];
     uint32_t unjudged_count;
     uint8_t *keep; /* next free byte for oracle_keep */
-    uint32_t keep_room;
+    uint32_t keep_space;
     struct oracle_saved *saved; /* in ascending order of index */
     uint32_t saved_count;
     uint32_t saved_capacity;

@@ -37,7 +37,7 @@ struct replay {
     struct oracle_wrong wrong; /* a wrong reply to any client */
 };
 
-/* ---- Memory -------------------------------------------------------------------------------- */
+/* ---- Memory ---------------------------------------------------------------------------------- */
 
 static uint32_t capacity_for(uint32_t count)
 {
@@ -177,7 +177,7 @@ static bool replay_make(struct replay *replay, struct octo_oracles *oracles, enu
     return reads_make(replay, scratch) && machine_make(replay, scratch);
 }
 
-/* ---- One command --------------------------------------------------------------------------- */
+/* ---- One command ----------------------------------------------------------------------------- */
 
 static bool result_fits(const struct octo_buffer *result, const struct oracle_operation *operation)
 {
@@ -375,7 +375,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
     }
 }
 
-/* ---- Judgement ----------------------------------------------------------------------------- */
+/* ---- Judgement ------------------------------------------------------------------------------- */
 
 /* A result differs from the replay's. Checks whether applying repeated commands again explains
  * it. */
@@ -385,9 +385,9 @@ static void different_judge(struct octo_oracles *oracles, const struct replay *o
     const struct oracle_operation *operation = oracle_operation_at(oracles, once->different);
 
     for (int rule = ORACLE_AGAIN_NEWEST; rule < ORACLE_RULES && once->repeated != 0; rule++) {
-        struct octo_arena room = scratch;
+        struct octo_arena space = scratch;
         struct replay again;
-        if (!replay_make(&again, oracles, (enum oracle_rule)rule, &room))
+        if (!replay_make(&again, oracles, (enum oracle_rule)rule, &space))
             return;
         again.suspect = once->different;
         commands_apply(&again, NULL);
@@ -576,9 +576,9 @@ octo_index oracle_replay_again(struct octo_oracles *oracles, struct octo_arena s
                                uint64_t digest)
 {
     for (int rule = ORACLE_AGAIN_NEWEST; rule < ORACLE_RULES; rule++) {
-        struct octo_arena room = scratch;
+        struct octo_arena space = scratch;
         struct replay again;
-        if (!replay_make(&again, oracles, (enum oracle_rule)rule, &room))
+        if (!replay_make(&again, oracles, (enum oracle_rule)rule, &space))
             return 0;
         commands_apply(&again, NULL);
         uint64_t found;

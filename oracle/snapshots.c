@@ -15,8 +15,8 @@ static struct oracle_saved *saved_at(struct octo_oracles *oracles, octo_index in
         at--;
     if (at < oracles->saved_count && oracles->saved[at].snapshot.at.index == index)
         return &oracles->saved[at];
-    if (!oracle_room(oracles, &oracles->saved, &oracles->saved_capacity,
-                     (uint64_t)oracles->saved_count + 1, sizeof *oracles->saved))
+    if (!oracle_space(oracles, &oracles->saved, &oracles->saved_capacity,
+                      (uint64_t)oracles->saved_count + 1, sizeof *oracles->saved))
         return NULL;
     struct oracle_saved *item = &oracles->saved[at];
     memmove(item + 1, item, (oracles->saved_count - at) * sizeof *item);

@@ -41,10 +41,10 @@ OCTO_MUST_USE static inline bool oracle_table_reserve(struct octo_oracles *oracl
 const uint8_t *oracle_keep(struct octo_oracles *oracles, const uint8_t *bytes,
                            uint32_t size) OCTO_MUST_USE;
 
-/* oracle_room grows the array at *items to at least `want` items, and preserves its contents. If
+/* oracle_space grows the array at *items to at least `want` items, and preserves its contents. If
  * memory runs out, it returns false and the oracles stop as undecided. */
-bool oracle_room(struct octo_oracles *oracles, void *items, uint32_t *capacity, uint64_t want,
-                 uint32_t item_bytes) OCTO_MUST_USE;
+bool oracle_space(struct octo_oracles *oracles, void *items, uint32_t *capacity, uint64_t want,
+                  uint32_t item_bytes) OCTO_MUST_USE;
 
 /* oracle_memory_full stops the oracles with the verdict undecided. */
 void oracle_memory_full(struct octo_oracles *oracles);

@@ -53,11 +53,11 @@ static int write_zeros(struct octo_posixdisk *disk, struct posixdisk_file *file,
     int error = 0;
     while (from < to && error == 0) {
         /* Stop at a multiple of the buffer's size, so that later writes are aligned. */
-        const uint64_t room = POSIXDISK_ZEROS_BYTES - from % POSIXDISK_ZEROS_BYTES;
+        const uint64_t space = POSIXDISK_ZEROS_BYTES - from % POSIXDISK_ZEROS_BYTES;
         const int direct = posixdisk_file_direct(disk, file);
         const uint64_t before = atomic_load(&disk->log_written);
         const uint64_t piece = posixdisk_write(disk, file->descriptor, direct, disk->zeros,
-                                               octo_min_u64(room, to - from), from, &error);
+                                               octo_min_u64(space, to - from), from, &error);
         from += piece;
         make_way(disk, before, piece);
     }

@@ -225,15 +225,15 @@ static enum octo_err execute_on_file(struct octo_posixdisk *disk, struct posixdi
 
 /* ---- The directory --------------------------------------------------------------------------- */
 
-/* Inserts `number` into `count` ascending numbers, and keeps at most the lowest `room` of them. */
-static uint32_t insert(uint8_t *numbers, uint32_t count, uint32_t room, uint32_t number)
+/* Inserts `number` into `count` ascending numbers, and keeps at most the lowest `space` of them. */
+static uint32_t insert(uint8_t *numbers, uint32_t count, uint32_t space, uint32_t number)
 {
     uint32_t at = count;
     while (at > 0 && octo_get_u32(numbers + 4 * (at - 1)) > number)
         at--;
-    if (at == room)
+    if (at == space)
         return count;
-    const uint32_t kept = count < room ? count : room - 1;
+    const uint32_t kept = count < space ? count : space - 1;
     memmove(numbers + 4 * (at + 1), numbers + 4 * at, 4 * (size_t)(kept - at));
     octo_put_u32(numbers + 4 * at, number);
     return kept + 1;

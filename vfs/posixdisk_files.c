@@ -60,7 +60,7 @@ static void take_out(struct octo_posixdisk *disk, const struct posixdisk_file *f
 
 /* Closes the segment that was not used for the longest time, of those that may be closed. The other
  * files are few, and stay open so that they are watched. */
-static void make_room(struct octo_posixdisk *disk)
+static void make_space(struct octo_posixdisk *disk)
 {
     struct posixdisk_file *oldest = NULL;
     for (struct posixdisk_file *file = disk->files; file != NULL; file = file->next) {
@@ -90,7 +90,7 @@ static enum octo_err open_file(struct octo_posixdisk *disk, struct octo_file nam
     char text[POSIXDISK_NAME_BYTES];
     posixdisk_name(name, text);
     if (disk->open_count >= POSIXDISK_OPEN_MAX)
-        make_room(disk);
+        make_space(disk);
     const int descriptor = open_in(disk, text, make ? O_CREAT : 0);
     if (descriptor < 0)
         return posixdisk_error(errno);

@@ -207,8 +207,8 @@ static uint32_t sectors_touched(uint64_t offset, uint32_t size)
 }
 
 /* Takes all the memory that the operation can need, so that nothing fails halfway. */
-static bool room_for(struct octo_simdisk *disk, const struct octo_disk_op *op, uint8_t kind,
-                     const struct octo_disk_host *host)
+static bool space_for(struct octo_simdisk *disk, const struct octo_disk_op *op, uint8_t kind,
+                      const struct octo_disk_host *host)
 {
     if (disk->pending_free == disk->pending_max && disk->pending_used == disk->pending_max)
         return false;
@@ -223,7 +223,7 @@ static bool room_for(struct octo_simdisk *disk, const struct octo_disk_op *op, u
     if (!simdisk_pool_reserve(&disk->pool, slots))
         return false;
     if (kind == OCTO_DISK_CREATE || kind == OCTO_DISK_UNLINK || kind == OCTO_DISK_RENAME)
-        return simdisk_directory_room(disk, op, host);
+        return simdisk_directory_space(disk, op, host);
     return true;
 }
 
@@ -267,7 +267,7 @@ static void write_astray(const struct submission *at)
         kind = OCTO_CHANCE_MISDIRECTED_WRITE;
         astray = (uint32_t)octo_min_u64(ask(at, kind), SIMDISK_NOWHERE);
     }
-    if (astray == 0 || !simdisk_lie_room(disk, pending->sector_count, 0))
+    if (astray == 0 || !simdisk_lie_space(disk, pending->sector_count, 0))
         return;
     simdisk_fault_occurs(disk, kind);
     simdisk_lie_astray(disk, pending->file, pending->sector_first, pending->sector_count, astray);
@@ -394,7 +394,7 @@ static inline octo_time_ns submit(struct octo_simdisk *disk, const struct octo_d
     octo_assert(kind >= OCTO_DISK_READ);
     octo_assert(kind <= OCTO_DISK_LIST);
     octo_assert(kind == OCTO_DISK_DIR_SYNC || op->file.kind != OCTO_FILE_NONE);
-    if (!room_for(disk, op, kind, host))
+    if (!space_for(disk, op, kind, host))
         return 0;
     const simdisk_name name = simdisk_name_of(op->file);
     const uint64_t occurrence = counter_of(disk, name)->counts[kind]++;

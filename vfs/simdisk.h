@@ -484,9 +484,9 @@ struct simdisk_lie *simdisk_lie_at(const struct octo_simdisk *disk, uint32_t i);
 struct simdisk_lie *simdisk_lie_find(const struct octo_simdisk *disk, uint32_t index,
                                      uint32_t number, const struct simdisk_sector *sector);
 
-/* simdisk_lie_room reserves entries for `sectors` more sectors, and `slots` further slots. It
+/* simdisk_lie_space reserves entries for `sectors` more sectors, and `slots` further slots. It
  * returns false if there is no capacity. */
-bool simdisk_lie_room(struct octo_simdisk *disk, uint32_t sectors, uint32_t slots) OCTO_MUST_USE;
+bool simdisk_lie_space(struct octo_simdisk *disk, uint32_t sectors, uint32_t slots) OCTO_MUST_USE;
 
 /* simdisk_lie_astray makes the cached content of these dirty sectors get lost or misdirected when
  * it becomes durable. The entries must be reserved. */
@@ -563,10 +563,10 @@ uint32_t simdisk_lookup(struct octo_simdisk *disk, simdisk_name name);
 uint32_t simdisk_find(const struct octo_simdisk *disk, simdisk_name name);
 uint32_t simdisk_find_durable(const struct octo_simdisk *disk, simdisk_name name);
 
-/* simdisk_directory_room makes space for one more change and, for a CREATE, one more file. If
+/* simdisk_directory_space makes space for one more change and, for a CREATE, one more file. If
  * necessary, it makes the oldest changes durable. It returns false if that is not enough. */
-bool simdisk_directory_room(struct octo_simdisk *disk, const struct octo_disk_op *op,
-                            const struct octo_disk_host *host) OCTO_MUST_USE;
+bool simdisk_directory_space(struct octo_simdisk *disk, const struct octo_disk_op *op,
+                             const struct octo_disk_host *host) OCTO_MUST_USE;
 
 /* simdisk_directory_change does CREATE, UNLINK or RENAME in the cached directory. *change is the
  * serial of the change in flight, 0 if there was nothing to do. OK or NOT_FOUND. */

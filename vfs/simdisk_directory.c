@@ -153,9 +153,9 @@ static void settle_oldest(struct octo_simdisk *disk, const struct octo_disk_host
     change_ended(disk, change.file);
 }
 
-__attribute__((noinline)) bool simdisk_directory_room(struct octo_simdisk *disk,
-                                                      const struct octo_disk_op *op,
-                                                      const struct octo_disk_host *host)
+__attribute__((noinline)) bool simdisk_directory_space(struct octo_simdisk *disk,
+                                                       const struct octo_disk_op *op,
+                                                       const struct octo_disk_host *host)
 {
     if (disk->change_count == SIMDISK_CHANGES_MAX)
         settle_oldest(disk, host);

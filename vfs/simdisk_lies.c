@@ -26,7 +26,7 @@ struct simdisk_lie *simdisk_lie_find(const struct octo_simdisk *disk, uint32_t i
     return NULL;
 }
 
-bool simdisk_lie_room(struct octo_simdisk *disk, uint32_t sectors, uint32_t slots)
+bool simdisk_lie_space(struct octo_simdisk *disk, uint32_t sectors, uint32_t slots)
 {
     if (sectors > SIMDISK_LIES_MAX - disk->lie_count)
         return false;
@@ -171,7 +171,7 @@ static void land(struct octo_simdisk *disk, uint32_t index, uint32_t number, uin
     if (number == SIMDISK_SECTOR_NONE)
         return;
     struct simdisk_sector *sector = simdisk_tree_find(&disk->pool, &disk->files[index], number);
-    if (sector == NULL || sector->durable == SIMDISK_SLOT_NONE || !simdisk_lie_room(disk, 1, 1))
+    if (sector == NULL || sector->durable == SIMDISK_SLOT_NONE || !simdisk_lie_space(disk, 1, 1))
         return;
     const uint32_t slot = simdisk_pool_take(&disk->pool);
     simdisk_slot_copy(simdisk_slot(&disk->pool, slot), simdisk_content(&disk->pool, content));
@@ -447,7 +447,7 @@ static bool damage_sector(struct octo_simdisk *disk, uint32_t index, uint32_t nu
         (sector->flags & ~SIMDISK_LIE) != 0)
         return false;
     const struct simdisk_lie *lie = simdisk_lie_find(disk, index, number, sector);
-    if (!simdisk_lie_room(disk, lie == NULL ? 1 : 0, 1))
+    if (!simdisk_lie_space(disk, lie == NULL ? 1 : 0, 1))
         return false;
     const uint32_t present = lie != NULL && lie->told ? lie->slot : sector->durable;
     const uint32_t slot = simdisk_pool_take(&disk->pool);

@@ -2,7 +2,7 @@
  * so that whatever else goes on on the machine affects all of them. */
 #include "bench/wal/wal.h"
 
-static uint32_t room_of(const struct series *series)
+static uint32_t space_of(const struct series *series)
 {
     return SAMPLES_MAX - series->sample_count;
 }
@@ -54,7 +54,7 @@ static bool alone_run(const struct append_bench *bench, struct host *host,
         const uint64_t sample = bench_wal_now() - begin;
         counts_add(&series->counts, host, &before);
         bytes += host->counts.bytes_written - before.bytes_written;
-        if (room_of(series) > 0)
+        if (space_of(series) > 0)
             series->samples[series->sample_count++] = sample;
         spent_ns += sample;
         batches++;
@@ -71,7 +71,7 @@ static void progress_note(struct series *series, const struct host *host, octo_i
 
     if (octo_wal_durable(host->wal) == *durable)
         return;
-    if (room_of(series) > 0)
+    if (space_of(series) > 0)
         series->samples[series->sample_count++] = now - *last;
     *durable = octo_wal_durable(host->wal);
     *last = now;
@@ -131,9 +131,9 @@ static bool baseline_series(const struct append_bench *bench, uint32_t bytes, ui
     uint64_t rounds = 0, spent_ns = 0;
 
     if (!baseline_run(bench->baseline, files, bytes, bench->slice_ns,
-                      series->samples + series->sample_count, room_of(series), &rounds, &spent_ns))
+                      series->samples + series->sample_count, space_of(series), &rounds, &spent_ns))
         return false;
-    series->sample_count += (uint32_t)octo_min_u64(rounds, room_of(series));
+    series->sample_count += (uint32_t)octo_min_u64(rounds, space_of(series));
     series_add(series, round, rounds * files * bytes, rounds, spent_ns);
     return true;
 }

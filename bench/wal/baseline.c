@@ -114,7 +114,7 @@ void baseline_close(struct baseline *baseline)
 }
 
 bool baseline_run(struct baseline *baseline, uint32_t files, uint32_t bytes, uint64_t for_ns,
-                  uint64_t *samples, uint32_t room, uint64_t *rounds, uint64_t *spent_ns)
+                  uint64_t *samples, uint32_t space, uint64_t *rounds, uint64_t *spent_ns)
 {
     const uint64_t begin = bench_wal_now();
     uint64_t last = begin;
@@ -135,7 +135,7 @@ bool baseline_run(struct baseline *baseline, uint32_t files, uint32_t bytes, uin
         if (!baseline->good[0] || !baseline->good[1])
             return bench_wal_fail("the floor's files cannot be written");
         const uint64_t now = bench_wal_now();
-        if (*rounds < room)
+        if (*rounds < space)
             samples[*rounds] = now - last;
         last = now;
         (*rounds)++;

@@ -114,7 +114,7 @@ bool host_settle(struct host *host)
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
-static void room_make(struct host *host, uint64_t bytes, uint32_t entries)
+static void space_make(struct host *host, uint64_t bytes, uint32_t entries)
 {
     const struct octo_log *log = octo_wal_log(host->wal);
     const octo_index durable = octo_wal_durable(host->wal);
@@ -132,7 +132,7 @@ bool host_append(struct host *host, const uint8_t *commands, uint32_t size, uint
     const struct octo_log *log = octo_wal_log(host->wal);
 
     if (!host->keeps)
-        room_make(host, size, count);
+        space_make(host, size, count);
     for (uint32_t i = 0; i < count; i++) {
         const struct octo_entry entry = {
             .index = log->last + 1,

@@ -91,7 +91,7 @@ void baseline_close(struct baseline *baseline);
 /* baseline_run writes `bytes` and syncs, to one file or to two in parallel, again and again for
  * for_ns. rounds: how often; the duration of each goes to samples, at most room of them. */
 bool baseline_run(struct baseline *baseline, uint32_t files, uint32_t bytes, uint64_t for_ns,
-                  uint64_t *samples, uint32_t room, uint64_t *rounds, uint64_t *spent_ns);
+                  uint64_t *samples, uint32_t space, uint64_t *rounds, uint64_t *spent_ns);
 
 /* ---- Measurements ---------------------------------------------------------------------------- */
 

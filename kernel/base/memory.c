@@ -54,11 +54,11 @@ void *octo_arena_alloc(struct octo_arena *arena, size_t size)
 {
     octo_assert(arena->used <= arena->size);
     octo_assert(arena->used % ARENA_ALIGNMENT == 0);
-    const size_t room = arena->size - arena->used;
-    if (size > room)
+    const size_t space = arena->size - arena->used;
+    if (size > space)
         return NULL;
     const size_t rounded = octo_align_up(size, ARENA_ALIGNMENT);
-    if (rounded > room || rounded < size)
+    if (rounded > space || rounded < size)
         return NULL;
     uint8_t *block = arena->base + arena->used;
     arena->used += rounded;

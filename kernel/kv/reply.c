@@ -84,7 +84,7 @@ void octo_kv_reply_error(struct octo_buffer *out, const char *text, const uint8_
     while (text[length] != '\0')
         length++;
     octo_assert(length + 3 <= KV_REPLY_SHORT);
-    const uint32_t room = KV_REPLY_SHORT - 3 - length;
+    const uint32_t space = KV_REPLY_SHORT - 3 - length;
     uint32_t done = 0;
 
     put(out, "-", 1);
@@ -93,7 +93,7 @@ void octo_kv_reply_error(struct octo_buffer *out, const char *text, const uint8_
             continue;
         put(out, text + done, i - done);
         done = i + 1;
-        for (uint32_t j = 0; j < size && j < room; j++) {
+        for (uint32_t j = 0; j < size && j < space; j++) {
             const uint8_t byte = detail[j] == '\r' || detail[j] == '\n' ? ' ' : detail[j];
             put(out, &byte, 1);
         }

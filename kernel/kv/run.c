@@ -89,14 +89,14 @@ enum kv_outcome octo_kv_answer_value(struct kv_run *run, kv_at at)
 {
     if (at == 0) {
         if (run->out->capacity - run->out->size < KV_REPLY_SHORT)
-            return KV_NO_ROOM;
+            return KV_NO_SPACE;
         octo_kv_reply_null(run->out);
         return KV_DONE;
     }
     const uint32_t size = octo_kv_value_size(run->allocator, at);
     uint8_t *const bytes = octo_kv_reply_string(run->out, size);
     if (bytes == NULL)
-        return KV_NO_ROOM;
+        return KV_NO_SPACE;
     octo_kv_value_read(run->allocator, at, 0, bytes, size);
     return KV_DONE;
 }
@@ -176,11 +176,11 @@ static enum kv_outcome call_run(struct kv_run *run)
 {
     run->reply_at = run->out->size;
     if (run->out->capacity - run->out->size < KV_REPLY_SHORT)
-        return KV_NO_ROOM;
+        return KV_NO_SPACE;
     if (!octo_kv_call_arity_ok(run->info, run->calls.arguments))
         return octo_kv_refuse_name(run, "ERR wrong number of arguments for '%' command");
     const enum kv_outcome outcome = call_dispatch(run);
-    if (outcome == KV_NO_ROOM || outcome == KV_NO_MEMORY)
+    if (outcome == KV_NO_SPACE || outcome == KV_NO_MEMORY)
         run->out->size = run->reply_at;
     return outcome;
 }
@@ -197,9 +197,9 @@ static uint32_t calls_run(struct kv_run *run)
         const enum kv_outcome outcome = call_run(run);
         if (outcome == KV_NO_MEMORY)
             octo_kv_refuse(run, OOM);
-        if (outcome == KV_NO_ROOM && done > 0)
+        if (outcome == KV_NO_SPACE && done > 0)
             break;
-        if (outcome == KV_NO_ROOM) /* it would not fit even as the only reply */
+        if (outcome == KV_NO_SPACE) /* it would not fit even as the only reply */
             octo_kv_refuse(run, run->version < 2 ? TOO_LONG_1 : TOO_LONG);
         done++;
     }

@@ -38,7 +38,7 @@ struct kv_run {
 enum kv_outcome {
     KV_DONE = 0,      /* there is a reply */
     KV_REFUSED = 1,   /* the reply is an error; nothing was changed */
-    KV_NO_ROOM = 2,   /* the reply does not fit; nothing was changed */
+    KV_NO_SPACE = 2,  /* the reply does not fit; nothing was changed */
     KV_NO_MEMORY = 3, /* the data does not fit; nothing was changed */
     KV_CHANGED = 4,   /* A watched key has changed, so the transaction must have no effect. */
 };

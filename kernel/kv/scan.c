@@ -154,7 +154,7 @@ enum kv_outcome octo_kv_scan(struct kv_run *run)
     uint8_t *const begin = run->out->bytes + run->out->size;
     run->out->size += HEADERS_BYTES; /* reserved until the headers are known */
     if (!keys_return(run, &scan, &returned))
-        return KV_NO_ROOM;
+        return KV_NO_SPACE;
     const uint32_t digits_count = octo_kv_number_write(digits, (int64_t)scan.cursor);
     octo_kv_reply_array(&head, 2);
     memcpy(octo_kv_reply_string(&head, digits_count), digits, digits_count);

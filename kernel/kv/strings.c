@@ -10,10 +10,10 @@ enum kv_outcome octo_kv_get(struct kv_run *run)
 enum kv_outcome octo_kv_mget(struct kv_run *run)
 {
     if (!octo_kv_reply_array(run->out, run->calls.arguments))
-        return KV_NO_ROOM;
+        return KV_NO_SPACE;
     while (run->calls.arguments > 0) {
-        if (octo_kv_get(run) == KV_NO_ROOM)
-            return KV_NO_ROOM;
+        if (octo_kv_get(run) == KV_NO_SPACE)
+            return KV_NO_SPACE;
     }
     return KV_DONE;
 }

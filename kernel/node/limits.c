@@ -25,23 +25,23 @@ static struct octo_limits limits_least(struct octo_limits a, const struct octo_c
 
 /* Returns the limits that would follow from the nodes' capacity. */
 static struct octo_limits limits_raised(const struct octo_limits *present,
-                                        const struct octo_limits *room)
+                                        const struct octo_limits *space)
 {
     struct octo_limits raised = {
-        .sessions_max = (uint32_t)octo_max_u64(present->sessions_max, room->sessions_max),
+        .sessions_max = (uint32_t)octo_max_u64(present->sessions_max, space->sessions_max),
         .result_bytes_max =
-            (uint32_t)octo_max_u64(present->result_bytes_max, room->result_bytes_max),
-        .session_idle_ns = room->session_idle_ns,
+            (uint32_t)octo_max_u64(present->result_bytes_max, space->result_bytes_max),
+        .session_idle_ns = space->session_idle_ns,
     };
 
     octo_limits_memory_set(&raised,
-                           octo_max_u64(octo_limits_memory(present), octo_limits_memory(room)));
+                           octo_max_u64(octo_limits_memory(present), octo_limits_memory(space)));
     return raised;
 }
 
 /* Lowers *room to the capacities that members have reported. With `all`, returns false until every
  * member has reported. */
-static bool limits_told(const struct octo_node *node, bool all, struct octo_limits *room)
+static bool limits_told(const struct octo_node *node, bool all, struct octo_limits *space)
 {
     const uint32_t members = octo_members_all(&node->raft.members);
 
@@ -53,7 +53,7 @@ static bool limits_told(const struct octo_node *node, bool all, struct octo_limi
         if (!said && all)
             return false;
         if (said)
-            *room = limits_least(*room, told);
+            *space = limits_least(*space, told);
     }
     return true;
 }
@@ -79,14 +79,14 @@ static void limits_append(struct octo_node *node, struct octo_step *step,
 void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_limits *present = octo_sessions_limits(node->sessions);
-    struct octo_limits room = octo_limits_of(&node->config);
+    struct octo_limits space = octo_limits_of(&node->config);
 
-    if (octo_limits_equal(&room, present)) /* nearly always */
+    if (octo_limits_equal(&space, present)) /* nearly always */
         return;
     /* An older release would ignore larger limits and diverge. It cannot pass a VERSION entry. */
     if (!node->version.recorded)
-        memory_lower(&room, OCTO_LIMITS_MEMORY_NARROW);
-    struct octo_limits raised = limits_raised(present, &room);
+        memory_lower(&space, OCTO_LIMITS_MEMORY_NARROW);
+    struct octo_limits raised = limits_raised(present, &space);
     if (octo_limits_equal(&raised, present))
         return;
     /* Any earlier entry that changes the limits must be applied first. */
@@ -113,14 +113,14 @@ void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)
         first ? node->limits_asked + node->config.election_timeout_ns : OCTO_NEVER;
     /* The first limits admit the clients, whose commands should find the newest version. */
     const bool held = end != OCTO_NEVER && step->now < end && node->upgrade.awaited;
-    if (held || !limits_told(node, step->now < end, &room)) {
+    if (held || !limits_told(node, step->now < end, &space)) {
         octo_step_deadline(step, end);
         return;
     }
     node->limits_round = 0;
     node->limits_after =
         step->now + (end == OCTO_NEVER ? ASK_AGAIN * node->config.heartbeat_ns : 0);
-    raised = limits_raised(present, &room);
+    raised = limits_raised(present, &space);
     if (!octo_limits_equal(&raised, present))
         limits_append(node, step, &raised);
 }

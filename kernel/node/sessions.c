@@ -12,7 +12,7 @@
 #define GOLDEN          0x9e3779b97f4a7c15ull /* multiplicative hashing (Knuth, 6.4) */
 #define FREED_PER_ENTRY 2u
 
-/* ---- Memory -------------------------------------------------------------------------------- */
+/* ---- Memory ---------------------------------------------------------------------------------- */
 
 static uint32_t index_slots(const struct octo_config *config)
 {
@@ -30,11 +30,11 @@ uint32_t session_ring_bytes(const struct octo_limits *limits)
 
 size_t octo_sessions_bytes(const struct octo_config *config)
 {
-    const struct octo_limits room = octo_limits_of(config);
+    const struct octo_limits space = octo_limits_of(config);
     size_t bytes = octo_align_up(sizeof(struct octo_sessions), 64);
     bytes += octo_align_up((size_t)index_slots(config) * sizeof(uint32_t), 64);
-    bytes += octo_align_up((size_t)room.sessions_max * sizeof(struct session), 64);
-    bytes += octo_align_up((size_t)session_ring_bytes(&room) + room.result_bytes_max, 64);
+    bytes += octo_align_up((size_t)space.sessions_max * sizeof(struct session), 64);
+    bytes += octo_align_up((size_t)session_ring_bytes(&space) + space.result_bytes_max, 64);
     return bytes;
 }
 
@@ -47,32 +47,32 @@ static void *must_alloc(struct octo_arena *arena, size_t size)
 
 struct octo_sessions *octo_sessions_init(const struct octo_config *config, struct octo_arena *arena)
 {
-    const struct octo_limits room = octo_limits_of(config);
+    const struct octo_limits space = octo_limits_of(config);
     struct octo_sessions *sessions = must_alloc(arena, sizeof *sessions);
     const uint32_t slots = index_slots(config);
 
-    sessions->room = room.sessions_max;
+    sessions->space = space.sessions_max;
     sessions->index_mask = slots - 1;
-    sessions->ring_bytes = session_ring_bytes(&room);
-    sessions->result_room = room.result_bytes_max;
+    sessions->ring_bytes = session_ring_bytes(&space);
+    sessions->result_space = space.result_bytes_max;
     sessions->index = must_alloc(arena, (size_t)slots * sizeof(uint32_t));
-    sessions->sessions = must_alloc(arena, (size_t)sessions->room * sizeof(struct session));
-    sessions->ring = must_alloc(arena, (size_t)sessions->ring_bytes + sessions->result_room);
-    octo_sessions_clear(sessions, &room);
+    sessions->sessions = must_alloc(arena, (size_t)sessions->space * sizeof(struct session));
+    sessions->ring = must_alloc(arena, (size_t)sessions->ring_bytes + sessions->result_space);
+    octo_sessions_clear(sessions, &space);
     return sessions;
 }
 
-static enum octo_err room_judge(const struct octo_sessions *sessions,
-                                const struct octo_limits *limits)
+static enum octo_err space_judge(const struct octo_sessions *sessions,
+                                 const struct octo_limits *limits)
 {
-    if (limits->sessions_max > sessions->room)
+    if (limits->sessions_max > sessions->space)
         return OCTO_ERR_ROOM_SESSIONS;
-    return limits->result_bytes_max > sessions->result_room ? OCTO_ERR_ROOM_RESULTS : OCTO_ERR_OK;
+    return limits->result_bytes_max > sessions->result_space ? OCTO_ERR_ROOM_RESULTS : OCTO_ERR_OK;
 }
 
 void octo_sessions_clear(struct octo_sessions *sessions, const struct octo_limits *limits)
 {
-    octo_assert(room_judge(sessions, limits) == OCTO_ERR_OK);
+    octo_assert(space_judge(sessions, limits) == OCTO_ERR_OK);
     memset(sessions->index, 0, ((size_t)sessions->index_mask + 1) * sizeof(uint32_t));
     memset(sessions->lists, 0, sizeof sessions->lists);
     sessions->restore = (struct session_restore){.headed = false};
@@ -94,7 +94,7 @@ const struct octo_limits *octo_sessions_limits(const struct octo_sessions *sessi
 enum octo_err octo_sessions_raise(struct octo_sessions *sessions, const struct octo_limits *limits)
 {
     struct octo_limits *present = &sessions->limits;
-    const enum octo_err err = room_judge(sessions, limits);
+    const enum octo_err err = space_judge(sessions, limits);
 
     if (err != OCTO_ERR_OK)
         return err;
@@ -107,7 +107,7 @@ enum octo_err octo_sessions_raise(struct octo_sessions *sessions, const struct o
     return OCTO_ERR_OK;
 }
 
-/* ---- The index ----------------------------------------------------------------------------- */
+/* ---- The index ------------------------------------------------------------------------------- */
 
 static uint32_t home_of(const struct octo_sessions *sessions, octo_client_id client)
 {
@@ -149,7 +149,7 @@ uint32_t session_find(const struct octo_sessions *sessions, octo_client_id clien
     return sessions->index[slot_of(sessions, client, opened)];
 }
 
-/* ---- Places and lists ---------------------------------------------------------------------- */
+/* ---- Places and lists ------------------------------------------------------------------------ */
 
 static void list_append(struct octo_sessions *sessions, uint32_t number)
 {
@@ -191,7 +191,7 @@ uint32_t session_add(struct octo_sessions *sessions, octo_client_id client, bool
         sessions->freed = session_at(sessions, number)->next;
     else
         number = ++sessions->touched;
-    octo_assert(number <= sessions->room);
+    octo_assert(number <= sessions->space);
     sessions->index[slot] = number;
     sessions->count++;
     struct session *session = session_at(sessions, number);
@@ -213,7 +213,7 @@ static void session_remove(struct octo_sessions *sessions, uint32_t number)
     sessions->freed = number;
 }
 
-/* ---- Time ---------------------------------------------------------------------------------- */
+/* ---- Time ------------------------------------------------------------------------------------ */
 
 static bool is_gone(const struct octo_sessions *sessions, const struct session *session)
 {
@@ -261,7 +261,7 @@ bool octo_sessions_full(const struct octo_sessions *sessions, octo_time_ns time)
     return oldest == 0 || session_at(sessions, oldest)->used >= gone_before_at(sessions, time);
 }
 
-/* ---- Opened sessions ----------------------------------------------------------------------- */
+/* ---- Opened sessions ------------------------------------------------------------------------- */
 
 bool octo_sessions_open(struct octo_sessions *sessions, octo_client_id client)
 {
@@ -304,7 +304,7 @@ bool octo_sessions_use(struct octo_sessions *sessions, struct octo_session_found
     return true;
 }
 
-/* ---- Commands ------------------------------------------------------------------------------ */
+/* ---- Commands -------------------------------------------------------------------------------- */
 
 enum octo_session_verdict octo_sessions_look(const struct octo_sessions *sessions,
                                              struct octo_session_found found, uint64_t sequence,
@@ -393,7 +393,7 @@ uint64_t octo_sessions_digest(const struct octo_sessions *sessions)
     return octo_hash(limits, sizeof limits, digest);
 }
 
-/* ---- Invariants ---------------------------------------------------------------------------- */
+/* ---- Invariants ------------------------------------------------------------------------------ */
 
 static void session_check(const struct octo_sessions *sessions, uint32_t number)
 {
@@ -414,7 +414,7 @@ void octo_sessions_check(const struct octo_sessions *sessions)
     uint32_t count = 0;
 
     octo_assert(sessions->count <= sessions->limits.sessions_max);
-    octo_assert(sessions->limits.sessions_max <= sessions->room);
+    octo_assert(sessions->limits.sessions_max <= sessions->space);
     octo_assert(sessions->kept_from <= sessions->stream);
     octo_assert(sessions->stream - sessions->kept_from <= session_ring_bytes(&sessions->limits));
     for (uint32_t opened = 0; opened < 2; opened++) {

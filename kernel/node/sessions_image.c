@@ -9,7 +9,7 @@
 
 #define PART_END UINT32_MAX
 
-/* ---- Out ----------------------------------------------------------------------------------- */
+/* ---- Out ------------------------------------------------------------------------------------- */
 
 static uint32_t kept_bytes(const struct octo_sessions *sessions, const struct session *session)
 {
@@ -137,7 +137,7 @@ bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t versio
     return part == PART_END;
 }
 
-/* ---- In: heads ----------------------------------------------------------------------------- */
+/* ---- In: heads ------------------------------------------------------------------------------- */
 
 static enum octo_err old_header_take(struct octo_sessions *sessions, const uint8_t *head)
 {
@@ -151,9 +151,9 @@ static enum octo_err old_header_take(struct octo_sessions *sessions, const uint8
         octo_get_u32(head + 8) != session_ring_bytes(&limits) || octo_get_u64(head + 24) != 0)
         return OCTO_ERR_MALFORMED;
     sessions->limits = limits;
-    if (limits.sessions_max > sessions->room)
+    if (limits.sessions_max > sessions->space)
         return OCTO_ERR_ROOM_SESSIONS;
-    if (limits.result_bytes_max > sessions->result_room)
+    if (limits.result_bytes_max > sessions->result_space)
         return OCTO_ERR_ROOM_RESULTS;
     const uint64_t ring = session_ring_bytes(&limits);
     sessions->kept_from = sessions->stream > ring ? sessions->stream - ring : 0;
@@ -222,7 +222,7 @@ static bool session_ok(const struct octo_sessions *sessions, const struct sessio
            kept == (session_result_kept(sessions, session) ? 1 : 0);
 }
 
-/* ---- In: pieces ---------------------------------------------------------------------------- */
+/* ---- In: pieces ------------------------------------------------------------------------------ */
 
 static enum octo_err session_complete(struct octo_sessions *sessions)
 {

@@ -49,13 +49,13 @@ struct octo_sessions {
     uint32_t freed;               /* head of the free list; 0: empty */
     uint32_t touched;             /* slots 1 .. touched have been used at some time */
 
-    uint32_t room; /* capacity in sessions */
+    uint32_t space; /* capacity in sessions */
     uint32_t index_mask;
     uint32_t ring_bytes; /* size of this node's ring, at least R */
-    uint32_t result_room;
+    uint32_t result_space;
     uint32_t *index; /* session number, 0 if empty */
     struct session *sessions;
-    uint8_t *ring; /* ring_bytes + result_room */
+    uint8_t *ring; /* ring_bytes + result_space */
 };
 
 static inline struct session *session_at(const struct octo_sessions *sessions, uint32_t number)

@@ -4,7 +4,7 @@
  * transfer. It then sends the first chunk, which describes the file. Once that has arrived, it
  * fills the follower's receive window:
  *
- *     0          offset       again       next       room_end
+ *     0          offset       again       next       space_end
  *     │ received   │   resent   │ in flight │ may be sent │
  *
  * A gap before received bytes means that a chunk is lost or late. It is resent at once, and then
@@ -68,7 +68,7 @@ static bool chunk_counts(const struct octo_raft *raft, struct octo_peer_snapshot
 static uint64_t chunk_next(const struct octo_raft *raft, const struct octo_peer_snapshot *snapshot,
                            uint64_t file_bytes, uint64_t *offset)
 {
-    const uint64_t end = octo_min_u64(snapshot->room_end, file_bytes);
+    const uint64_t end = octo_min_u64(snapshot->space_end, file_bytes);
 
     *offset = snapshot->again;
     if (snapshot->again < snapshot->again_end)

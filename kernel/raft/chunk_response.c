@@ -22,7 +22,7 @@ static struct octo_snapshot_progress progress_of(const struct octo_raft *raft, o
 void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step)
 {
     const struct octo_snapshot_progress progress = progress_of(raft, step->now);
-    const uint64_t room_end = progress.offset + progress.room; /* rises as chunks are written */
+    const uint64_t space_end = progress.offset + progress.space; /* rises as chunks are written */
     struct octo_message response = {
         .type = OCTO_MESSAGE_CHUNK_RESPONSE,
         .term = octo_raft_term(raft),
@@ -30,15 +30,15 @@ void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step)
                            .content = progress.content,
                            .offset = progress.offset,
                            .ahead = progress.ahead,
-                           .room = progress.room,
+                           .room = progress.space,
                            .round = raft->round},
     };
 
-    if (!raft->snapshot_ack_due && room_end == raft->snapshot_acked)
+    if (!raft->snapshot_ack_due && space_end == raft->snapshot_acked)
         return;
     octo_raft_reply(raft, step, &response, raft->leader);
     raft->snapshot_ack_due = false;
-    raft->snapshot_acked = room_end;
+    raft->snapshot_acked = space_end;
 }
 
 /* Detects lost chunks. A chunk is lost if later bytes have arrived, or if the response to a later
@@ -103,11 +103,11 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
                                                 .told = true,
                                                 .setbacks = snapshot->setbacks};
     snapshot->refuses =
-        offset == 0 && (snapshot->refuses || (response->room == 0 && snapshot->room_end != 0));
+        offset == 0 && (snapshot->refuses || (response->room == 0 && snapshot->space_end != 0));
     snapshot->told_round = response->round;
     snapshot->offset = offset;
     snapshot->next = octo_max_u64(snapshot->next, offset);
-    snapshot->room_end = octo_max_u64(snapshot->room_end, offset + response->room);
+    snapshot->space_end = octo_max_u64(snapshot->space_end, offset + response->room);
     losses_look(raft, step, snapshot, here ? response->ahead : 0);
     return OCTO_ERR_OK;
 }

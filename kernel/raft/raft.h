@@ -31,7 +31,7 @@ struct octo_peer_snapshot {
     bool told;            /* it has reported its progress */
     bool refuses;         /* it closed its window and has stored nothing since */
     uint8_t setbacks;     /* how often it lost stored data; at most UINT8_MAX */
-    uint64_t room_end;    /* end of its receive window */
+    uint64_t space_end;   /* end of its receive window */
     uint64_t next;        /* the first byte that was not sent yet */
     uint64_t sent_round;  /* round in which the last chunk was sent */
     uint64_t again;       /* start of the range to resend, [again, again_end) */

@@ -20,7 +20,7 @@ static uint32_t piece_size(const struct receiving *receiving, uint64_t index)
 }
 
 /* Returns the end of the receive window, as a piece index. */
-static uint64_t room_end(const struct octo_ship *ship, const struct receiving *receiving)
+static uint64_t space_end(const struct octo_ship *ship, const struct receiving *receiving)
 {
     return octo_min_u64(receiving->oldest + ship->options.window_pieces, receiving->count);
 }
@@ -198,7 +198,7 @@ static void piece(const struct octo_ship *ship, struct receiving *receiving,
         return;
     receiving->tell = true;
     if (receiving->base < receiving->part || index < receiving->base ||
-        index >= room_end(ship, receiving) || frame->size != piece_size(receiving, index) ||
+        index >= space_end(ship, receiving) || frame->size != piece_size(receiving, index) ||
         (receiving->here & buffer_bit(ship, index)) != 0)
         return;
     memcpy(buffer(ship, receiving, index), frame->bytes, frame->size);
@@ -235,7 +235,7 @@ static void tell(struct octo_ship *ship, struct receiving *receiving, struct oct
         frame.piece_bytes = receiving->piece_bytes;
         frame.base = octo_max_u64(receiving->base, receiving->part);
         frame.limit =
-            receiving->base < receiving->part ? receiving->part : room_end(ship, receiving);
+            receiving->base < receiving->part ? receiving->part : space_end(ship, receiving);
         for (uint64_t i = frame.base; i < frame.limit; i++) {
             if ((receiving->here & buffer_bit(ship, i)) != 0)
                 frame.got |= 1ull << (i - frame.base);
@@ -295,7 +295,7 @@ static bool fetch_piece(const struct octo_ship *ship, struct receiving *receivin
 {
     const uint64_t index = receiving->fetched;
 
-    if (index >= receiving->part || index >= room_end(ship, receiving))
+    if (index >= receiving->part || index >= space_end(ship, receiving))
         return false;
     receiving->fetched++;
     receiving->busy |= buffer_bit(ship, index);
@@ -355,7 +355,7 @@ void ship_receiving_done(struct octo_ship *ship, uint32_t job, bool good)
            (receiving->busy & buffer_bit(ship, receiving->oldest)) == 0)
         receiving->oldest++;
     /* A quarter of the window has opened, and the sender may be waiting for that. */
-    if (room_end(ship, receiving) >= receiving->told_limit + (ship->options.window_pieces + 3) / 4)
+    if (space_end(ship, receiving) >= receiving->told_limit + (ship->options.window_pieces + 3) / 4)
         receiving->tell = true;
 }
 

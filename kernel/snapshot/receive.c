@@ -214,12 +214,12 @@ struct octo_snapshot_progress octo_snapshots_progress(const struct octo_snapshot
 
     if (!job->active || job->leader == 0 || reception->content == 0)
         return (struct octo_snapshot_progress){
-            .index = index, .content = content, .room = begins(snapshots, now) ? ring : 0};
+            .index = index, .content = content, .space = begins(snapshots, now) ? ring : 0};
     return (struct octo_snapshot_progress){
         .index = job->position.index,
         .content = reception->content,
         .offset = reception->held,
         .ahead = reception->piece_count > 0 ? reception->pieces[0].begin : reception->held,
-        .room = ring - (uint32_t)(reception->held - job->offset),
+        .space = ring - (uint32_t)(reception->held - job->offset),
     };
 }

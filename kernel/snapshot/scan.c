@@ -36,7 +36,7 @@ static uint32_t read_length(const struct octo_snapshots *snapshots, octo_time_ns
 void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
-    const uint32_t room = octo_snapshot_buffer_bytes(snapshots->config) - scan->have;
+    const uint32_t capacity = octo_snapshot_buffer_bytes(snapshots->config) - scan->have;
     struct octo_disk_op op = {
         .kind = OCTO_DISK_READ,
         .file = octo_snapshot_name(scan->number),
@@ -45,7 +45,7 @@ void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step
         .again = scan->reread || !scan->restores,
     };
 
-    octo_assert(room >= snapshots->config->snapshot_chunk_bytes);
+    octo_assert(capacity >= snapshots->config->snapshot_chunk_bytes);
     if (scan->failures > 0) {
         const uint64_t part = op.length >> octo_min_u64(scan->failures, 31);
         const uint64_t end = octo_max_u64(op.offset + part, sector_end(snapshots));

@@ -110,7 +110,7 @@ enum octo_snapshot_news {
 };
 enum octo_snapshot_news octo_snapshots_news(struct octo_snapshots *snapshots);
 
-/* ---- Taking -------------------------------------------------------------------------------- */
+/* ---- Taking ---------------------------------------------------------------------------------- */
 
 /* octo_snapshots_idle returns whether octo_snapshots_take can begin: the stage is READY, no other
  * work is in progress, and no retry delay is running. */
@@ -147,7 +147,7 @@ struct octo_arena *octo_snapshots_stale(struct octo_snapshots *snapshots);
 bool octo_snapshots_holds(const struct octo_snapshots *snapshots);
 bool octo_snapshots_restoring(const struct octo_snapshots *snapshots);
 
-/* ---- Receiving ----------------------------------------------------------------------------- */
+/* ---- Receiving ------------------------------------------------------------------------------- */
 
 /* One piece of the file of the snapshot at `position`. */
 struct octo_snapshot_chunk {
@@ -185,7 +185,7 @@ struct octo_snapshot_progress {
     uint64_t content;
     uint64_t offset; /* first missing byte */
     uint64_t ahead;  /* first byte received after that gap; `offset` if there is none */
-    uint32_t room;   /* receive window in bytes, from offset; 0 also if the node is busy */
+    uint32_t space;  /* receive window in bytes, from offset; 0 also if the node is busy */
 };
 
 /* octo_snapshots_progress reports on the partly received snapshot, from any sender. If there is
@@ -194,7 +194,7 @@ struct octo_snapshot_progress octo_snapshots_progress(const struct octo_snapshot
                                                       octo_time_ns now, octo_index index,
                                                       uint64_t content);
 
-/* ---- Sending ------------------------------------------------------------------------------- */
+/* ---- Sending --------------------------------------------------------------------------------- */
 
 /* A snapshot that is being sent when a newer one is saved is kept, so that the transfer can finish.
  * At most one is kept, until octo_snapshots_release or until space runs out. octo_snapshots_kept

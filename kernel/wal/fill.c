@@ -55,7 +55,7 @@ static uint32_t batch_least(const struct octo_wal *wal, bool with_entry)
     return (uint32_t)octo_align_up(bytes, wal->config.sector_bytes);
 }
 
-static uint32_t segment_room(const struct octo_wal *wal)
+static uint32_t segment_space(const struct octo_wal *wal)
 {
     const struct wal_segments *segments = &wal->segments;
 
@@ -67,9 +67,9 @@ static uint32_t segment_room(const struct octo_wal *wal)
 /* Finds space for `bytes` at the end of the log; with `reserve`, not in a segment kept for markers.
  * The log rolls to another segment only when no batch is in flight, since a sync covers one
  * file. */
-static bool room_find(struct octo_wal *wal, struct octo_step *step, uint32_t bytes, bool reserve)
+static bool space_find(struct octo_wal *wal, struct octo_step *step, uint32_t bytes, bool reserve)
 {
-    if (segment_room(wal) >= bytes && !(reserve && octo_wal_segments_kept(wal)))
+    if (segment_space(wal) >= bytes && !(reserve && octo_wal_segments_kept(wal)))
         return true;
     return wal->flush.count == 0 && octo_wal_segments_roll(wal, step, bytes, reserve);
 }
@@ -79,7 +79,7 @@ static bool room_find(struct octo_wal *wal, struct octo_step *step, uint32_t byt
 static uint32_t batch_most(struct octo_wal *wal)
 {
     const struct wal_segments *segments = &wal->segments;
-    const uint32_t most = (uint32_t)octo_min_u64(wal->config.flush_bytes_max, segment_room(wal));
+    const uint32_t most = (uint32_t)octo_min_u64(wal->config.flush_bytes_max, segment_space(wal));
 
     if (!segments->no_space || segments->count > segments->live || wal->stage != OCTO_WAL_READY)
         return most;
@@ -199,9 +199,9 @@ bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batc
 
     /* A marker does not wait for room for entries. */
     if (entries)
-        entries = room_find(wal, step, batch_least(wal, true), wal->stage == OCTO_WAL_READY);
+        entries = space_find(wal, step, batch_least(wal, true), wal->stage == OCTO_WAL_READY);
     const uint32_t most = entries ? batch_most(wal) : 0;
-    if (most == 0 && (!heads || !room_find(wal, step, batch_least(wal, false), false)))
+    if (most == 0 && (!heads || !space_find(wal, step, batch_least(wal, false), false)))
         return false;
 
     batch->stage = WAL_BATCH_FILLED;
@@ -217,7 +217,7 @@ bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batc
         octo_step_probe(step, OCTO_MARK_GROUP_COMMIT);
     octo_assert(batch->used > 0);
     batch->bytes = (uint32_t)octo_align_up(batch->used, wal->config.sector_bytes);
-    octo_assert(batch->bytes <= segment_room(wal));
+    octo_assert(batch->bytes <= segment_space(wal));
     memset(batch->buffer + batch->used, 0, batch->bytes - batch->used);
     flush->append_offset += batch->bytes;
     return true;
@@ -228,7 +228,7 @@ bool octo_wal_fill_move(struct octo_wal *wal, struct octo_step *step, struct wal
 {
     struct wal_flush *flush = &wal->flush;
 
-    if (segment_room(wal) < batch->bytes &&
+    if (segment_space(wal) < batch->bytes &&
         !(alone && octo_wal_segments_roll(wal, step, batch->bytes, false)))
         return false;
     batch->place = octo_segment_place(wal_segment_current(wal)->number, flush->append_offset);

@@ -261,18 +261,18 @@ uint32_t octo_wal_segments_reclaim(struct octo_wal *wal, octo_sequence sequence)
     return count;
 }
 
-uint64_t octo_wal_segments_room(const struct octo_wal *wal)
+uint64_t octo_wal_segments_space(const struct octo_wal *wal)
 {
     const struct wal_segments *segments = &wal->segments;
     const uint32_t end = (uint32_t)octo_min_u64(segments->count, wal->config.segments_max);
-    uint64_t room = 0;
+    uint64_t space = 0;
 
     if (segments->live > 0 && !octo_wal_segments_kept(wal) &&
         wal->flush.append_offset < entries_end(segments))
-        room = entries_end(segments) - wal->flush.append_offset;
+        space = entries_end(segments) - wal->flush.append_offset;
     for (uint32_t i = segments->live + 1; i < end; i++) /* the last one is in reserve */
-        room += segments->items[i].bytes;
-    return room;
+        space += segments->items[i].bytes;
+    return space;
 }
 
 /* ---- Preparing ------------------------------------------------------------------------------- */

@@ -232,7 +232,7 @@ __attribute__((noinline)) static bool space_left(const struct octo_wal *wal, uin
     for (octo_index i = wal->flush.submitted_index + 1; octo_log_entry(&wal->log, i, &entry); i++)
         bytes += octo_record_bytes(octo_entry_payload(entry.kind, entry.size));
     return bytes + wal->config.sector_bytes + reserve_bytes(wal, frees) <=
-           octo_wal_segments_room(wal);
+           octo_wal_segments_space(wal);
 }
 
 bool octo_wal_space(const struct octo_wal *wal, uint32_t size, bool frees)

@@ -522,8 +522,8 @@ void octo_wal_segments_drive(struct octo_wal *wal, struct octo_step *step);
 void octo_wal_segments_completion(struct octo_wal *wal, struct octo_step *step,
                                   const struct octo_event *event);
 
-/* octo_wal_segments_room: bytes that entries can still be written to without a new segment. */
-uint64_t octo_wal_segments_room(const struct octo_wal *wal);
+/* octo_wal_segments_space: bytes that entries can still be written to without a new segment. */
+uint64_t octo_wal_segments_space(const struct octo_wal *wal);
 
 /* ---- Sectors --------------------------------------------------------------------------------- */
 

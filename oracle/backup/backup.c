@@ -17,8 +17,8 @@ static const struct oracle_committed *prefix_at(const struct octo_oracles *oracl
 static void tail_append(struct octo_oracles *oracles, struct octo_history_prefix *prefix,
                         const struct octo_entry *entry)
 {
-    if (!oracle_room(oracles, &prefix->tail, &prefix->capacity, prefix->count + 1ull,
-                     sizeof *prefix->tail))
+    if (!oracle_space(oracles, &prefix->tail, &prefix->capacity, prefix->count + 1ull,
+                      sizeof *prefix->tail))
         return;
     prefix->tail[prefix->count++] = (struct oracle_committed){
         .term = entry->term,

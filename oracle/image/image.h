@@ -333,8 +333,8 @@ bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint
  * that may hold data. Otherwise, or if that is unknown, it returns `at`. */
 uint64_t oracle_reader_next(struct oracle_reader *reader, uint64_t at);
 
-/* oracle_window_room grows the window, so that reads of up to `want` bytes allocate no memory. */
-bool oracle_window_room(struct octo_oracles *oracles, uint64_t want);
+/* oracle_window_space grows the window, so that reads of up to `want` bytes allocate no memory. */
+bool oracle_window_space(struct octo_oracles *oracles, uint64_t want);
 
 /* oracle_reader_bytes returns the bytes [at, at + length), with zeros beyond the end of the file.
  * They are valid until the next call. It returns NULL if memory is full. */

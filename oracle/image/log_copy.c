@@ -128,8 +128,8 @@ static void cut_found(struct scan *scan, const struct oracle_record *record, uin
     if (log_copy->accepted > record->sequence ||
         (log_copy->marker.found && log_copy->marker.sequence > record->sequence))
         scan->contradicted = true;
-    if (!oracle_room(scan->oracles, &scratch->cuts, &scratch->cut_capacity,
-                     (uint64_t)scratch->cut_count + 1, sizeof *scratch->cuts))
+    if (!oracle_space(scan->oracles, &scratch->cuts, &scratch->cut_capacity,
+                      (uint64_t)scratch->cut_count + 1, sizeof *scratch->cuts))
         return;
     scratch->cuts[scratch->cut_count++] =
         (struct oracle_cut){.place = place, .sequence = record->sequence};
@@ -178,8 +178,8 @@ void oracle_copy_segments(struct octo_oracles *oracles, octo_node_id node, uint3
     const uint32_t count = images->files(images->context, node, kind, scratch->segments[log_copy],
                                          scratch->segment_capacity[log_copy]);
     if (count > scratch->segment_capacity[log_copy]) {
-        if (!oracle_room(oracles, &scratch->segments[log_copy],
-                         &scratch->segment_capacity[log_copy], count, sizeof(uint32_t)))
+        if (!oracle_space(oracles, &scratch->segments[log_copy],
+                          &scratch->segment_capacity[log_copy], count, sizeof(uint32_t)))
             return;
         images->files(images->context, node, kind, scratch->segments[log_copy], count);
     }

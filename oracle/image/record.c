@@ -184,14 +184,14 @@ uint64_t oracle_reader_next(struct oracle_reader *reader, uint64_t at)
     return next > UINT64_MAX / SECTOR_BYTES ? UINT64_MAX : octo_max_u64(next * SECTOR_BYTES, at);
 }
 
-bool oracle_window_room(struct octo_oracles *oracles, uint64_t want)
+bool oracle_window_space(struct octo_oracles *oracles, uint64_t want)
 {
     struct oracle_scratch *scratch = &oracles->scratch;
 
     if (want <= scratch->window_bytes)
         return true;
-    return oracle_room(oracles, &scratch->window, &scratch->window_bytes,
-                       octo_max_u64(want, WINDOW_BYTES_MIN), 1);
+    return oracle_space(oracles, &scratch->window, &scratch->window_bytes,
+                        octo_max_u64(want, WINDOW_BYTES_MIN), 1);
 }
 
 const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, uint64_t length)
@@ -200,7 +200,7 @@ const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, ui
 
     if (in + length <= SECTOR_BYTES)
         return sector_at(reader, at / SECTOR_BYTES) + in;
-    if (!oracle_window_room(reader->oracles, length))
+    if (!oracle_window_space(reader->oracles, length))
         return NULL;
     uint8_t *to = reader->oracles->scratch.window;
     for (uint64_t done = 0; done < length;) {

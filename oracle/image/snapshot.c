@@ -49,7 +49,7 @@ static bool header_read(struct oracle_reader *reader, struct oracle_snapshot *sn
     return true;
 }
 
-/* ---- Blocks -------------------------------------------------------------------------------- */
+/* ---- Blocks ---------------------------------------------------------------------------------- */
 
 /* Parses a block's header, without verifying its checksum. */
 static bool block_look(struct oracle_reader *reader, uint64_t at, uint32_t number,
@@ -142,7 +142,7 @@ static bool raw_read(struct oracle_reader *reader, struct raw *raw)
     }
 }
 
-/* ---- Files --------------------------------------------------------------------------------- */
+/* ---- Files ----------------------------------------------------------------------------------- */
 
 static bool content_decode(struct oracle_reader *reader, uint64_t raw_bytes,
                            struct oracle_snapshot *snapshot)
@@ -153,7 +153,7 @@ static bool content_decode(struct oracle_reader *reader, uint64_t raw_bytes,
     if (raw.capacity < 8)
         return false;
     /* The window grows in the arena, so it must grow before the raw bytes are placed after it. */
-    if (!oracle_window_room(oracles, OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES))
+    if (!oracle_window_space(oracles, OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES))
         return false;
     struct octo_arena free_end = *oracles->arena;
     raw.bytes = octo_arena_alloc(&free_end, raw.capacity);

@@ -129,7 +129,7 @@ static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *r
 /* This runs the copy with the capacity for *limits, and stores the limits that it finds there. */
 static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits)
 {
-    struct octo_shim_options options = octo_shim_room(limits);
+    struct octo_shim_options options = octo_shim_space(limits);
     struct octo_runner runner;
     struct octo_members members;
 

@@ -6,13 +6,13 @@
 void octo_put(struct octo_buffer *out, const char *format, ...)
 {
     va_list arguments;
-    const uint32_t room = out->capacity - out->size;
+    const uint32_t space = out->capacity - out->size;
 
     octo_assert(out->size <= out->capacity);
     va_start(arguments, format);
-    const int size = vsnprintf((char *)out->bytes + out->size, room, format, arguments);
+    const int size = vsnprintf((char *)out->bytes + out->size, space, format, arguments);
     va_end(arguments);
-    octo_assert(size >= 0 && (uint32_t)size < room);
+    octo_assert(size >= 0 && (uint32_t)size < space);
     out->size += (uint32_t)size;
 }
 

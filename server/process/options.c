@@ -285,7 +285,7 @@ enum octo_err octo_shim_check(const struct octo_shim_options *options, char *why
     return err;
 }
 
-struct octo_shim_options octo_shim_room(const struct octo_limits *limits)
+struct octo_shim_options octo_shim_space(const struct octo_limits *limits)
 {
     struct octo_shim_options options;
 

@@ -13,8 +13,8 @@
  * key_file and password stay as they are. */
 struct octo_shim_options octo_shim_filled(const struct octo_shim_options *options);
 
-/* octo_shim_room returns options with exactly the capacity for `limits`. Nothing else is set. */
-struct octo_shim_options octo_shim_room(const struct octo_limits *limits);
+/* octo_shim_space returns options with exactly the capacity for `limits`. Nothing else is set. */
+struct octo_shim_options octo_shim_space(const struct octo_limits *limits);
 
 /* octo_shim_machine returns the state machine that the node replicates. */
 const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options);

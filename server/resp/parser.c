@@ -10,7 +10,7 @@ enum stage {
     STAGE_BEGIN = 0,    /* a command's first byte */
     STAGE_COUNT = 1,    /* "*3", how many arguments */
     STAGE_LENGTH = 2,   /* "$5", how long the next one is */
-    STAGE_ROOM = 3,     /* room for it is looked for */
+    STAGE_SPACE = 3,    /* room for it is looked for */
     STAGE_BYTES = 4,    /* its bytes */
     STAGE_END = 5,      /* the two bytes behind it */
     STAGE_TYPED = 6,    /* a line as typed */
@@ -153,7 +153,7 @@ static enum resp_parse length(struct resp_parser *parser, struct resp_target *ta
     if (value > STRANGER_ARGUMENT_MAX && parser->stranger)
         return complain(parser, "unauthenticated bulk length");
     parser->left = (uint32_t)value;
-    parser->stage = parser->named ? STAGE_ROOM : STAGE_BYTES;
+    parser->stage = parser->named ? STAGE_SPACE : STAGE_BYTES;
     return GO_ON;
 }
 
@@ -165,7 +165,7 @@ void resp_parser_drop(struct resp_parser *parser, struct resp_target *target)
 
 /* Room for the call's header, or for an argument: reserved before its bytes come, so that they are
  * copied once. */
-static enum resp_parse room(struct resp_parser *parser, struct resp_target *target, uint64_t bytes)
+static enum resp_parse space(struct resp_parser *parser, struct resp_target *target, uint64_t bytes)
 {
     if (parser->too_large)
         return GO_ON;
@@ -179,9 +179,9 @@ static enum resp_parse room(struct resp_parser *parser, struct resp_target *targ
                                                                             : RESP_PARSE_MEMORY;
 }
 
-static enum resp_parse argument_room(struct resp_parser *parser, struct resp_target *target)
+static enum resp_parse argument_space(struct resp_parser *parser, struct resp_target *target)
 {
-    const enum resp_parse parse = room(parser, target, 4 + (uint64_t)parser->left);
+    const enum resp_parse parse = space(parser, target, 4 + (uint64_t)parser->left);
 
     if (parse != GO_ON)
         return parse;
@@ -336,8 +336,8 @@ static enum resp_parse stage_do(struct resp_parser *parser, struct resp_target *
         return count(parser, target, piece);
     case STAGE_LENGTH:
         return length(parser, target, piece);
-    case STAGE_ROOM:
-        return argument_room(parser, target);
+    case STAGE_SPACE:
+        return argument_space(parser, target);
     case STAGE_BYTES:
         return bytes_take(parser, target, piece);
     case STAGE_END:
@@ -357,11 +357,11 @@ static enum resp_parse stage_do(struct resp_parser *parser, struct resp_target *
 /* Each command has the header of a call, filled in by whoever takes it. */
 static enum resp_parse call_begin(struct resp_parser *parser, struct resp_target *target)
 {
-    const bool needed = parser->stage == STAGE_ROOM || parser->stage == STAGE_SPLIT ||
+    const bool needed = parser->stage == STAGE_SPACE || parser->stage == STAGE_SPLIT ||
                         parser->stage == STAGE_COMPLETE;
     if (!needed || parser->too_large || target->block->size != target->begin)
         return GO_ON;
-    const enum resp_parse parse = room(parser, target, RESP_CALL_HEADER);
+    const enum resp_parse parse = space(parser, target, RESP_CALL_HEADER);
     if (parse == GO_ON && !parser->too_large)
         target->block->size += RESP_CALL_HEADER;
     return parse;

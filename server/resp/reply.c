@@ -9,7 +9,7 @@
 /* ---- Bytes ----------------------------------------------------------------------------------- */
 
 /* Room for `more` bytes behind the output, or NULL: then the connection closes, or wants none. */
-static uint8_t *room(struct octo_resp *client, size_t more)
+static uint8_t *space(struct octo_resp *client, size_t more)
 {
     struct resp_block *output = &client->output;
 
@@ -32,7 +32,7 @@ static uint8_t *room(struct octo_resp *client, size_t more)
 
 void resp_put(struct octo_resp *client, const void *bytes, size_t size)
 {
-    uint8_t *at = size > 0 ? room(client, size) : NULL;
+    uint8_t *at = size > 0 ? space(client, size) : NULL;
     if (at == NULL)
         return;
     memcpy(at, bytes, size);
@@ -150,7 +150,7 @@ void resp_put_map(struct octo_resp *client, uint64_t pairs)
 
 static void put_error(struct octo_resp *client, const char *text, size_t size)
 {
-    uint8_t *at = room(client, size + 3);
+    uint8_t *at = space(client, size + 3);
 
     if (at == NULL)
         return;

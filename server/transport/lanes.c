@@ -186,7 +186,7 @@ static enum octo_lane lane_next(struct peer *peer, enum link_kind kind)
     return peer_queue(peer, other)->messages > 0 ? other : 0;
 }
 
-static bool room(const struct octo_endpoint *endpoint, const struct link *link)
+static bool space(const struct octo_endpoint *endpoint, const struct link *link)
 {
     return link->out_capacity - link->out_used >= endpoint->record_bytes_max;
 }
@@ -205,7 +205,7 @@ void lanes_fill(struct octo_endpoint *endpoint, struct link *link, octo_time_ns 
     octo_assert(!(link->dialed ? link->pong : link->ping)); /* Only the dialler sends PING. */
     bool good = signal(link, &link->ping, RECORD_PING) && signal(link, &link->pong, RECORD_PONG);
     struct peer *const peer = &endpoint->peers[link->node];
-    while (good && link->dialed && room(endpoint, link)) {
+    while (good && link->dialed && space(endpoint, link)) {
         const enum octo_lane lane = lane_next(peer, link->kind);
         if (lane == 0)
             break;

@@ -159,7 +159,7 @@ static void answer(struct visitor *visitor)
         visitor_close(visitor);
 }
 
-static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
     struct visitor *visitor = handle->data;
 
@@ -254,7 +254,7 @@ static void on_connection(uv_stream_t *listener, int status)
     octo_assert(error == 0);
     visitor->tcp.data = visitor;
     if (uv_accept(listener, (uv_stream_t *)&visitor->tcp) != 0 ||
-        uv_read_start((uv_stream_t *)&visitor->tcp, on_room, on_read) != 0) {
+        uv_read_start((uv_stream_t *)&visitor->tcp, on_space, on_read) != 0) {
         visitor_close(visitor);
         return;
     }

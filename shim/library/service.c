@@ -85,7 +85,7 @@ static enum octo_err place_take(struct octo_service *service, struct request **r
     return err;
 }
 
-static bool room_make(struct request *request, uint32_t size)
+static bool space_make(struct request *request, uint32_t size)
 {
     if (size <= request->capacity)
         return true;
@@ -108,7 +108,7 @@ enum octo_err octo_service_ask(struct octo_service *service, enum octo_ask how,
     enum octo_err err = place_take(service, &request);
     if (err != OCTO_ERR_OK)
         return err;
-    if (room_make(request, OCTO_CALL_HEADROOM_BYTES + size)) {
+    if (space_make(request, OCTO_CALL_HEADROOM_BYTES + size)) {
         memcpy(request->bytes + OCTO_CALL_HEADROOM_BYTES, command, size);
         request->size = size;
         request->how = how;

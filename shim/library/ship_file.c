@@ -23,17 +23,17 @@ static bool failed(struct ship_file *file)
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
 
-bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *room, uint32_t size)
+bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *space, uint32_t size)
 {
     while (size > 0) {
-        const ssize_t got = pread(file->descriptor, room, size, (off_t)offset);
+        const ssize_t got = pread(file->descriptor, space, size, (off_t)offset);
         if (got < 0 && errno == EINTR)
             continue;
         if (got == 0)
             errno = ENODATA; /* the file has shrunk */
         if (got <= 0)
             return failed(file);
-        room += got;
+        space += got;
         offset += (uint64_t)got;
         size -= (uint32_t)got;
     }
@@ -49,11 +49,11 @@ static uint64_t version_of(const struct stat *status)
     return octo_hash(facts, sizeof facts, 0);
 }
 
-bool ship_file_read_source(struct ship_file *file, uint64_t offset, uint8_t *room, uint32_t size)
+bool ship_file_read_source(struct ship_file *file, uint64_t offset, uint8_t *space, uint32_t size)
 {
     struct stat status;
 
-    if (!ship_file_read(file, offset, room, size) || fstat(file->descriptor, &status) != 0)
+    if (!ship_file_read(file, offset, space, size) || fstat(file->descriptor, &status) != 0)
         return failed(file);
     errno = ESTALE;
     return version_of(&status) == file->version ? true : failed(file);

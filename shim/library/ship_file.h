@@ -38,8 +38,8 @@ enum octo_err ship_file_make(struct ship_file *file, const char *path,
  * - ship_file_read_source reads a file that is being sent, and fails once that file has changed.
  * - ship_file_write must write in order, or start again from 0.
  * - ship_file_keep makes the partial file durable, and renames it to its final path. */
-bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *room, uint32_t size);
-bool ship_file_read_source(struct ship_file *file, uint64_t offset, uint8_t *room, uint32_t size);
+bool ship_file_read(struct ship_file *file, uint64_t offset, uint8_t *space, uint32_t size);
+bool ship_file_read_source(struct ship_file *file, uint64_t offset, uint8_t *space, uint32_t size);
 bool ship_file_write(struct ship_file *file, uint64_t offset, const uint8_t *bytes, uint32_t size);
 bool ship_file_keep(struct ship_file *file);
 

@@ -27,7 +27,7 @@ struct task {
     uint32_t job, size;
     uint64_t offset;
     const uint8_t *bytes;
-    uint8_t *room;
+    uint8_t *space;
 };
 
 static void wake(void *context)
@@ -64,8 +64,8 @@ static void run(struct octo_task *given)
     switch (task->kind) {
     case TASK_READ:
         task->good = task->cargo->receives
-                         ? ship_file_read(file, task->offset, task->room, task->size)
-                         : ship_file_read_source(file, task->offset, task->room, task->size);
+                         ? ship_file_read(file, task->offset, task->space, task->size)
+                         : ship_file_read_source(file, task->offset, task->space, task->size);
         break;
     case TASK_WRITE:
         task->good = ship_file_write(file, task->offset, task->bytes, task->size);
@@ -125,7 +125,7 @@ static void bytes_move(struct octo_ships *ships, octo_time_ns now, struct cargo 
                               .size = event->size,
                               .offset = event->offset,
                               .bytes = event->bytes,
-                              .room = event->room};
+                              .space = event->room};
 
     if (cargo->has_file) {
         if (!task_give(ships, cargo, &task))

@@ -64,16 +64,17 @@ uint32_t own_probe_add(const char *name)
 /* ---- Words -------------------------------------------------------------------------------------
  */
 
-static size_t hex_add(char *out, size_t room, const uint8_t *bytes, uint32_t size)
+static size_t hex_add(char *out, size_t space, const uint8_t *bytes, uint32_t size)
 {
     size_t used_bytes = 0;
 
     if (size == 0)
-        return (size_t)snprintf(out, room, "nothing");
+        return (size_t)snprintf(out, space, "nothing");
     for (uint32_t i = 0; i < size && i < SHOWN_BYTES; i++)
-        used_bytes += (size_t)snprintf(out + used_bytes, room - used_bytes, "%02x", bytes[i]);
+        used_bytes += (size_t)snprintf(out + used_bytes, space - used_bytes, "%02x", bytes[i]);
     if (size > SHOWN_BYTES)
-        used_bytes += (size_t)snprintf(out + used_bytes, room - used_bytes, "... (%u bytes)", size);
+        used_bytes +=
+            (size_t)snprintf(out + used_bytes, space - used_bytes, "... (%u bytes)", size);
     return used_bytes;
 }
 

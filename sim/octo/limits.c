@@ -8,7 +8,7 @@
 #define IDLE_LEAST_NS (100 * OCTO_MS)
 #define IDLE_MOST_NS  (10 * OCTO_SECOND)
 
-#define ROOM_PPM 300000u
+#define SPACE_PPM 300000u
 
 /* Details of DRAWING, as those of sim/faults/swarm.c. */
 enum { ITEM_OPENS = 64, ITEM_OPENS_RATE = 65, ITEM_SESSION_IDLE = 66, ITEM_ROOM_APART = 67 };
@@ -29,7 +29,7 @@ static void draw_sessions(struct octo_world *world)
     replicas_of(world)->config.session_idle_ns = idle - idle % OCTO_MS;
 }
 
-void room_draw(struct octo_world *world)
+void space_draw(struct octo_world *world)
 {
     struct octo_swarm *swarm = &world->swarm;
     const struct octo_key key = {.purpose = OCTO_DECIDE_ROOM};
@@ -40,7 +40,7 @@ void room_draw(struct octo_world *world)
     if (tuning_has(&world->options.tuning, OCTO_TUNE_ROOM_APART)) {
         replicas_of(world)->config.limits_from_log = true;
         replicas_of(world)->limits = octo_limits_first(&replicas_of(world)->config);
-        replicas_of(world)->room_from_ns = 2 * OCTO_SECOND;
+        replicas_of(world)->space_from_ns = 2 * OCTO_SECOND;
         replicas_of(world)->room_apart = swarm_bits(world, ITEM_ROOM_APART, 0);
         return;
     }
@@ -50,7 +50,7 @@ void room_draw(struct octo_world *world)
         return; /* The table has the scenario's size from the start. */
     if (world->options.tuning.most_marks[OCTO_MARK_ELECTION_WON] != 0)
         return; /* Nodes restart to get more capacity, which would cause an election. */
-    if (!world_chance(world, &key, ROOM_PPM, false, &bits))
+    if (!world_chance(world, &key, SPACE_PPM, false, &bits))
         return;
     const int64_t sessions = 4 + (int64_t)octo_range(bits, swarm->client_count + 12);
     const int64_t full = replicas_of(world)->limits.result_bytes_max;
@@ -60,11 +60,11 @@ void room_draw(struct octo_world *world)
     replicas_of(world)->limits.result_bytes_max =
         (uint32_t)world_value_in(world, VALUE_SIZE, result, full - 2047, full);
     replicas_of(world)->limits.machine_memory_bytes /= 2;
-    replicas_of(world)->room_from_ns =
+    replicas_of(world)->space_from_ns =
         world_value(world, VALUE_FOR, OCTO_SECOND / 2 + octo_range(octo_mix(~bits), OCTO_SECOND));
 }
 
-bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason)
+bool space_halted(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
     struct octo_limits limits;
 

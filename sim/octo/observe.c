@@ -212,7 +212,7 @@ void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err rea
     /* sim/octo/server/checks/digests.c judges a node whose state is said to differ, and the
      * operator judges the halts of an upgrade. */
     if ((reason == OCTO_ERR_DIVERGED && replicas_of(world)->server != NULL) ||
-        room_halted(world, id, reason) ||
+        space_halted(world, id, reason) ||
         (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on) ||
         halt_explained(world, id, reason)) {
         case_exempted(world, CHECK_HALT);

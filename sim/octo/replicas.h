@@ -219,8 +219,8 @@ struct octo_replicas {
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
     uint32_t kv_keys, kv_value_bytes;  /* These are the limits of kv_workload.c. */
     struct octo_limits limits;         /* These are in force before the first entry. */
-    octo_time_ns room_from_ns; /* Nodes that start after this time have their full capacity. */
-    uint64_t room_apart;       /* These bits select each node's capacity until then. */
+    octo_time_ns space_from_ns; /* Nodes that start after this time have their full capacity. */
+    uint64_t room_apart;        /* These bits select each node's capacity until then. */
 
     uint32_t outdated;                /* Bit n is set while node n runs the first release. */
     uint32_t transfers;               /* Bit n is set while node n has a `transfer`. */
@@ -393,10 +393,10 @@ void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,
 /* ---- Calls between the files of sim/octo/ ---------------------------------------------------- */
 
 /* replicas_draw draws the whole swarm configuration. It includes churn_draw for the membership, and
- * room_draw for the sessions and the initial capacity. */
+ * space_draw for the sessions and the initial capacity. */
 void replicas_draw(struct octo_world *world);
 void churn_draw(struct octo_world *world);
-void room_draw(struct octo_world *world);
+void space_draw(struct octo_world *world);
 /* replicas_unjudged returns the set of properties that the configuration does not promise. */
 uint32_t replicas_unjudged(const struct octo_world *world);
 
@@ -437,8 +437,8 @@ void replicas_rely(struct octo_world *world);
 struct octo_images replicas_images(struct octo_world *world);
 /* effects_renumber replaces the node IDs in effects by host numbers. */
 void effects_renumber(const struct octo_oracles *oracles, struct octo_effects *effects);
-/* room_halted judges a halt for lack of capacity. It returns false for any other reason. */
-bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
+/* space_halted judges a halt for lack of capacity. It returns false for any other reason. */
+bool space_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
 
 /* record_event adds a step to the trace hash, and text_event adds it to the trace text. */
 void record_event(struct octo_world *world, const struct octo_host_node *host,

@@ -428,7 +428,7 @@ void replicas_draw(struct octo_world *world)
         swarm->client_crash_ppm = 0;
     }
     if (!runs_servers(world))
-        room_draw(world);
+        space_draw(world);
     swarm_draw_phases(world);
     if (!runs_servers(world))
         draw_guards(world);

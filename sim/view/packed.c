@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool room(struct packed *packed, size_t more)
+static bool space(struct packed *packed, size_t more)
 {
     if (packed->size + more <= packed->capacity)
         return true;
@@ -24,7 +24,7 @@ bool packed_end(struct packed *packed)
     if (packed->open_bytes == 0)
         return true;
     const int most = LZ4_compressBound((int)packed->open_bytes);
-    if (!room(packed, (size_t)most) || packed->size > UINT32_MAX - (size_t)most)
+    if (!space(packed, (size_t)most) || packed->size > UINT32_MAX - (size_t)most)
         return false;
     const int size = LZ4_compress_default(packed->open, (char *)packed->bytes + packed->size,
                                           (int)packed->open_bytes, most);

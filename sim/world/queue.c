@@ -169,7 +169,7 @@ static void heap_pop(struct octo_queue *queue, struct octo_item *item)
 /* ---- The row --------------------------------------------------------------------------------- */
 
 /* Makes space at the end of the row. Returns false if the row is full. */
-static bool row_room(struct octo_queue *queue)
+static bool row_space(struct octo_queue *queue)
 {
     if (queue->row_end <= queue->row + ROW_ITEMS)
         return true;
@@ -223,7 +223,7 @@ __attribute__((noinline)) static void queue_push(struct octo_world *world, octo_
     octo_assert(time >= world->now);
     const struct octo_item item = {
         .time = time, .name = name, .token = token, .subject = subject, .kind = (uint16_t)kind};
-    if (time - world->now <= ROW_NS && row_room(world->queue))
+    if (time - world->now <= ROW_NS && row_space(world->queue))
         row_push(world->queue, item);
     else
         heap_push(world->queue, &item);
@@ -247,7 +247,7 @@ void world_put_off(struct octo_world *world, octo_time_ns time, const struct oct
     later.time = time;
     later.name = ++world->queue->put_off;
     later.put_off = true;
-    if (time - world->now <= ROW_NS && row_room(world->queue))
+    if (time - world->now <= ROW_NS && row_space(world->queue))
         row_push(world->queue, later);
     else
         heap_push(world->queue, &later);

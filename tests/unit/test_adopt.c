@@ -121,27 +121,27 @@ Test(adopt, a_new_node_of_another_cluster_goes_on_from_it)
     struct bench *bench = leader_with(5, WALL);
     struct octo_snapshot_facts facts, adopted;
     struct octo_adoption adoption = {.cluster = NEW_CLUSTER, .context = &new, .write = file_write};
-    void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
+    void *space = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
 
     snapshot_ask(bench);
     file_read(bench, &old);
     const octo_term term = bench_view(bench).term;
     bench_free(bench);
-    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, room, &facts), OCTO_ERR_OK);
+    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, space, &facts), OCTO_ERR_OK);
     cr_assert_eq(facts.index, 6);
     cr_assert_eq(facts.term, term);
     cr_assert_eq(facts.cluster, BENCH_CLUSTER);
-    cr_assert_eq(octo_snapshot_adopt(old.bytes, old.size, room, &adoption), OCTO_ERR_OK);
-    cr_assert_eq(octo_snapshot_look(new.bytes, new.size, room, &adopted), OCTO_ERR_OK);
+    cr_assert_eq(octo_snapshot_adopt(old.bytes, old.size, space, &adoption), OCTO_ERR_OK);
+    cr_assert_eq(octo_snapshot_look(new.bytes, new.size, space, &adopted), OCTO_ERR_OK);
     cr_assert_eq(adopted.cluster, NEW_CLUSTER);
     cr_assert_eq(adopted.bytes, new.size);
     cr_assert_eq(adopted.index, facts.index);
     cr_assert_eq(adopted.term, facts.term);
     cr_assert(octo_limits_equal(&adopted.limits, &facts.limits));
     adoption.context = &again;
-    cr_assert_eq(octo_snapshot_adopt(old.bytes, old.size, room, &adoption), OCTO_ERR_OK);
+    cr_assert_eq(octo_snapshot_adopt(old.bytes, old.size, space, &adoption), OCTO_ERR_OK);
     cr_assert(again.size == new.size &&memcmp(again.bytes, new.bytes, new.size) == 0);
-    free(room);
+    free(space);
 
     bench = bench_new(1, 1);
     bench->config.cluster_id = NEW_CLUSTER;
@@ -178,13 +178,13 @@ Test(adopt, without_log_time_there_are_no_limits_to_go_by)
     static struct file old;
     struct bench *bench = leader_with(5, 0);
     struct octo_snapshot_facts facts;
-    void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
+    void *space = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
 
     snapshot_ask(bench);
     file_read(bench, &old);
     bench_free(bench);
-    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, room, &facts), OCTO_ERR_VERSION);
-    free(room);
+    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, space, &facts), OCTO_ERR_VERSION);
+    free(space);
 }
 
 Test(adopt, what_is_damaged_anywhere_is_refused)
@@ -192,24 +192,24 @@ Test(adopt, what_is_damaged_anywhere_is_refused)
     static struct file old;
     struct bench *bench = leader_with(5, WALL);
     struct octo_snapshot_facts facts;
-    void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
+    void *space = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
 
     snapshot_ask(bench);
     file_read(bench, &old);
     bench_free(bench);
-    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, room, &facts), OCTO_ERR_OK);
+    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, space, &facts), OCTO_ERR_OK);
     const uint32_t size = (uint32_t)facts.bytes;
     for (uint32_t bit = 0; bit < 8 * size; bit += 3) {
         old.bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-        cr_assert_neq(octo_snapshot_look(old.bytes, size, room, &facts), OCTO_ERR_OK, "bit %u",
+        cr_assert_neq(octo_snapshot_look(old.bytes, size, space, &facts), OCTO_ERR_OK, "bit %u",
                       bit);
         old.bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
     }
     for (uint32_t cut = 0; cut < size; cut++) {
         uint8_t *copy = malloc(cut + 1);
         memcpy(copy, old.bytes, cut);
-        cr_assert_neq(octo_snapshot_look(copy, cut, room, &facts), OCTO_ERR_OK, "cut %u", cut);
+        cr_assert_neq(octo_snapshot_look(copy, cut, space, &facts), OCTO_ERR_OK, "cut %u", cut);
         free(copy);
     }
-    free(room);
+    free(space);
 }

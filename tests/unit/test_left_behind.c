@@ -91,7 +91,7 @@ Test(left_behind, a_transfer_that_keeps_failing_does_not_keep_a_stuck_leader_spe
     static const struct {
         const char *what;
         uint64_t offsets[2];
-        uint32_t rooms[2];
+        uint32_t spaces[2];
         bool falls_silent;
     } rows[] = {
         {"it is slow", {16, 16}, {65536, 0}, false},
@@ -123,7 +123,7 @@ Test(left_behind, a_transfer_that_keeps_failing_does_not_keep_a_stuck_leader_spe
                                                          .content = request.chunk_request.content,
                                                          .offset = rows[i].offsets[answers % 2],
                                                          .ahead = rows[i].offsets[answers % 2],
-                                                         .room = rows[i].rooms[answers % 2],
+                                                         .room = rows[i].spaces[answers % 2],
                                                          .round = request.chunk_request.round}});
                 answers++;
             }

@@ -277,7 +277,7 @@ Test(log, what_was_there_fits_again)
 
 /* What fits depends on the sizes alone, not on where the ring stands: that differs between nodes,
  * and each has to take what its leader holds. */
-Test(log, room_is_the_same_everywhere_in_the_ring)
+Test(log, space_is_the_same_everywhere_in_the_ring)
 {
     static const uint8_t command[BYTES];
 

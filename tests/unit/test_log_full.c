@@ -47,7 +47,7 @@ Test(log_full, takes_all_that_the_leader_holds)
 }
 
 /* It forgets what is committed when it restarts, before its snapshot counts; and is elected. */
-Test(log_full, keeps_room_for_its_own_noop)
+Test(log_full, keeps_space_for_its_own_noop)
 {
     struct bench *bench = follower(1000, 0);
 

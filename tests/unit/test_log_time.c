@@ -133,7 +133,7 @@ Test(log_time, none_without_wall_clocks)
 
 /* Wherever a command of command_bytes_max had room it has it with its log time: in memory, in a
  * batch, in a message. */
-Test(log_time, room_for_the_longest_command)
+Test(log_time, space_for_the_longest_command)
 {
     for (uint32_t size = 1; size <= 1100; size += size < 8 || size % 512 > 490 ? 1 : 7) {
         struct bench *bench = bench_new(1, 3);

@@ -150,7 +150,7 @@ Test(oracles_end, told_the_result_of_the_second_time)
 }
 
 /* Four sessions fit; the fifth client's command has no effect. */
-Test(oracles_end, no_room_for_another_session)
+Test(oracles_end, no_space_for_another_session)
 {
     begin();
     for (octo_client_id client = 1; client <= 5; client++) {
@@ -279,14 +279,14 @@ Test(oracles_end, a_node_that_does_not_converge)
 
 Test(oracles_end, without_memory_it_is_undecided)
 {
-    for (size_t room = 0; room < 40960; room += 512) {
+    for (size_t space = 0; space < 40960; space += 512) {
         begin();
         told(ask(5, 1, append("x")), OCTO_KV_OK, "");
         commit(5, 1, append("x"), 1);
         cr_assert(rig_step(1));
         rig_store(1);
         const struct octo_node *nodes[3] = {NULL, NULL, NULL};
-        rig.arena.size = rig.arena.used + room;
+        rig.arena.size = rig.arena.used + space;
         cr_assert(octo_oracles_finish(rig.oracles, ++rig.event, nodes, &rig.images));
         cr_assert(octo_oracles_verdict(rig.oracles)->undecided);
         rig_close();
@@ -357,9 +357,9 @@ Test(oracles_end, names)
 
 Test(oracles_end, full_memory_is_undecided)
 {
-    for (size_t room = 64; room < 200000; room += room / 3) {
+    for (size_t space = 64; space < 200000; space += space / 3) {
         rig_open(3);
-        rig.arena.size = rig.arena.used + room / 64 * 64;
+        rig.arena.size = rig.arena.used + space / 64 * 64;
         bool holds = rig_elect(1, 1, N(2));
         for (octo_index i = 1; i < RIG_LOG && holds; i++) {
             rig_append(1, i, 1, "command");
@@ -368,7 +368,7 @@ Test(oracles_end, full_memory_is_undecided)
         cr_assert(holds);
         const struct octo_verdict *verdict = octo_oracles_verdict(rig.oracles);
         cr_assert_eq(verdict->property, OCTO_PROPERTY_NONE);
-        if (room < 4096)
+        if (space < 4096)
             cr_assert(verdict->undecided);
         rig_close();
     }

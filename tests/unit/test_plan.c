@@ -107,7 +107,7 @@ Test(plan, schedule_seed_draws_decisions_anew_under_the_same_swarm)
 }
 
 /* As a storm of messages records it, whose replay once found no room. */
-Test(plan, a_plan_of_a_million_lines_has_room)
+Test(plan, a_plan_of_a_million_lines_has_space)
 {
     struct octo_plan plan = {
         .options = octo_sim_options_default(), .base = OCTO_BASE_CALM, .quiet_ns = OCTO_SECOND};

@@ -589,7 +589,7 @@ Test(posixdisk, files_are_synced_in_parallel)
     disk_rig_close(rig);
 }
 
-Test(posixdisk, there_is_room_for_so_many_operations)
+Test(posixdisk, there_is_space_for_so_many_operations)
 {
     struct disk_rig *rig = disk_rig_open_posix(
         (struct octo_posixdisk_options){.calls = &fake_calls, .threads = 1, .pending_max = 3});

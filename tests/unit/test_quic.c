@@ -428,7 +428,7 @@ Test(quic, forbidden_frames_end_only_the_connection_of_the_stranger)
         (void)dialed(QUIC_SECOND);
         net_step(net);
         net->nodes[2].forged = cases[i].bytes;
-        net->nodes[2].forged_size = net->nodes[2].forged_room = cases[i].size;
+        net->nodes[2].forged_size = net->nodes[2].forged_space = cases[i].size;
         net_run(net, CONNECT_NS);
         cr_assert_eq(refusals(1, OCTO_REFUSAL_MALFORMED), 1, "case %u", i);
         cr_assert_eq(net_counts(net, 1)->transport.messages_received, 0);

@@ -410,7 +410,7 @@ static void probe_grant(struct bench *bench, uint64_t round, octo_index hint)
 
 /* A grant that took no entries opens no window, however often it comes: the follower is asked again
  * once a round of heartbeats, and is sent the rest when it has taken all that it was asked to. */
-Test(raft_leader, a_follower_without_room_is_asked_again_once_a_round)
+Test(raft_leader, a_follower_without_space_is_asked_again_once_a_round)
 {
     struct bench *bench = bench_open(1, 3);
     struct octo_message request;

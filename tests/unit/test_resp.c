@@ -452,12 +452,12 @@ Test(resp, who_reads_in_the_end_gets_it_all)
 
 Test(resp, no_memory_closes_by_name)
 {
-    for (uint64_t room = 0; room < 20000; room += 500) {
+    for (uint64_t capacity = 0; capacity < 20000; capacity += 500) {
         struct rig *rig = rig_new();
         rig_open(rig);
-        rig->memory_max = rig->memory + room;
+        rig->memory_max = rig->memory + capacity;
         rig_say(rig, "get a\r\nmulti\r\nping\r\nset a b\r\nexec\r\nclient list\r\ninfo\r\n");
-        if (room < 500)
+        if (capacity < 500)
             cr_assert_eq(octo_resp_closing(rig->client), OCTO_RESP_CLOSING_MEMORY);
         rig_free(rig);
     }

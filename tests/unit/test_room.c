@@ -39,7 +39,7 @@ static uint32_t fill(struct bench *bench, uint32_t size, uint32_t most,
 
 /* The others commit, snapshots are taken, and nothing of its own log is durable: it fills up. When
  * the disk goes on there is room, though no snapshot is due. */
-Test(room, a_disk_that_stood_still)
+Test(space, a_disk_that_stood_still)
 {
     struct bench *bench = bench_new(1, 3);
 
@@ -65,7 +65,7 @@ Test(room, a_disk_that_stood_still)
 
 /* Long commands fill the bytes of a log long before its entries, and before a snapshot is due; nor
  * must what is kept for slow followers keep it full. */
-Test(room, long_commands)
+Test(space, long_commands)
 {
     static const uint32_t keeps[] = {0, 64, 1000};
 
@@ -85,7 +85,7 @@ Test(room, long_commands)
 }
 
 /* The same in entries: a log that would keep nearly all that it can hold. */
-Test(room, a_keep_of_nearly_all)
+Test(space, a_keep_of_nearly_all)
 {
     struct bench *bench = bench_new(1, 3);
 

@@ -154,7 +154,7 @@ Test(server_snapshots, says_why_there_is_none)
     cr_assert_not_null(strstr(rig.why, "halted"));
 }
 
-Test(server_snapshots, has_room_for_some_and_forgets_who_is_gone)
+Test(server_snapshots, has_space_for_some_and_forgets_who_is_gone)
 {
     int askers[ADMIN_SNAPSHOTS_MAX + 1];
 

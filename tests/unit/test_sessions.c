@@ -263,7 +263,7 @@ Test(sessions, recording_beyond_the_limit_is_a_broken_invariant, .exit_code = 70
     record_text(&table, 2, 1, "a");
 }
 
-/* ---- Snapshot and restore ------------------------------------------------------------------- */
+/* ---- Snapshot and restore -------------------------------------------------------------------- */
 
 /* The whole image, taken in pieces of random size. */
 static uint32_t image_take(const struct table *table, uint64_t *random, uint8_t *image,
@@ -389,7 +389,7 @@ Test(sessions, images_that_are_not_whole_or_not_right_are_refused)
     table_free(&other);
 }
 
-/* ---- Opened sessions ------------------------------------------------------------------------ */
+/* ---- Opened sessions ------------------------------------------------------------------------- */
 
 #define IDLE (10 * OCTO_SECOND)
 
@@ -626,7 +626,7 @@ Test(sessions, opened_ones_equal_a_naive_model_and_survive_restoring)
     cr_assert_gt(full, 100);
 }
 
-/* ---- Version 1 ------------------------------------------------------------------------------ */
+/* ---- Version 1 ------------------------------------------------------------------------------- */
 
 Test(sessions, a_table_of_version_1_brings_its_limits)
 {
@@ -657,8 +657,8 @@ Test(sessions, a_table_of_version_1_brings_its_limits)
     cr_assert_eq(octo_sessions_limits(table.sessions)->sessions_max, 3);
     cr_assert_eq(octo_sessions_limits(table.sessions)->result_bytes_max, 100);
 
-    const struct octo_limits room = octo_limits_of(&config);
-    octo_sessions_clear(table.sessions, &room);
+    const struct octo_limits space = octo_limits_of(&config);
+    octo_sessions_clear(table.sessions, &space);
     octo_put_u32(image + 4, SESSIONS + 1);
     octo_put_u32(image + 8, 256 * (SESSIONS + 1));
     cr_assert_eq(octo_sessions_restore(table.sessions, 1, image, sizeof image, true),

@@ -49,7 +49,7 @@ struct job {
     uint32_t cargo;
     uint64_t offset;
     uint32_t size;
-    uint8_t *room; /* READ */
+    uint8_t *space; /* READ */
     bool source;
     const uint8_t *bytes; /* WRITE */
 };
@@ -183,7 +183,7 @@ static void job_add(octo_node_id node, uint32_t number, const struct octo_ship_e
                      .offset = event->offset,
                      .size = event->size,
                      .source = octo_ship_place(event->shipment) < SENDING,
-                     .room = event->room,
+                     .space = event->room,
                      .bytes = event->bytes};
 }
 
@@ -244,8 +244,9 @@ static void job_do(const struct job *job)
     struct cargo *cargo = &world.cargoes[job->cargo];
 
     cr_assert_leq(job->offset + job->size, cargo->size);
-    for (uint32_t i = 0; job->room != NULL && i < job->size; i++)
-        job->room[i] = job->source ? byte_of(cargo, job->offset + i) : cargo->part[job->offset + i];
+    for (uint32_t i = 0; job->space != NULL && i < job->size; i++)
+        job->space[i] =
+            job->source ? byte_of(cargo, job->offset + i) : cargo->part[job->offset + i];
     if (job->bytes != NULL) {
         memcpy(cargo->part + job->offset, job->bytes, job->size);
         cargo->writes += job->size;
@@ -484,7 +485,7 @@ Test(ship, ends_by_name)
             turn();
             for (uint32_t i = 0; i < world.job_count; i++) {
                 const struct job *job = &world.jobs[i];
-                const uint32_t is = job->room != NULL    ? OCTO_SHIP_READ
+                const uint32_t is = job->space != NULL   ? OCTO_SHIP_READ
                                     : job->bytes != NULL ? OCTO_SHIP_WRITE
                                                          : OCTO_SHIP_KEEP;
                 if (is == kind && !failed)
@@ -507,7 +508,7 @@ Test(ship, ends_by_name)
 }
 
 /* More is offered than the receiver has room for: it waits, and nobody gives up. */
-Test(ship, waits_for_room)
+Test(ship, waits_for_space)
 {
     begin(10, 0);
     for (uint32_t i = 0; i < SENDING; i++) {

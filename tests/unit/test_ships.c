@@ -121,10 +121,10 @@ static enum octo_ship_end sent(void)
     return heard.sent;
 }
 
-static uint32_t file_read(const char *path, uint8_t *room, uint32_t size)
+static uint32_t file_read(const char *path, uint8_t *space, uint32_t size)
 {
     const int file = open(path, O_RDONLY);
-    const ssize_t got = file < 0 ? 0 : read(file, room, size);
+    const ssize_t got = file < 0 ? 0 : read(file, space, size);
 
     close(file);
     return got < 0 ? 0 : (uint32_t)got;

@@ -390,7 +390,7 @@ Test(simdisk, a_failed_directory_sync_is_mended_by_creating_again)
     rig_free(rig);
 }
 
-Test(simdisk, a_directory_that_is_never_synced_makes_room)
+Test(simdisk, a_directory_that_is_never_synced_makes_space)
 {
     struct rig *rig = rig_new(1u << 20);
     for (uint32_t i = 0; i < 1000; i++) {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #define CLUSTER 99u
-#define ROOM    (OCTO_BLOCK_BYTES_MAX + 8u)
+#define SPACE   (OCTO_BLOCK_BYTES_MAX + 8u)
 
 static const struct octo_snapshot_header sample = {.position = {.index = 7,
                                                                 .term = 3,
@@ -117,7 +117,7 @@ Test(snapshot_codec, blocks_round_trip)
 {
     const uint32_t sizes[] = {1, 2, 7, 8, 12, 13, 100, 480, 4096, 65535, 65536};
     uint8_t *raw = malloc(OCTO_BLOCK_RAW_MAX);
-    uint8_t *bytes = malloc(ROOM);
+    uint8_t *bytes = malloc(SPACE);
     uint64_t random = 1;
     uint32_t shorter = 0;
 

@@ -65,7 +65,7 @@ static void chunk_ask(struct node *leader, const struct node *follower, enum sen
     const struct octo_snapshot_progress progress = octo_snapshots_progress(
         follower->snapshots, follower->now, newest->position.index, newest->content);
     const bool begun = progress.offset > 0;
-    const uint64_t end = octo_min_u64(progress.offset + progress.room, newest->bytes);
+    const uint64_t end = octo_min_u64(progress.offset + progress.space, newest->bytes);
     const uint64_t at =
         progress.offset +
         (begun && end > progress.offset ? draw_below(random, end - progress.offset) : 0);

@@ -546,7 +546,7 @@ static enum octo_err chunk_say(struct rig *rig, octo_node_id from, octo_node_id 
 }
 
 /* Whether it was there shows by what it overtakes: each lane keeps its order. */
-Test(transport, chunks_go_by_the_shipping_lane_while_it_has_room)
+Test(transport, chunks_go_by_the_shipping_lane_while_it_has_space)
 {
     struct order order = {.count = 0};
     struct rig *const rig = rig_make(3, MESSAGE_MAX);

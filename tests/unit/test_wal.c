@@ -161,14 +161,14 @@ static bool act_on_log(struct world *world)
 
 static void act(struct world *world, uint32_t crash_ppm)
 {
-    const bool room = world->model.count + 20 < MODEL_OPERATIONS;
+    const bool space = world->model.count + 20 < MODEL_OPERATIONS;
     const uint32_t what = below(world, 10);
 
     if (below(world, 1000000) < crash_ppm)
         act_crash(world);
     else if (what < 6 && world->pending_count > 0)
         world_complete(world, below(world, world->pending_count));
-    else if (what < 8 && ready(world) && room && !act_on_log(world))
+    else if (what < 8 && ready(world) && space && !act_on_log(world))
         act_crash(world);
     else if (world->pending_count == 0 && world->deadline != OCTO_NEVER)
         world_timer(world, world->deadline);

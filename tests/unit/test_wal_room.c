@@ -64,7 +64,7 @@ static void boot_again_and_again(struct world *world)
 
 /* Markers have segments that entries leave alone: so does the first batch of a boot, and of as many
  * as there may be until somebody makes room. */
-Test(wal_room, for_boots)
+Test(wal_space, for_boots)
 {
     struct world *world = world_make();
 
@@ -90,7 +90,7 @@ static void boot_on_a_full_disk(struct world *world)
 
 /* Entries leave the end of a full disk's last segment to boots, even if a no-op waits behind them.
  */
-Test(wal_room, for_boots_on_a_full_disk)
+Test(wal_space, for_boots_on_a_full_disk)
 {
     struct world *world = world_make();
 
@@ -118,7 +118,7 @@ Test(wal_room, for_boots_on_a_full_disk)
 
 /* A new leader's no-op is given a segment more, and takes with it what waits: before it is
  * committed nothing is, so that no snapshot could make room. */
-Test(wal_room, for_the_noop_of_a_leader)
+Test(wal_space, for_the_noop_of_a_leader)
 {
     struct world *world = world_make();
 
@@ -145,7 +145,7 @@ static void take_from_a_new_leader(struct world *world, uint32_t count)
 }
 
 /* Entries of earlier terms are given segments, too, before a no-op that has not come yet. */
-Test(wal_room, for_the_way_to_a_noop)
+Test(wal_space, for_the_way_to_a_noop)
 {
     struct world *world = world_make();
 
@@ -158,7 +158,7 @@ Test(wal_room, for_the_way_to_a_noop)
 }
 
 /* That has an end, and boots find room behind it. */
-Test(wal_room, for_boots_after_the_way_to_a_noop)
+Test(wal_space, for_boots_after_the_way_to_a_noop)
 {
     struct world *world = world_make();
 
@@ -171,7 +171,7 @@ Test(wal_room, for_boots_after_the_way_to_a_noop)
 }
 
 /* What is committed gets no more: a snapshot makes room for it. */
-Test(wal_room, not_for_what_is_committed)
+Test(wal_space, not_for_what_is_committed)
 {
     struct world *world = world_make();
 
@@ -184,7 +184,7 @@ Test(wal_room, not_for_what_is_committed)
 
 /* What a leader replaces holds its segments back until the replacement is marked. Then they are
  * free: there is nothing to take another snapshot of. */
-Test(wal_room, of_what_was_replaced)
+Test(wal_space, of_what_was_replaced)
 {
     struct world *world = world_make();
 
@@ -217,7 +217,7 @@ static void all_but_writes(struct world *world, uint32_t operations)
 }
 
 /* Before that a power loss finds what the newest marker speaks of, and nothing has been lost. */
-Test(wal_room, not_of_what_is_being_replaced)
+Test(wal_space, not_of_what_is_being_replaced)
 {
     struct world *world = world_make();
     struct octo_position watermark;
@@ -240,7 +240,7 @@ Test(wal_room, not_of_what_is_being_replaced)
 
 /* Nor of a log that a snapshot replaces, until the new one says where it begins: were the snapshot
  * lost as well, the node would have all that it ever promised. */
-Test(wal_room, not_of_a_log_before_the_next_one_begins)
+Test(wal_space, not_of_a_log_before_the_next_one_begins)
 {
     static struct model before;
     struct world *world = world_make();
@@ -265,7 +265,7 @@ Test(wal_room, not_of_a_log_before_the_next_one_begins)
 
 /* Nor of the newest marker while the segment after it has none: were the snapshot that covers its
  * entries lost as well, nothing would say that they were ever acknowledged. */
-Test(wal_room, not_of_the_newest_marker)
+Test(wal_space, not_of_the_newest_marker)
 {
     static struct model before;
     struct world *world = world_make();

@@ -101,9 +101,9 @@ static inline uint32_t model_find(const struct model *model, uint32_t from, octo
 
 static inline void model_push(struct model *model, const struct model_operation *operation)
 {
-    const bool room = model->count < MODEL_OPERATIONS && operation->end.index < MODEL_OPERATIONS;
+    const bool space = model->count < MODEL_OPERATIONS && operation->end.index < MODEL_OPERATIONS;
 
-    if (!model_rule(model, room, "the test's model is full"))
+    if (!model_rule(model, space, "the test's model is full"))
         return;
     model->operations[model->count] = *operation;
     model->at_index[operation->end.index] = model->count++;

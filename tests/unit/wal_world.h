@@ -412,7 +412,7 @@ static inline void world_faultless(struct world *world)
 }
 
 /* Where all segments are in use a snapshot gives room for the rest; until that is durable. */
-static inline void world_make_room(struct world *world)
+static inline void world_make_space(struct world *world)
 {
     for (uint32_t i = 0; i < 100 && world->model.complaint == NULL; i++) {
         const octo_index durable = octo_wal_durable(world->wal);
@@ -434,7 +434,7 @@ static inline void world_finish(struct world *world)
     for (uint32_t round = 0; round < 2; round++) {
         world_settle(world);
         world_rule(world, ready(world), "not READY in the end");
-        world_make_room(world);
+        world_make_space(world);
         if (world->model.complaint != NULL)
             return;
         world_rule(world, octo_wal_durable(world->wal) == octo_wal_last(world->wal),

@@ -49,7 +49,7 @@ static void lose(struct link *link, const char *why)
 
 /* ---- In -------------------------------------------------------------------------------------- */
 
-static void on_room(uv_handle_t *handle, size_t wanted, uv_buf_t *buffer)
+static void on_space(uv_handle_t *handle, size_t wanted, uv_buf_t *buffer)
 {
     (void)handle;
     (void)wanted;
@@ -184,7 +184,7 @@ static void on_connected(uv_connect_t *request, int status)
     if (link->closed)
         return;
     if (status == 0)
-        status = uv_read_start((uv_stream_t *)&link->tcp, on_room, on_read);
+        status = uv_read_start((uv_stream_t *)&link->tcp, on_space, on_read);
     if (status != 0) {
         lose(link, uv_strerror(status));
         return;

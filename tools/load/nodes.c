@@ -165,14 +165,15 @@ static void node_tick(struct node *node, uint64_t now)
 
 static void login_add(struct login *login, const char *command, const char *argument)
 {
-    const size_t room = strlen(command) + strlen(argument) + 64;
-    char *out = (char *)load_bytes_room(&login->bytes, room);
+    const size_t space = strlen(command) + strlen(argument) + 64;
+    char *out = (char *)load_bytes_space(&login->bytes, space);
     const char *const second = argument[0] != '\0' ? argument : NULL;
-    int size = snprintf(out, room, "*%d\r\n$%zu\r\n%s\r\n", second != NULL ? 2 : 1, strlen(command),
-                        command);
+    int size = snprintf(out, space, "*%d\r\n$%zu\r\n%s\r\n", second != NULL ? 2 : 1,
+                        strlen(command), command);
 
     if (second != NULL)
-        size += snprintf(out + size, room - (size_t)size, "$%zu\r\n%s\r\n", strlen(second), second);
+        size +=
+            snprintf(out + size, space - (size_t)size, "$%zu\r\n%s\r\n", strlen(second), second);
     login->bytes.size += (size_t)size;
     login->commands[login->count++] = command;
 }

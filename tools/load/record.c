@@ -13,7 +13,7 @@ static void line_write(struct record *record, int argc, char **argv)
 
     for (int i = 0; i < argc; i++) {
         const size_t size = strlen(argv[i]);
-        char *out = (char *)load_bytes_room(&line, size + 1);
+        char *out = (char *)load_bytes_space(&line, size + 1);
         memcpy(out, argv[i], size);
         out[size] = i + 1 < argc ? ' ' : '\0';
         line.size += size + 1;
@@ -34,8 +34,8 @@ bool record_open(struct record *record, const struct workload *workload, int arg
     }
     (void)setvbuf(file, NULL, _IOFBF, BUFFER_BYTES);
     *record = (struct record){.workload = workload};
-    record->value = malloc(workload_value_room(workload));
-    record->expected = malloc(workload_value_room(workload));
+    record->value = malloc(workload_value_space(workload));
+    record->expected = malloc(workload_value_space(workload));
     octo_history_writer_begin(&record->writer, file);
     line_write(record, argc, argv);
     return record->value != NULL && record->expected != NULL;
@@ -53,9 +53,10 @@ static enum octo_history_answer answer_of(const struct load_operation *operation
 }
 
 static struct octo_history_bytes value_of(const struct record *record, struct load_name name,
-                                          bool append, char *room)
+                                          bool append, char *space)
 {
-    return (struct octo_history_bytes){room, workload_value(record->workload, name, append, room)};
+    return (struct octo_history_bytes){space,
+                                       workload_value(record->workload, name, append, space)};
 }
 
 void record_add(struct record *record, const struct load_operation *operation, enum load_fate fate,

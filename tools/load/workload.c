@@ -7,7 +7,7 @@
 #define NAME_BYTES  24u /* two numbers of 32 bits, a point and a comma */
 #define FRAME_BYTES 96u /* a command's size without its keys and values */
 
-uint8_t *load_bytes_room(struct load_bytes *bytes, size_t more)
+uint8_t *load_bytes_space(struct load_bytes *bytes, size_t more)
 {
     if (bytes->capacity - bytes->size < more) {
         size_t capacity = bytes->capacity > 0 ? bytes->capacity : 4096;
@@ -101,7 +101,7 @@ size_t workload_key(const struct workload *workload, uint32_t key, char *out)
     return size + digits_write(out + size, key);
 }
 
-size_t workload_value_room(const struct workload *workload)
+size_t workload_value_space(const struct workload *workload)
 {
     return workload->options->value_bytes + NAME_BYTES;
 }
@@ -183,8 +183,8 @@ void workload_write(const struct workload *workload, const struct load_operation
         HEAD(DEL, "*2\r\n$3\r\nDEL\r\n"),
 #undef HEAD
     };
-    const size_t room = FRAME_BYTES + LOAD_KEY_BYTES + 2 * workload_value_room(workload);
-    char *const begin = (char *)load_bytes_room(out, room);
+    const size_t space = FRAME_BYTES + LOAD_KEY_BYTES + 2 * workload_value_space(workload);
+    char *const begin = (char *)load_bytes_space(out, space);
     const enum load_kind kind = operation->kind;
     char key[LOAD_KEY_BYTES];
     char *at = begin;

@@ -17,9 +17,9 @@ struct load_bytes {
     size_t size, capacity;
 };
 
-/* load_bytes_room returns space for `more` bytes at the end of the buffer. The program exits if
+/* load_bytes_space returns space for `more` bytes at the end of the buffer. The program exits if
  * memory runs out. */
-uint8_t *load_bytes_room(struct load_bytes *bytes, size_t more);
+uint8_t *load_bytes_space(struct load_bytes *bytes, size_t more);
 
 /* The writer of a value: a client and the number of its operation. Client 0 means none. */
 struct load_name {
@@ -60,11 +60,11 @@ void workload_write(const struct workload *workload, const struct load_operation
                     struct load_bytes *out);
 
 /* workload_key and workload_value write a text without a NUL to `out`, and return its size. They
- * need LOAD_KEY_BYTES and workload_value_room bytes, respectively. */
+ * need LOAD_KEY_BYTES and workload_value_space bytes, respectively. */
 size_t workload_key(const struct workload *workload, uint32_t key, char *out);
 size_t workload_value(const struct workload *workload, struct load_name name, bool append,
                       char *out);
-size_t workload_value_room(const struct workload *workload);
+size_t workload_value_space(const struct workload *workload);
 
 /* workload_judge returns the outcome that the answer implies, and records the value that was
  * set. */

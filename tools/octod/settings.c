@@ -95,19 +95,20 @@ const uint32_t settings_flag_count = sizeof settings_flags / sizeof settings_fla
 /* A relative path in the settings file is resolved against the file's folder. One on the command
  * line is relative to the working directory. */
 static bool path_settle(const struct command *command, const struct settings *settings,
-                        const char *on_line, const char **path, char *room)
+                        const char *on_line, const char **path, char *space)
 {
     const char *slash = settings->config == NULL ? NULL : strrchr(settings->config, '/');
 
     if (*path == NULL || *path == on_line || (*path)[0] == '/' || slash == NULL)
         return true;
     const int folder = (int)(slash - settings->config + 1);
-    const int size = snprintf(room, SETTINGS_PATH_BYTES, "%.*s%s", folder, settings->config, *path);
+    const int size =
+        snprintf(space, SETTINGS_PATH_BYTES, "%.*s%s", folder, settings->config, *path);
     if (size < 0 || (size_t)size >= SETTINGS_PATH_BYTES) {
         command_complain(command, "the path of %.60s... is too long", *path);
         return false;
     }
-    *path = room;
+    *path = space;
     return true;
 }
 

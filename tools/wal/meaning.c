@@ -109,9 +109,9 @@ static void log_append(struct log *log, const struct record *record)
 {
     const uint64_t count = record->index - log->base.index;
 
-    if (count > log->room) {
-        log->room = octo_max_u64(1024, 2 * log->room);
-        log->slots = tool_grow(log->slots, log->room, sizeof *log->slots);
+    if (count > log->space) {
+        log->space = octo_max_u64(1024, 2 * log->space);
+        log->slots = tool_grow(log->slots, log->space, sizeof *log->slots);
     }
     log->last = record->index;
     log->slots[count - 1] = (struct slot){.term = record->term,
@@ -132,9 +132,9 @@ static void other_set(struct log *log, uint64_t index, uint64_t chain)
 {
     const uint64_t at = index - log->snapshot.index;
 
-    if (at >= log->other_room) {
-        log->other_room = octo_max_u64(1024, 2 * log->other_room);
-        log->other = tool_grow(log->other, log->other_room, sizeof *log->other);
+    if (at >= log->other_space) {
+        log->other_space = octo_max_u64(1024, 2 * log->other_space);
+        log->other = tool_grow(log->other, log->other_space, sizeof *log->other);
     }
     log->other[at] = chain;
     log->other_last = index;

@@ -345,7 +345,7 @@ struct log {
     struct position base;     /* the same, unless the log continues from a missing snapshot */
     struct slot *slots;       /* of base.index + 1 .. last */
     uint64_t last;
-    uint64_t room; /* capacity of `slots` */
+    uint64_t space; /* capacity of `slots` */
     uint64_t accepted;
     uint64_t base_sequence;    /* of the record that last emptied the log */
     struct position unreached; /* the newest entry that did not connect; without its chain */
@@ -356,7 +356,7 @@ struct log {
      * before a record could say so. */
     uint64_t *other;     /* chains at snapshot.index .. other_last */
     uint64_t other_last; /* 0: there is none */
-    uint64_t other_room;
+    uint64_t other_space;
     struct cut *cuts; /* all truncation records, in disk order */
     uint32_t cut_count;
     struct marker *markers; /* all markers, in disk order */

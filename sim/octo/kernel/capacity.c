@@ -7,7 +7,7 @@
 
 void capacity_begin(struct octo_world *world)
 {
-    const octo_time_ns from = replicas_of(world)->room_from_ns;
+    const octo_time_ns from = replicas_of(world)->space_from_ns;
 
     for (octo_node_id id = 1; from != 0 && id <= world->options.node_count; id++)
         world_at(world, from + id * EACH_NS, OCTO_ITEM_CAPACITY, id, 0);
@@ -36,7 +36,7 @@ struct octo_config capacity_config(const struct octo_world *world, octo_node_id 
     if (tuning_has(&world->options.tuning, OCTO_TUNE_PRIORITIES))
         config.priority = (id - 1) % (uint32_t)world->options.tuning.values[OCTO_TUNE_PRIORITIES];
     const bool begins =
-        world->now < replicas_of(world)->room_from_ns || !world->hosts[id].formatted;
+        world->now < replicas_of(world)->space_from_ns || !world->hosts[id].formatted;
     if (begins && config.limits_from_log) {
         config_apart(world, &config);
     } else if (begins) { /* all are formatted with the same limits, however late */
@@ -59,7 +59,7 @@ bool capacity_reduced(const struct octo_world *world, const struct octo_config *
 /* This lasts until the last node has restarted and a leader has logged the new limits. */
 bool capacity_rises(const struct octo_world *world)
 {
-    const octo_time_ns from = replicas_of(world)->room_from_ns;
+    const octo_time_ns from = replicas_of(world)->space_from_ns;
 
     return from != 0 && !world_healed(world) &&
            world->now < from + (world->options.node_count + 2) * EACH_NS;
@@ -67,7 +67,7 @@ bool capacity_rises(const struct octo_world *world)
 
 bool capacity_raise(struct octo_world *world, octo_node_id id)
 {
-    if (kernel_of(world)->hosts[id].full_capacity || world->now < replicas_of(world)->room_from_ns)
+    if (kernel_of(world)->hosts[id].full_capacity || world->now < replicas_of(world)->space_from_ns)
         return false;
     host_end(world, id, false);
     world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, world->hosts[id].incarnation);

@@ -373,7 +373,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         else if (!capacity_rises(world) && !waits_for_place(world, client)) /* else it retries */
             hears_refusal(world, number,
                           only || (replicas_of(world)->open_ppm == 0 &&
-                                   replicas_of(world)->room_from_ns == 0));
+                                   replicas_of(world)->space_from_ns == 0));
         break;
     case OCTO_ERR_SESSION_GONE: /* an earlier attempt may have taken effect before that */
         session_begin(world, number);
