@@ -27,7 +27,7 @@ static void tables_check(const struct view *view)
     for (uint32_t i = 0; i < view->messages.count; i++) {
         octo_assert(messages[i].sent_line < view->lines.count);
         octo_assert(messages[i].arrived >= messages[i].sent);
-        octo_assert(messages[i].fate < FATE_COUNT);
+        octo_assert(messages[i].delivery < DELIVERY_COUNT);
         octo_assert(i == 0 || messages[i - 1].sent <= messages[i].sent);
         line_check(view, messages[i].arrived_line);
     }

@@ -63,7 +63,7 @@ static void client_close(struct octo_server *server, struct redis_client *client
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-static enum octo_resp_fate resp_outcome(enum octo_fate fate)
+static enum octo_resp_outcome resp_outcome(enum octo_fate fate)
 {
     switch (fate) {
     case OCTO_FATE_DONE:

@@ -129,8 +129,8 @@ void resp_flow_clear(struct octo_resp *client);
  * to wait for earlier ones. */
 bool resp_flow_command(struct octo_resp *client) OCTO_MUST_USE;
 
-/* resp_fate_text returns the error that reports an outcome. */
-const char *resp_fate_text(enum octo_resp_fate fate);
+/* resp_outcome_text returns the error that reports an outcome. */
+const char *resp_outcome_text(enum octo_resp_outcome fate);
 
 /* resp_flow_add counts the call that ends `command` as gathered. */
 void resp_flow_add(struct octo_resp *client, const struct octo_kv_call_info *info);

@@ -314,13 +314,13 @@ void resp_flow_read(struct octo_resp *client, struct resp_piece *piece)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-const char *resp_fate_text(enum octo_resp_fate fate)
+const char *resp_outcome_text(enum octo_resp_outcome fate)
 {
     switch (fate) {
 #define FATE_CASE(name, value, text) \
     case OCTO_RESP_##name:           \
         return text;
-        OCTO_RESP_FATES(FATE_CASE)
+        OCTO_RESP_OUTCOMES(FATE_CASE)
 #undef FATE_CASE
     }
     return "ERR internal error";
@@ -340,9 +340,9 @@ static uint32_t refuse(struct octo_resp *client, const char *why)
  * longer fit, so only the first call of a pipeline is certain. */
 static uint32_t forgotten(struct octo_resp *client)
 {
-    resp_put_error(client, resp_fate_text(OCTO_RESP_FORGOTTEN));
+    resp_put_error(client, resp_outcome_text(OCTO_RESP_FORGOTTEN));
     for (uint32_t i = 1; i < client->sent.calls; i++)
-        resp_put_error(client, resp_fate_text(OCTO_RESP_UNKNOWN));
+        resp_put_error(client, resp_outcome_text(OCTO_RESP_UNKNOWN));
     return client->sent.calls;
 }
 
@@ -384,7 +384,7 @@ static uint32_t cut(struct octo_resp *client)
 {
     client->cut = true;
     client->sent = batch_next(client);
-    return client->sent.spares ? 0 : refuse(client, resp_fate_text(OCTO_RESP_DISK_FULL));
+    return client->sent.spares ? 0 : refuse(client, resp_outcome_text(OCTO_RESP_DISK_FULL));
 }
 
 static void gathered_skip(struct octo_resp *client, uint32_t calls)
@@ -454,7 +454,7 @@ static void go_on(struct octo_resp *client)
     rest_read(client);
 }
 
-void octo_resp_answer(struct octo_resp *client, enum octo_resp_fate fate, const uint8_t *result,
+void octo_resp_answer(struct octo_resp *client, enum octo_resp_outcome fate, const uint8_t *result,
                       uint32_t size)
 {
     uint32_t answered = 0;
@@ -472,7 +472,7 @@ void octo_resp_answer(struct octo_resp *client, enum octo_resp_fate fate, const 
     else if (fate == OCTO_RESP_FORGOTTEN && !client->multi.executing)
         answered = forgotten(client);
     else
-        answered = refuse(client, resp_fate_text(fate));
+        answered = refuse(client, resp_outcome_text(fate));
     client->remote = (struct resp_remote){.kind = RESP_REMOTE_NONE};
     gathered_skip(client, answered);
     if (client->gathered.calls > 0)

@@ -309,7 +309,7 @@ static bool result_put(struct octo_resp *client, const uint8_t *result, uint32_t
     return true;
 }
 
-bool resp_remote_reply(struct octo_resp *client, enum octo_resp_fate fate, const uint8_t *result,
+bool resp_remote_reply(struct octo_resp *client, enum octo_resp_outcome fate, const uint8_t *result,
                        uint32_t size)
 {
     if (fate == OCTO_RESP_DONE)
@@ -320,6 +320,6 @@ bool resp_remote_reply(struct octo_resp *client, enum octo_resp_fate fate, const
         resp_put_error(client, "FORGOTTEN this sequence number or a higher one was executed, and "
                                "no reply is stored for it");
     else
-        resp_put_error(client, resp_fate_text(fate));
+        resp_put_error(client, resp_outcome_text(fate));
     return true;
 }

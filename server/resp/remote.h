@@ -36,7 +36,7 @@ void resp_remote_request(struct octo_resp *client, struct octo_resp_request *req
 
 /* resp_remote_reply begins the reply to such a command. It returns true if the reply is complete,
  * and false if the usual reply to the calls must follow. */
-bool resp_remote_reply(struct octo_resp *client, enum octo_resp_fate fate, const uint8_t *result,
+bool resp_remote_reply(struct octo_resp *client, enum octo_resp_outcome fate, const uint8_t *result,
                        uint32_t size) OCTO_MUST_USE;
 
 #endif

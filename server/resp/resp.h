@@ -207,7 +207,7 @@ bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request)
 
 /* What became of a request. All but DONE, UNKNOWN and FORGOTTEN mean: it had and will have no
  * effect. The text is what the client is told. */
-#define OCTO_RESP_FATES(F)                                                                        \
+#define OCTO_RESP_OUTCOMES(F)                                                                     \
     F(DONE, 1, "")                                                                                \
     F(UNKNOWN, 2, "UNKNOWN it is not known whether the command was executed, or still will be")   \
     F(NO_LEADER, 3, "CLUSTERDOWN no leader was found in time; the command was not executed")      \
@@ -220,16 +220,16 @@ bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request)
     F(NOT_READY, 9, "LOADING the node is starting or stopping; the command was not executed")     \
     F(FORGOTTEN, 10, "FORGOTTEN the command was executed, but its reply is no longer known")
 
-enum octo_resp_fate {
-#define OCTO_RESP_FATE_ENUM(name, value, text) OCTO_RESP_##name = (value),
-    OCTO_RESP_FATES(OCTO_RESP_FATE_ENUM)
-#undef OCTO_RESP_FATE_ENUM
+enum octo_resp_outcome {
+#define OCTO_RESP_OUTCOME_ENUM(name, value, text) OCTO_RESP_##name = (value),
+    OCTO_RESP_OUTCOMES(OCTO_RESP_OUTCOME_ENUM)
+#undef OCTO_RESP_OUTCOME_ENUM
 };
 
 /* octo_resp_answer tells what became of the request that was taken. With DONE, result is what the
  * machine gave (design of `kv`: status, done, replies); else NULL and 0. It is not needed after the
  * call. Another request may follow at once: the rest of the same one, too. */
-void octo_resp_answer(struct octo_resp *client, enum octo_resp_fate fate, const uint8_t *result,
+void octo_resp_answer(struct octo_resp *client, enum octo_resp_outcome fate, const uint8_t *result,
                       uint32_t size);
 
 /* octo_resp_output gives what is to be written to the client next, 0 if nothing. The bytes stay

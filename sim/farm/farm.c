@@ -90,7 +90,7 @@ static void take(void *context, const struct farm_result *result)
     struct farm *farm = context;
     farm_schedule_done(&farm->schedule, result);
     farm->done++;
-    farm->failed += result->fate != FARM_OK && result->fate != FARM_UNDECIDED;
+    farm->failed += result->ending != FARM_OK && result->ending != FARM_UNDECIDED;
     farm_store_put(&farm->store, farm->arguments, farm->machine, result);
 }
 

@@ -9,14 +9,14 @@
 
 #define SAME_MAX 64u /* most messages with the same text that a search examines */
 
-const char *view_fate_text(enum fate fate)
+const char *view_delivery_text(enum delivery delivery)
 {
     static const char *const texts[] = {
-#define FATE_TEXT(name, text) [FATE_##name] = (text),
-        VIEW_FATES(FATE_TEXT)
-#undef FATE_TEXT
+#define DELIVERY_TEXT(name, text) [DELIVERY_##name] = (text),
+        VIEW_DELIVERIES(DELIVERY_TEXT)
+#undef DELIVERY_TEXT
     };
-    return texts[fate];
+    return texts[delivery];
 }
 
 static struct message_row *message_at(const struct view *view, uint32_t row)
@@ -73,7 +73,7 @@ bool messages_sent(struct view *view, const struct parts *parts, uint32_t line)
         .from = parts->node,
         .to = to,
         .kind = words_find(&view->message_words, kind.at, kind.size),
-        .fate = FATE_ON_ITS_WAY,
+        .delivery = DELIVERY_IN_FLIGHT,
         .before = *newest,
     };
     *newest = view->messages.count - 1;
@@ -133,7 +133,7 @@ static uint32_t find_by_words(struct view *view, uint8_t from, uint8_t to, struc
     uint32_t row = found;
     for (uint32_t i = 0; i < SAME_MAX && row != VIEW_NONE; i++) {
         const struct message_row *const message = message_at(view, row);
-        if (message->fate == FATE_ON_ITS_WAY || message->fate == FATE_LATE)
+        if (message->delivery == DELIVERY_IN_FLIGHT || message->delivery == DELIVERY_LATE)
             found = message->arrived_line == VIEW_NONE ? row : found;
         row = message->before;
     }
@@ -148,7 +148,7 @@ static bool arrive_again(struct view *view, uint32_t row, const struct parts *pa
     if (copy == NULL)
         return false;
     *copy = *message_at(view, row);
-    copy->fate = FATE_DUPLICATE;
+    copy->delivery = DELIVERY_DUPLICATE;
     copy->arrived = parts->time;
     copy->arrived_line = line;
     return true;
@@ -177,11 +177,11 @@ bool messages_arrived(struct view *view, const struct parts *parts, uint32_t lin
     message->arrived_line = line;
     struct text rest = words;
     if (text_is(text_word(&rest), "damaged"))
-        message->fate = FATE_DAMAGED;
-    else if (message->fate != FATE_LATE)
-        message->fate = FATE_ARRIVED;
+        message->delivery = DELIVERY_DAMAGED;
+    else if (message->delivery != DELIVERY_LATE)
+        message->delivery = DELIVERY_ARRIVED;
     const double took = message->arrived - message->sent;
-    if (message->fate == FATE_ARRIVED)
+    if (message->delivery == DELIVERY_ARRIVED)
         view->usual += view->usual == 0 ? took : (took - view->usual) / 64;
     return true;
 }
@@ -193,7 +193,7 @@ static uint32_t find_affected(const struct view *view, uint8_t from, uint8_t to)
 {
     for (uint32_t row = view->send_line; row < view->messages.count; row++) {
         const struct message_row *const message = message_at(view, row);
-        if (message->from == from && message->to == to && message->fate == FATE_ON_ITS_WAY)
+        if (message->from == from && message->to == to && message->delivery == DELIVERY_IN_FLIGHT)
             return row;
     }
     return VIEW_NONE;
@@ -213,9 +213,9 @@ bool messages_affected(struct view *view, const struct parts *parts, uint32_t li
     struct message_row *const message = message_at(view, row);
     view_line_at(view, line)->cause = message->sent_line;
     if (text_is(fault, "message-lost"))
-        message->fate = FATE_LOST;
+        message->delivery = DELIVERY_LOST;
     else if (text_is(fault, "message-delayed"))
-        message->fate = FATE_LATE;
+        message->delivery = DELIVERY_LATE;
     return true;
 }
 
@@ -256,16 +256,16 @@ bool messages_end(struct view *view)
         if (message->arrived_line != VIEW_NONE)
             continue;
         message->arrived = message->sent + view->usual;
-        if (message->fate == FATE_LOST)
+        if (message->delivery == DELIVERY_LOST)
             message->arrived = message->sent + view->usual / 2;
         else if (faults_cut(view, message))
-            message->fate = FATE_CUT_OFF;
+            message->delivery = DELIVERY_CUT_OFF;
         else if (message->arrived >= last)
-            message->fate = FATE_ON_ITS_WAY;
+            message->delivery = DELIVERY_IN_FLIGHT;
         else if (down_between(view, message))
-            message->fate = FATE_NODE_DOWN;
+            message->delivery = DELIVERY_NODE_DOWN;
         else
-            message->fate = FATE_LOST;
+            message->delivery = DELIVERY_LOST;
         if (message->arrived > last)
             message->arrived = last;
     }

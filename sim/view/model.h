@@ -131,7 +131,7 @@ struct line_row {
 };
 
 /* The outcome of a message. */
-#define VIEW_FATES(F)                           \
+#define VIEW_DELIVERIES(F)                      \
     F(ARRIVED, "arrived")                       \
     F(LATE, "late")                             \
     F(DUPLICATE, "duplicate") /* once more */   \
@@ -139,23 +139,23 @@ struct line_row {
     F(LOST, "lost")                             \
     F(CUT_OFF, "cut off") /* by a partition */  \
     F(NODE_DOWN, "node down")                   \
-    F(ON_ITS_WAY, "on its way") /* when the trace ends */
+    F(IN_FLIGHT, "on its way") /* when the trace ends */
 
-enum fate {
-#define VIEW_FATE_ENUM(name, text) FATE_##name,
-    VIEW_FATES(VIEW_FATE_ENUM)
-#undef VIEW_FATE_ENUM
-        FATE_COUNT,
+enum delivery {
+#define VIEW_DELIVERY_ENUM(name, text) DELIVERY_##name,
+    VIEW_DELIVERIES(VIEW_DELIVERY_ENUM)
+#undef VIEW_DELIVERY_ENUM
+        DELIVERY_COUNT,
 };
 
-const char *view_fate_text(enum fate fate);
+const char *view_delivery_text(enum delivery delivery);
 
 struct message_row {
     double sent, arrived;
     double term;
     uint32_t entries;
     uint32_t sent_line, arrived_line;
-    uint8_t from, to, kind, fate;
+    uint8_t from, to, kind, delivery;
     uint32_t before; /* the previous message with the same text */
 };
 

@@ -46,7 +46,7 @@ static const struct column columns[] = {
     COLUMN(messages, "message.from", message_row, from, U8),
     COLUMN(messages, "message.to", message_row, to, U8),
     COLUMN(messages, "message.kind", message_row, kind, U8),
-    COLUMN(messages, "message.fate", message_row, fate, U8),
+    COLUMN(messages, "message.fate", message_row, delivery, U8),
     COLUMN(states, "state.from", state_row, from, F64),
     COLUMN(states, "state.to", state_row, to, F64),
     COLUMN(states, "state.term", state_row, term, F64),
@@ -171,8 +171,8 @@ static void vocabulary_write(struct octo_json *header, const struct view *view)
     octo_json_close(&list);
     words_write(&words, "message", &view->message_words);
     list = octo_json_open_list(&words, "fate");
-    for (uint32_t fate = 0; fate < FATE_COUNT; fate++)
-        octo_json_text(&list, NULL, view_fate_text((enum fate)fate));
+    for (uint32_t delivery = 0; delivery < DELIVERY_COUNT; delivery++)
+        octo_json_text(&list, NULL, view_delivery_text((enum delivery)delivery));
     octo_json_close(&list);
     words_write(&words, "fault", &view->fault_words);
     words_write(&words, "status", &view->status_words);

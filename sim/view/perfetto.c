@@ -154,7 +154,7 @@ static void ends_write(const struct view *view, struct end *ends, uint32_t count
                          view->message_words.sizes[message->kind]);
         fprintf(out, ",\"args\":{\"%s\":\"n%u\",\"term\":%.0f,\"fate\":\"%s\"}}",
                 sent ? "to" : "from", sent ? message->to : message->from, message->term,
-                view_fate_text((enum fate)message->fate));
+                view_delivery_text((enum delivery)message->delivery));
         if (message->arrived_line == VIEW_NONE)
             continue;
         event(out, sent ? "s" : "f", end->time, end->node, sent ? TRACK_SENT : TRACK_HEARD);

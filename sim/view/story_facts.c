@@ -116,7 +116,7 @@ bool story_unusual(const struct story *story, uint32_t line)
     const uint32_t sent = view_line_at(story->view, line)->cause;
     const double took = sent == VIEW_NONE ? 0 : story_time(story, line) - story_time(story, sent);
 
-    return story->steps[line].outcome != FATE_ARRIVED ||
+    return story->steps[line].outcome != DELIVERY_ARRIVED ||
            (took > SLOW_US && took > SLOW_FACTOR * story->view->usual);
 }
 
@@ -127,7 +127,7 @@ bool story_falls_silent(const struct story *story, uint32_t line)
                                .peer = step->peer};
     const struct query chunks = {STEP_CHUNK, story_node(story, line), .peer = step->peer};
 
-    return (step->kind == STEP_ENTRIES || step->outcome >= FATE_LOST) &&
+    return (step->kind == STEP_ENTRIES || step->outcome >= DELIVERY_LOST) &&
            story_about(story, TOPIC_STALL) &&
            story_time(story, story->end) - story_time(story, line) > STALL_US &&
            story_after(story, line, story->end, same) == VIEW_NONE &&

@@ -453,7 +453,7 @@ static void losses_add(struct story *story)
         if (at == VIEW_NONE)
             return;
         const uint32_t sent = view_line_at(story->view, at)->cause;
-        if (sent != VIEW_NONE && story->steps[sent].outcome == FATE_LOST)
+        if (sent != VIEW_NONE && story->steps[sent].outcome == DELIVERY_LOST)
             story_tell(story, sent, 4 + told / 2, 0);
     }
 }

@@ -345,9 +345,9 @@ static void outcomes_take(struct story *story)
         const struct message_row *const message = &messages[row];
         const uint32_t line =
             message->arrived_line == VIEW_NONE ? message->sent_line : message->arrived_line;
-        if (line >= story->end || message->fate == FATE_ON_ITS_WAY)
+        if (line >= story->end || message->delivery == DELIVERY_IN_FLIGHT)
             continue;
-        story->steps[line].outcome = message->fate;
+        story->steps[line].outcome = message->delivery;
         story->steps[message->sent_line].link = line;
     }
     for (uint32_t row = 0; row < story->view->attempts.count; row++) {

@@ -127,17 +127,17 @@ static void arrival(struct writer *out)
     if (sent == VIEW_NONE || !story_unusual(out->story, out->line))
         return;
     put(out, "; it is %s sent at %.3f ms",
-        out->step->outcome == FATE_DUPLICATE ? "a duplicate of a message" : "late, and was",
+        out->step->outcome == DELIVERY_DUPLICATE ? "a duplicate of a message" : "late, and was",
         ms_of(out, sent));
 }
 
 static void departure(struct writer *out)
 {
-    if (out->step->outcome == FATE_LOST)
+    if (out->step->outcome == DELIVERY_LOST)
         put(out, "; the message is lost");
-    else if (out->step->outcome == FATE_CUT_OFF)
+    else if (out->step->outcome == DELIVERY_CUT_OFF)
         put(out, "; the link is down");
-    else if (out->step->outcome == FATE_NODE_DOWN)
+    else if (out->step->outcome == DELIVERY_NODE_DOWN)
         put(out, "; the receiver is down");
     if (story_falls_silent(out->story, out->line))
         put(out, out->step->kind == STEP_ENTRIES

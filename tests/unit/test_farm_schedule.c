@@ -29,7 +29,7 @@ static uint32_t rare_runs(bool named)
     cr_assert(farm_store_create(&store, &arguments, &octo_machine_kv));
     farm_schedule_init(&schedule, &arguments, &store);
     for (uint32_t run = 1; run <= RUNS; run++) {
-        result = (struct farm_result){.fate = FARM_OK, .outcome = {.wall_ns = OCTO_MS}};
+        result = (struct farm_result){.ending = FARM_OK, .outcome = {.wall_ns = OCTO_MS}};
         cr_assert(farm_schedule_next(&schedule, 0, &result.task));
         result.outcome.result.marks[result.task.scenario == RARE ? run : 0] = 1;
         count += result.task.scenario == RARE;

@@ -205,7 +205,7 @@ Test(resp, fates)
 {
     static const struct {
         const char *sent;
-        enum octo_resp_fate fate;
+        enum octo_resp_outcome fate;
         const char *code;
         uint32_t errors;
     } rows[] = {

@@ -42,12 +42,12 @@ Test(view, matches_messages_by_name)
         NULL};
     static const struct {
         uint32_t sent_line, arrived_line;
-        enum fate fate;
-    } wanted[] = {{1, VIEW_NONE, FATE_LOST},
-                  {2, 9, FATE_ARRIVED},
-                  {2, 10, FATE_DUPLICATE},
-                  {3, 11, FATE_LATE},
-                  {4, 8, FATE_DAMAGED}};
+        enum delivery delivery;
+    } wanted[] = {{1, VIEW_NONE, DELIVERY_LOST},
+                  {2, 9, DELIVERY_ARRIVED},
+                  {2, 10, DELIVERY_DUPLICATE},
+                  {3, 11, DELIVERY_LATE},
+                  {4, 8, DELIVERY_DAMAGED}};
     struct view *const view = read_trace(lines);
 
     cr_assert_eq(view->messages.count, sizeof wanted / sizeof wanted[0]);
@@ -55,8 +55,8 @@ Test(view, matches_messages_by_name)
         const struct message_row *const message = &messages_of(view)[i];
         cr_assert_eq(message->sent_line, wanted[i].sent_line, "message %u", i);
         cr_assert_eq(message->arrived_line, wanted[i].arrived_line, "message %u", i);
-        cr_assert_eq(message->fate, wanted[i].fate, "message %u: %s", i,
-                     view_fate_text((enum fate)message->fate));
+        cr_assert_eq(message->delivery, wanted[i].delivery, "message %u: %s", i,
+                     view_delivery_text((enum delivery)message->delivery));
         cr_assert_eq(message->entries, 2);
         cr_assert_eq(message->from * 16 + message->to, 0x12);
     }
@@ -82,10 +82,10 @@ Test(view, matches_messages_by_their_words)
 
     cr_assert_eq(view->messages.count, 4);
     cr_assert_eq(messages[0].arrived_line, 3);
-    cr_assert_eq(messages[0].fate, FATE_ARRIVED);
-    cr_assert_eq(messages[1].fate, FATE_NODE_DOWN, "n3 is not there yet");
+    cr_assert_eq(messages[0].delivery, DELIVERY_ARRIVED);
+    cr_assert_eq(messages[1].delivery, DELIVERY_NODE_DOWN, "n3 is not there yet");
     cr_assert_eq(messages[2].arrived_line, 4);
-    cr_assert_eq(messages[3].fate, FATE_DUPLICATE);
+    cr_assert_eq(messages[3].delivery, DELIVERY_DUPLICATE);
     cr_assert_eq(view_line_at(view, 6)->cause, VIEW_NONE, "nobody sent it");
     view_destroy(view);
 }
@@ -109,8 +109,8 @@ Test(view, ends_a_partition_when_something_comes_through)
     cr_assert_float_eq(band->to, 400, 0.01, "not 1200, as was drawn");
     cr_assert_eq(band->cuts[1], 1u << 2 | 1u << 3);
     cr_assert_eq(band->cuts[3], 1u << 1);
-    cr_assert_eq(messages_of(view)[0].fate, FATE_CUT_OFF);
-    cr_assert_eq(messages_of(view)[1].fate, FATE_ARRIVED);
+    cr_assert_eq(messages_of(view)[0].delivery, DELIVERY_CUT_OFF);
+    cr_assert_eq(messages_of(view)[1].delivery, DELIVERY_ARRIVED);
     view_destroy(view);
 }
 

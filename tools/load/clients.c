@@ -92,7 +92,7 @@ static void pause_for(struct client *client, uint64_t now)
 /* ---- Operations ------------------------------------------------------------------------------ */
 
 /* Completes the oldest operation. `answer` is NULL if there was none. */
-static void land(struct client *client, const struct answer *answer, enum load_fate fate,
+static void land(struct client *client, const struct answer *answer, enum load_outcome outcome,
                  uint64_t now)
 {
     struct clients *clients = client->clients;
@@ -101,14 +101,14 @@ static void land(struct client *client, const struct answer *answer, enum load_f
     struct tally_kind *kind = &tally->kinds[flight->operation.kind];
 
     if (clients->record != NULL)
-        record_add(clients->record, &flight->operation, fate, answer, flight->sent, now);
-    if (fate == LOAD_OK) {
+        record_add(clients->record, &flight->operation, outcome, answer, flight->sent, now);
+    if (outcome == LOAD_OK) {
         kind->ok++;
         client->node->ok++;
         kind->in_time += now < tally->end;
         histogram_add(&kind->latencies, now - flight->due);
         gap_end(&tally->gap, now < tally->end ? now : tally->end);
-    } else if (fate == LOAD_FAILED) {
+    } else if (outcome == LOAD_FAILED) {
         kind->failed++;
     } else {
         kind->unknown++;
@@ -230,10 +230,10 @@ static void take(struct client *client, const struct answer *answer, uint64_t no
 {
     struct clients *clients = client->clients;
     const struct load_operation *operation = &client->flights[client->head].operation;
-    const enum load_fate fate =
+    const enum load_outcome outcome =
         client->flying > 0 ? workload_judge(clients->workload, operation, answer) : LOAD_NONSENSE;
 
-    if (fate == LOAD_NONSENSE) {
+    if (outcome == LOAD_NONSENSE) {
         leave(client);
         fail(client, "it answered what was not asked", now);
         return;
@@ -245,7 +245,7 @@ static void take(struct client *client, const struct answer *answer, uint64_t no
     } else {
         client->pause = PAUSE_MIN_NS;
     }
-    land(client, answer, fate, now);
+    land(client, answer, outcome, now);
 }
 
 static void on_answered(void *owner, const struct answer *answer, uint64_t now)

@@ -42,11 +42,11 @@ bool record_open(struct record *record, const struct workload *workload, int arg
 }
 
 static enum octo_history_answer answer_of(const struct load_operation *operation,
-                                          enum load_fate fate, const struct answer *answer)
+                                          enum load_outcome outcome, const struct answer *answer)
 {
-    if (fate == LOAD_FAILED)
+    if (outcome == LOAD_FAILED)
         return OCTO_HISTORY_FAILED;
-    if (fate != LOAD_OK)
+    if (outcome != LOAD_OK)
         return OCTO_HISTORY_UNKNOWN;
     return operation->kind == LOAD_CAS && answer->kind == ANSWER_ABSENT ? OCTO_HISTORY_REFUSED
                                                                         : OCTO_HISTORY_DONE;
@@ -59,8 +59,8 @@ static struct octo_history_bytes value_of(const struct record *record, struct lo
                                        workload_value(record->workload, name, append, space)};
 }
 
-void record_add(struct record *record, const struct load_operation *operation, enum load_fate fate,
-                const struct answer *answer, uint64_t sent, uint64_t now)
+void record_add(struct record *record, const struct load_operation *operation,
+                enum load_outcome outcome, const struct answer *answer, uint64_t sent, uint64_t now)
 {
     static const enum octo_history_kind kinds[] = {
         [LOAD_GET] = OCTO_HISTORY_READ,   [LOAD_SET] = OCTO_HISTORY_WRITE,
@@ -74,7 +74,7 @@ void record_add(struct record *record, const struct load_operation *operation, e
         .invoked_ns = sent,
         .returned_ns = now,
         .kind = kinds[kind],
-        .answer = answer_of(operation, fate, answer),
+        .answer = answer_of(operation, outcome, answer),
         .key = {key, workload_key(record->workload, operation->key, key)},
     };
 
@@ -82,9 +82,9 @@ void record_add(struct record *record, const struct load_operation *operation, e
         call.expected = value_of(record, operation->expects, false, record->expected);
     if (kind != LOAD_GET && kind != LOAD_DEL)
         call.value = value_of(record, operation->writes, kind == LOAD_APPEND, record->value);
-    else if (kind == LOAD_GET && fate == LOAD_OK && answer->kind == ANSWER_VALUE)
+    else if (kind == LOAD_GET && outcome == LOAD_OK && answer->kind == ANSWER_VALUE)
         call.value = (struct octo_history_bytes){answer->bytes, answer->size};
-    if (fate == LOAD_OK && answer->kind == ANSWER_NUMBER)
+    if (outcome == LOAD_OK && answer->kind == ANSWER_NUMBER)
         call.number = (uint64_t)answer->number;
     if (kind == LOAD_GET && record->workload->options->stale)
         (void)fputs("# stale: ", record->writer.file);

@@ -18,8 +18,9 @@ bool record_open(struct record *record, const struct workload *workload, int arg
 /* record_add writes an operation. `answer` is NULL if there was none. Times are in ns of uv_hrtime,
  * which is CLOCK_MONOTONIC, so all processes of a computer share that clock. Stale reads become
  * comments, because they must not be checked. */
-void record_add(struct record *record, const struct load_operation *operation, enum load_fate fate,
-                const struct answer *answer, uint64_t sent, uint64_t now);
+void record_add(struct record *record, const struct load_operation *operation,
+                enum load_outcome outcome, const struct answer *answer, uint64_t sent,
+                uint64_t now);
 
 /* record_close prints an error and returns false if the file is incomplete. */
 bool record_close(struct record *record);

@@ -205,7 +205,7 @@ void workload_write(const struct workload *workload, const struct load_operation
 
 /* Errors of octod (docs/clients.md) and Redis which mean that the command was not executed. After
  * any other error, it may have had an effect. */
-static enum load_fate error_judge(const struct answer *answer)
+static enum load_outcome error_judge(const struct answer *answer)
 {
     static const char *const harmless[] = {
         "ERR",     "CLUSTERDOWN", "DISKFULL", "SESSIONGONE", "SESSIONSFULL", "TRYAGAIN",
@@ -246,8 +246,8 @@ static bool is_fitting(enum load_kind kind, const struct answer *answer)
     return false;
 }
 
-enum load_fate workload_judge(struct workload *workload, const struct load_operation *operation,
-                              const struct answer *answer)
+enum load_outcome workload_judge(struct workload *workload, const struct load_operation *operation,
+                                 const struct answer *answer)
 {
     if (answer->kind == ANSWER_ERROR)
         return error_judge(answer);

@@ -33,7 +33,7 @@ struct load_operation {
     struct load_name expects; /* cas: the value that it expects */
 };
 
-enum load_fate {
+enum load_outcome {
     LOAD_OK = 1,
     LOAD_FAILED = 2,   /* it certainly had no effect */
     LOAD_UNKNOWN = 3,  /* it may have had an effect, or may still have one */
@@ -68,7 +68,7 @@ size_t workload_value_space(const struct workload *workload);
 
 /* workload_judge returns the outcome that the answer implies, and records the value that was
  * set. */
-enum load_fate workload_judge(struct workload *workload, const struct load_operation *operation,
-                              const struct answer *answer);
+enum load_outcome workload_judge(struct workload *workload, const struct load_operation *operation,
+                                 const struct answer *answer);
 
 #endif

@@ -465,7 +465,7 @@ static void bind_failure(sqlite3_stmt *put, const struct farm_result *result)
     const struct octo_verdict *verdict = &result->outcome.result.verdict;
     char signature[OCTO_SIGNATURE_BYTES];
     const char *abbreviation = sigabbrev_np(result->signal);
-    switch (result->fate) {
+    switch (result->ending) {
     case FARM_BROKEN:
         octo_sim_signature(verdict, signature);
         bind_text(put, 5, octo_property_text(verdict->property));
@@ -490,7 +490,7 @@ static void bind_failure(sqlite3_stmt *put, const struct farm_result *result)
         (void)snprintf(signature, sizeof signature, "memory: more than the limit");
         break;
     case FARM_OK:
-    case FARM_FATE_COUNT:
+    case FARM_ENDING_COUNT:
         return;
     }
     char why[OCTO_SIGNATURE_BYTES + OCTO_WHY_BYTES + 2];
@@ -506,8 +506,8 @@ static void bind_failure(sqlite3_stmt *put, const struct farm_result *result)
 void farm_store_put(struct farm_store *store, const struct farm_arguments *arguments,
                     const struct octo_machine *machine, const struct farm_result *result)
 {
-    static const char *const fates[FARM_FATE_COUNT] = {"",      "ok",   "broken", "undecided",
-                                                       "crash", "hang", "memory"};
+    static const char *const endings[FARM_ENDING_COUNT] = {"",      "ok",   "broken", "undecided",
+                                                           "crash", "hang", "memory"};
     struct timespec now;
     sqlite3_stmt *put = store->put;
     if (store->failed)
@@ -518,10 +518,10 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
     bind_text(put, 1, farm_build_text());
     bind_text(put, 2, arguments->scenarios[result->task.scenario].name);
     (void)sqlite3_bind_int64(put, 3, (sqlite3_int64)result->task.seed);
-    bind_text(put, 4, fates[result->fate]);
+    bind_text(put, 4, endings[result->ending]);
     bind_replay(put, arguments, result, machine);
     bind_failure(put, result);
-    if (result->fate <= FARM_UNDECIDED)
+    if (result->ending <= FARM_UNDECIDED)
         bind_result(put, &result->outcome);
     (void)sqlite3_bind_int64(put, 27, (sqlite3_int64)result->outcome.wall_ns);
     (void)sqlite3_bind_int64(put, 28, now.tv_sec * 1000 + now.tv_nsec / 1000000);
@@ -533,11 +533,11 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         (void)complain(store);
     }
     (void)sqlite3_reset(put);
-    if (result->fate <= FARM_UNDECIDED && !store->failed)
+    if (result->ending <= FARM_UNDECIDED && !store->failed)
         farm_pairs_put(store, arguments->scenarios[result->task.scenario].name, result);
     if (!store->failed)
         farm_kinds_put(store, result);
-    if (result->fate <= FARM_UNDECIDED && !store->failed)
+    if (result->ending <= FARM_UNDECIDED && !store->failed)
         farm_observations_put(store, arguments->scenarios[result->task.scenario].name, result);
     if (!store->failed)
         farm_signatures_put(store, result);

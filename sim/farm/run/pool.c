@@ -24,9 +24,9 @@ struct worker {
     bool retried;            /* that task has already been killed once from outside */
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
-    enum farm_fate killed_for; /* 0: the farm has not killed it */
+    enum farm_ending killed_for; /* 0: the farm has not killed it */
     struct farm_worker_exit {
-        enum farm_fate fate;
+        enum farm_ending ending;
         int signal;
         uint64_t wall_ns;
     } death;   /* in the first task of the queue, while that is being explained */
@@ -58,7 +58,7 @@ static bool map_largest(const struct farm_arguments *arguments, struct sim_block
     return sim_block_map(block, largest, 0, NULL);
 }
 
-static enum farm_fate fate_of(const struct sim_outcome *outcome)
+static enum farm_ending ending_of(const struct sim_outcome *outcome)
 {
     const enum sim_exit status = sim_outcome_exit(outcome);
     if (status == SIM_EXIT_OK)
@@ -71,7 +71,7 @@ static enum farm_fate fate_of(const struct sim_outcome *outcome)
  * against the next run. */
 static void too_large(struct farm_result *result, const struct sim_block *block)
 {
-    result->fate = FARM_MEMORY;
+    result->ending = FARM_MEMORY;
     result->outcome = (struct sim_outcome){.options = result->outcome.options,
                                            .wall_ns = result->outcome.wall_ns};
     (void)madvise(block->base, block->size, MADV_DONTNEED);
@@ -125,7 +125,7 @@ static void work(void *context, uint32_t number, int socket)
     while (sim_worker_receive(socket, &result.task, sizeof result.task)) {
         if (!run_task(pool, &block, &pool->kinds[number], &result))
             _exit(SIM_EXIT_HARNESS);
-        result.fate = fate_of(&result.outcome);
+        result.ending = ending_of(&result.outcome);
         if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
             too_large(&result, &block);
         result.worker_cpu_ns = farm_cpu_ns(0);
@@ -193,7 +193,7 @@ static void blame(struct pool *pool, const struct worker *worker, struct octo_ve
 {
     struct farm_result *result = &pool->result;
     *result = (struct farm_result){
-        .task = worker->queue[0], .fate = worker->death.fate, .signal = worker->death.signal};
+        .task = worker->queue[0], .ending = worker->death.ending, .signal = worker->death.signal};
     result->outcome.options = pool->arguments->scenarios[result->task.scenario].options;
     octo_sim_options_seed(&result->outcome.options, result->task.seed);
     result->outcome.wall_ns = worker->death.wall_ns;
@@ -209,8 +209,8 @@ static bool deserves_explanation(const struct pool *pool, const struct worker *w
 
     if (!sim_isolation_read(&isolation, pool->machine, error) || !isolation.wanted)
         return false;
-    return worker->death.fate == FARM_CRASH ||
-           (worker->death.fate == FARM_HANG &&
+    return worker->death.ending == FARM_CRASH ||
+           (worker->death.ending == FARM_HANG &&
             worker->meter.asleep_ns < pool->arguments->budget_ns / 2 &&
             2 * isolation.limit_ns < pool->arguments->budget_ns);
 }
@@ -221,7 +221,7 @@ static void died(struct pool *pool, struct worker *worker, int status)
     if (!worker->queue[0].explain) {
         const bool killed = worker->killed_for != 0;
         worker->death = (struct farm_worker_exit){
-            .fate = killed ? worker->killed_for : FARM_CRASH,
+            .ending = killed ? worker->killed_for : FARM_CRASH,
             .signal = !killed && WIFSIGNALED(status) ? WTERMSIG(status) : 0,
             .wall_ns = sim_clock_ns() - worker->begin_ns};
         worker->queue[0].explain = deserves_explanation(pool, worker);

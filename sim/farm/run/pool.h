@@ -7,14 +7,14 @@
 #include "sim/workload/kinds.h"
 #include "sim/farm/arguments.h"
 
-enum farm_fate {
+enum farm_ending {
     FARM_OK = 1,
     FARM_BROKEN,
     FARM_UNDECIDED,
     FARM_CRASH,  /* the worker died of a signal, or exited */
     FARM_HANG,   /* more than --budget (see struct farm_meter) */
     FARM_MEMORY, /* more than --memory */
-    FARM_FATE_COUNT,
+    FARM_ENDING_COUNT,
 };
 
 struct farm_task {
@@ -28,7 +28,7 @@ struct farm_task {
  * the cause, it also holds the verdict that the simulator gives that run. */
 struct farm_result {
     struct farm_task task;
-    enum farm_fate fate;
+    enum farm_ending ending;
     int signal; /* FARM_CRASH: the signal that killed it; 0: it exited */
     struct sim_outcome outcome;
     struct sim_pairs pairs;

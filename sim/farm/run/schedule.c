@@ -258,7 +258,7 @@ void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result
 {
     struct farm_lane *lane = &schedule->lanes[result->task.scenario];
     const uint32_t retest = retest_of(schedule, &result->task);
-    if (retest != NONE && result->fate != FARM_OK && result->fate != FARM_UNDECIDED)
+    if (retest != NONE && result->ending != FARM_OK && result->ending != FARM_UNDECIDED)
         schedule->retests[schedule->retests[retest].first].recurred = true;
     octo_assert(lane->in_flight > 0);
     lane->in_flight--;
