@@ -54,7 +54,7 @@ server_sources = files(
   'process/meter.c',
   'process/options.c',
   'process/server.c',
-  'process/turn.c',
+  'process/iteration.c',
   'resp/block.c',
   'resp/client.c',
   'resp/client_command.c',

@@ -71,7 +71,7 @@ enum octo_server_event_kind {
     OCTO_SERVER_START = 1, /* This is the first event. */
     /* The host has delivered all that has happened and is about to wait, or the deadline has
      * passed. The server sends and writes what the earlier events left for it (group commit). */
-    OCTO_SERVER_TURN,
+    OCTO_SERVER_ITERATION,
     OCTO_SERVER_STOP, /* A signal or the program asks for a shutdown. A second one cuts it short. */
 
     OCTO_SERVER_OPENED,    /* This completes OPEN. */
@@ -117,7 +117,7 @@ struct octo_server_event {
     union {
         struct {
             bool host_busy; /* The host has requests of its own, for which a shutdown waits. */
-        } turn;
+        } iteration;
         struct {
             const char *why; /* This is for the log. */
         } stop;

@@ -167,18 +167,18 @@ void server_admin_listening(struct octo_server *server, enum octo_err status, co
 
 /* A kernel that has halted answers nothing, and a former leader answers no membership change. The
  * outcome of such commands is indeterminate. */
-void server_admin_turn(struct octo_server *server)
+void server_admin_iteration(struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
 
     /* Each request for a snapshot belongs to a connection. */
     octo_assert(server->admin.snapshots.count <= server->admin.count);
-    admin_readiness_turn(server);
-    admin_upgrade_turn(server);
+    admin_readiness_iteration(server);
+    admin_upgrade_iteration(server);
     if (server->admin.count == 0)
         return;
-    admin_snapshots_turn(&server->admin.snapshots, server->now, view);
-    admin_forward_turn(server);
+    admin_snapshots_iteration(&server->admin.snapshots, server->now, view);
+    admin_forward_iteration(server);
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++) {
         struct admin_connection *connection = &server->admin.connections[i];
         const bool deposed =

@@ -63,7 +63,7 @@ void server_admin_event(struct octo_server *server, const struct octo_server_eve
 void server_admin_effect(struct octo_server *server, const struct octo_effect *effect);
 /* server_admin_listening continues the commands that waited for the port for peers. */
 void server_admin_listening(struct octo_server *server, enum octo_err status, const char *why);
-void server_admin_turn(struct octo_server *server);
+void server_admin_iteration(struct octo_server *server);
 
 /* forward.c. server_admin_frame takes the frames COMMAND and ANSWER. server_admin_lost reports that
  * the connection to a peer broke. The deadline is OCTO_NEVER unless a command waits for a peer. */
@@ -77,7 +77,7 @@ bool admin_frame_send(struct octo_server *server, octo_node_id to, enum server_f
 /* admin_forward sends the line to the leader. It returns false if this node has to answer it. */
 bool admin_forward(struct octo_server *server, struct admin_connection *connection) OCTO_MUST_USE;
 void admin_forward_answer(struct octo_server *server, struct admin_connection *connection);
-void admin_forward_turn(struct octo_server *server);
+void admin_forward_iteration(struct octo_server *server);
 
 /* commands.c. admin_open returns a free connection, or NULL. admin_execute executes its line, and
  * returns false if memory is exhausted. admin_answer_send sends what was appended to its answer. */
@@ -104,10 +104,10 @@ void admin_change_refuse(struct octo_server *server, struct admin_connection *co
 void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, uint32_t nodes);
 
 /* upgrade.c. admin_versions returns zeros if there is no kernel. admin_upgrade_begin executes the
- * command `upgrade`. admin_upgrade_turn answers it, and logs the version in force. */
+ * command `upgrade`. admin_upgrade_iteration answers it, and logs the version in force. */
 struct octo_node_versions admin_versions(const struct octo_server *server);
 void admin_upgrade_begin(struct octo_server *server, struct admin_connection *connection);
-void admin_upgrade_turn(struct octo_server *server);
+void admin_upgrade_iteration(struct octo_server *server);
 
 /* status.c. admin_status appends the node's status as a JSON object. admin_disk_text names the
  * state of a disk, such as "full". */

@@ -76,7 +76,7 @@ static octo_time_ns deadline_of(const struct octo_server *server,
                : connection->deadline;
 }
 
-void admin_forward_turn(struct octo_server *server)
+void admin_forward_iteration(struct octo_server *server)
 {
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++) {
         struct admin_connection *connection = &server->admin.connections[i];

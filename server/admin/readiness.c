@@ -57,7 +57,7 @@ void server_readiness_message(struct octo_server *server, const uint8_t *bytes, 
         sample(server, message.append_request.commit);
 }
 
-void admin_readiness_turn(struct octo_server *server)
+void admin_readiness_iteration(struct octo_server *server)
 {
     struct admin_readiness *state = &server->admin.readiness;
     const struct octo_node *node = server->kernel.node;

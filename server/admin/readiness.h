@@ -63,7 +63,7 @@ struct admin_connection;
 
 /* readiness.c. server_readiness_message observes a message after the kernel has received it. */
 void server_readiness_message(struct octo_server *server, const uint8_t *bytes, uint32_t size);
-void admin_readiness_turn(struct octo_server *server);
+void admin_readiness_iteration(struct octo_server *server);
 enum admin_condition admin_condition_of(const struct octo_server *server);
 const char *admin_condition_text(enum admin_condition condition);
 

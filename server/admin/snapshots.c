@@ -145,8 +145,8 @@ static void advance(struct admin_snapshots *all, struct admin_snapshot *request,
     }
 }
 
-void admin_snapshots_turn(struct admin_snapshots *all, octo_time_ns now,
-                          const struct octo_node_view *view)
+void admin_snapshots_iteration(struct admin_snapshots *all, octo_time_ns now,
+                               const struct octo_node_view *view)
 {
     for (uint32_t i = 0; all->count > 0 && i < ADMIN_SNAPSHOTS_MAX; i++)
         advance(all, &all->requests[i], now, view);

@@ -16,7 +16,7 @@ struct admin_snapshot {
         ADMIN_SNAPSHOT_FREE = 0,
         ADMIN_SNAPSHOT_LOCATING, /* The read is in flight. */
         ADMIN_SNAPSHOT_SAVING,
-        ADMIN_SNAPSHOT_FAILED, /* The next admin_snapshots_turn reports `why`. */
+        ADMIN_SNAPSHOT_FAILED, /* The next admin_snapshots_iteration reports `why`. */
     } stage;
     octo_gateway_client gateway_client;
     void *asker;
@@ -51,9 +51,9 @@ bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now,
                            void *asker) OCTO_MUST_USE;
 void admin_snapshots_cancel(struct admin_snapshots *all, octo_time_ns now, const void *asker);
 
-/* admin_snapshots_turn calls `take` and `done`. */
-void admin_snapshots_turn(struct admin_snapshots *all, octo_time_ns now,
-                          const struct octo_node_view *view);
+/* admin_snapshots_iteration calls `take` and `done`. */
+void admin_snapshots_iteration(struct admin_snapshots *all, octo_time_ns now,
+                               const struct octo_node_view *view);
 octo_time_ns admin_snapshots_deadline(const struct admin_snapshots *all);
 
 /* admin_snapshots_failed reports that the kernel could not write a snapshot. It will try again. */

@@ -64,7 +64,7 @@ static void version_log(struct octo_server *server, uint32_t in_force)
                    in_force, machine->version);
 }
 
-void admin_upgrade_turn(struct octo_server *server)
+void admin_upgrade_iteration(struct octo_server *server)
 {
     const struct octo_node_versions versions = admin_versions(server);
 

@@ -137,7 +137,7 @@ static void applied_report(struct octo_server *server)
                 &(struct octo_server_effect){.kind = OCTO_SERVER_APPLIED, .applied = applied});
 }
 
-void server_calls_turn(struct octo_server *server)
+void server_calls_iteration(struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
     const bool knows = server_kernel_runs(server) && view->role != OCTO_ROLE_STARTING;

@@ -26,7 +26,7 @@ void server_calls_done(struct octo_server *server, struct server_call *call, enu
 /* server_calls_own returns true if a caller of the gateway is a call. */
 bool server_calls_own(const struct octo_server *server, const void *gateway_client);
 void *server_calls_token(const struct server_call *call);
-void server_calls_turn(struct octo_server *server);
+void server_calls_iteration(struct octo_server *server);
 /* server_calls_abort answers all calls in flight, because the server exits. */
 void server_calls_abort(struct octo_server *server);
 

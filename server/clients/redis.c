@@ -263,17 +263,17 @@ static void sweep(struct octo_server *server)
     }
 }
 
-void server_redis_turn(struct octo_server *server)
+void server_redis_iteration(struct octo_server *server)
 {
     struct server_redis *redis = &server->redis;
 
     octo_assert((redis->free == NULL) == (redis->count == redis->used));
     redis->protocol.work = 0;
-    client_share_turn(&redis->shares[false]);
-    client_share_turn(&redis->shares[true]);
+    client_share_iteration(&redis->shares[false]);
+    client_share_iteration(&redis->shares[true]);
     failover_observe(server);
     server_info_refresh(server);
-    server_waits_turn(server);
+    server_waits_iteration(server);
     if (server->now >= redis->sweep_at)
         sweep(server);
     redis->sweep_at = octo_min_u64(redis->sweep_at, failover_deadline(server));

@@ -40,7 +40,7 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
 /* server_redis_identify sets the connection and the position of the client's request. */
 void server_redis_identify(const struct octo_server *server, const struct redis_client *client,
                            struct octo_server_attempt *attempt);
-void server_redis_turn(struct octo_server *server);
+void server_redis_iteration(struct octo_server *server);
 /* server_redis_idle returns true if all requests have been answered and the replies written. */
 bool server_redis_idle(const struct octo_server *server);
 

@@ -30,7 +30,7 @@ bool client_share_admits(struct client_share *share, uint64_t *round, octo_time_
     return true;
 }
 
-void client_share_turn(struct client_share *share)
+void client_share_iteration(struct client_share *share)
 {
     if (!share->asked) /* A host may run several iterations between two polls of its sockets. */
         return;

@@ -25,7 +25,7 @@ void client_share_init(struct client_share *share, octo_time_ns limit_ns);
 bool client_share_admits(struct client_share *share, uint64_t *round,
                          octo_time_ns now) OCTO_MUST_USE;
 void client_share_pause(struct client_share *share, octo_time_ns now);
-/* client_share_turn ends an iteration. */
-void client_share_turn(struct client_share *share);
+/* client_share_iteration ends an iteration. */
+void client_share_iteration(struct client_share *share);
 
 #endif

@@ -140,7 +140,7 @@ static void sweep(struct octo_server *server)
     server->waits.sweep_at = octo_max_u64(due, server->now + SWEEP_NS);
 }
 
-void server_waits_turn(struct octo_server *server)
+void server_waits_iteration(struct octo_server *server)
 {
     struct server_waits *waits = &server->waits;
 

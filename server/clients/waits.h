@@ -51,7 +51,7 @@ bool server_wait_parks(struct octo_server *server, struct server_wait *wait, enu
 void server_wait_shorten(struct octo_server *server, struct server_wait *wait);
 void server_wait_cancel(struct octo_server *server, struct server_wait *wait);
 
-void server_waits_turn(struct octo_server *server);
+void server_waits_iteration(struct octo_server *server);
 octo_time_ns server_waits_deadline(const struct octo_server *server);
 
 #endif

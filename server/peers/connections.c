@@ -345,14 +345,14 @@ void server_peers_event(struct octo_server *server, const struct octo_server_eve
     server_peers_stream_events(server);
 }
 
-bool server_peers_turn(struct octo_server *server)
+bool server_peers_iteration(struct octo_server *server)
 {
     struct server_peers *peers = &server->peers;
 
     if (peers->endpoint == NULL)
         return false;
     peers->lane_changed = false;
-    server_quic_turn(server);
+    server_quic_iteration(server);
     server_peers_stream_events(server);
     while (peers->dirty != NULL) {
         while (peers->dirty != NULL) {

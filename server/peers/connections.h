@@ -47,8 +47,9 @@ void server_peers_renew(struct octo_server *server);
 void server_peers_event(struct octo_server *server, const struct octo_server_event *event);
 /* server_peers_resolved takes the event LOOKED_UP for the name of a peer. */
 void server_peers_resolved(struct octo_server *server, const struct octo_server_event *event);
-/* server_peers_turn returns true if a lane went up or down, which gives work to the other parts. */
-bool server_peers_turn(struct octo_server *server);
+/* server_peers_iteration returns true if a lane went up or down, which gives work to the other
+ * parts. */
+bool server_peers_iteration(struct octo_server *server);
 octo_time_ns server_peers_deadline(const struct octo_server *server);
 
 /* server_peers_send queues a kernel message. It may drop the message. */

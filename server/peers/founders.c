@@ -43,7 +43,7 @@ static void decide(struct octo_server *server, struct server_dissenter *peer)
     }
 }
 
-void server_founders_turn(struct octo_server *server)
+void server_founders_iteration(struct octo_server *server)
 {
     struct server_founders *founders = &server->membership.founders;
 
@@ -87,7 +87,7 @@ bool server_founders_admit(struct octo_server *server, const struct octo_transpo
         peer->members_hash = members_hash(&members);
         peer->lists_self = octo_members_find(&members, server->options.node_id) != 0;
         server->membership.founders.undecided |= octo_members_bit(slot);
-        server_founders_turn(server);
+        server_founders_iteration(server);
     } else if (!peer->accepted) {
         refusal_log(server, peer);
     }

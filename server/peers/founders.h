@@ -30,7 +30,7 @@ uint8_t server_founders_tag(const struct octo_server *server);
 /* server_founders_admit returns false if a message from the transport must be dropped. */
 bool server_founders_admit(struct octo_server *server, const struct octo_transport_event *message);
 
-/* server_founders_turn halts the kernel if this node turns out not to be a founder. */
-void server_founders_turn(struct octo_server *server);
+/* server_founders_iteration halts the kernel if this node turns out not to be a founder. */
+void server_founders_iteration(struct octo_server *server);
 
 #endif

@@ -195,14 +195,14 @@ void server_membership_rekey(struct octo_server *server, const struct octo_shim_
     }
 }
 
-void server_membership_turn(struct octo_server *server)
+void server_membership_iteration(struct octo_server *server)
 {
     struct server_membership *membership = &server->membership;
 
     membership->due = OCTO_NEVER;
     if (server->kernel.node == NULL || server->lifecycle.stopping)
         return;
-    server_founders_turn(server);
+    server_founders_iteration(server);
     server_membership_follow_log(server);
     if (membership->changed_ever)
         removals_follow(server);

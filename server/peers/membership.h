@@ -50,8 +50,8 @@ bool server_membership_ended(const struct octo_server *server);
 void server_membership_rekey(struct octo_server *server, const struct octo_shim_options *options);
 
 /* server_membership_follow_log updates the table from the kernel's members. The connections follow
- * in server_membership_turn. */
+ * in server_membership_iteration. */
 void server_membership_follow_log(struct octo_server *server);
-void server_membership_turn(struct octo_server *server);
+void server_membership_iteration(struct octo_server *server);
 
 #endif

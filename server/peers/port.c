@@ -143,7 +143,7 @@ static bool port_wanted(const struct octo_server *server)
            server->kernel.node != NULL && octo_members_count(server->membership.table.present) > 1;
 }
 
-void server_port_turn(struct octo_server *server)
+void server_port_iteration(struct octo_server *server)
 {
     if (port_wanted(server) && server->now >= server->port.retry_at)
         server_port_open(server);

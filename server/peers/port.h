@@ -17,7 +17,7 @@ void server_port_open(struct octo_server *server);
 void server_port_resolved(struct octo_server *server, const struct octo_server_event *event);
 void server_port_listening(struct octo_server *server, const struct octo_server_event *event);
 
-void server_port_turn(struct octo_server *server);
+void server_port_iteration(struct octo_server *server);
 octo_time_ns server_port_deadline(const struct octo_server *server);
 
 #endif

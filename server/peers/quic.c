@@ -209,7 +209,7 @@ void server_quic_received(struct octo_server *server, const struct octo_datagram
     events(server);
 }
 
-void server_quic_turn(struct octo_server *server)
+void server_quic_iteration(struct octo_server *server)
 {
     struct server_quic *quic = &server->peers.quic;
 

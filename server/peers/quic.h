@@ -44,7 +44,7 @@ bool server_quic_bypassed(struct octo_server *server, uint32_t slot,
                           const char *sender) OCTO_MUST_USE;
 
 void server_quic_received(struct octo_server *server, const struct octo_datagram *datagram);
-void server_quic_turn(struct octo_server *server);
+void server_quic_iteration(struct octo_server *server);
 octo_time_ns server_quic_deadline(const struct octo_server *server);
 
 void server_quic_metrics(const struct octo_server *server, struct octo_buffer *out);

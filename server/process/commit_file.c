@@ -162,7 +162,7 @@ void commit_file_flush(struct octo_server *server)
            file->created && file->saving.halt == OCTO_ERR_OK ? OCTO_DISK_WRITE : OCTO_DISK_CREATE);
 }
 
-void commit_file_turn(struct octo_server *server)
+void commit_file_iteration(struct octo_server *server)
 {
     octo_assert(server->commit_file.doing == OCTO_DISK_NONE || server->kernel.disk_pending > 0);
     if (server->now >= server->commit_file.save_at)

@@ -20,9 +20,9 @@ struct server_commit_file {
 /* commit_file_load sets `saved` for a new incarnation. `bytes` may be NULL or damaged. */
 void commit_file_load(struct octo_server *server, const uint8_t *bytes);
 
-/* commit_file_turn begins a save if one is due. commit_file_flush does not wait for the pause
+/* commit_file_iteration begins a save if one is due. commit_file_flush does not wait for the pause
  * between two saves. The operations of a save count in kernel.disk_pending. */
-void commit_file_turn(struct octo_server *server);
+void commit_file_iteration(struct octo_server *server);
 void commit_file_flush(struct octo_server *server);
 octo_time_ns commit_file_deadline(const struct octo_server *server);
 

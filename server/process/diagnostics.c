@@ -106,7 +106,7 @@ static void log_time_check(struct octo_server *server)
         (unsigned long long)(state->ahead_ns / OCTO_SECOND));
 }
 
-void server_diagnostics_turn(struct octo_server *server)
+void server_diagnostics_iteration(struct octo_server *server)
 {
     log_time_check(server);
     if (server->now < server->diagnostics.due)

@@ -27,7 +27,7 @@ struct server_diagnostics {
     octo_time_ns ahead_log_at; /* the earliest time at which that is logged again */
 };
 
-void server_diagnostics_turn(struct octo_server *server);
+void server_diagnostics_iteration(struct octo_server *server);
 octo_time_ns server_diagnostics_deadline(const struct octo_server *server);
 
 /* server_diagnostics_role takes the kernel's trace record ROLE. */

@@ -267,7 +267,7 @@ static octo_time_ns open_at(const struct octo_server *server)
     return digests->open_at;
 }
 
-bool server_digests_turn(struct octo_server *server)
+bool server_digests_iteration(struct octo_server *server)
 {
     struct server_digests *digests = &server->digests;
 

@@ -64,8 +64,8 @@ void server_digests_stepped(struct octo_server *server);
 /* server_digests_frame takes a frame of the kind SERVER_FRAME_DIGEST. It ignores invalid ones. */
 void server_digests_frame(struct octo_server *server, octo_node_id from, const uint8_t *bytes,
                           uint32_t size);
-/* server_digests_turn returns true if it has halted the kernel. */
-bool server_digests_turn(struct octo_server *server);
+/* server_digests_iteration returns true if it has halted the kernel. */
+bool server_digests_iteration(struct octo_server *server);
 octo_time_ns server_digests_deadline(const struct octo_server *server);
 
 /* These append members of the status, and lines of the metrics. */

@@ -195,7 +195,7 @@ static bool hand_over_due(const struct octo_server *server)
            server->peers.endpoint != NULL;
 }
 
-void server_shutdown_turn(struct octo_server *server)
+void server_shutdown_iteration(struct octo_server *server)
 {
     struct server_lifecycle *lifecycle = &server->lifecycle;
     struct octo_event transfer = {.kind = OCTO_EVENT_TRANSFER,
@@ -257,7 +257,7 @@ static void stop_continue(struct octo_server *server, bool host_busy)
                 server->lifecycle.removed ? "removed from the cluster" : "stopped as asked");
 }
 
-void server_lifecycle_turn(struct octo_server *server, bool host_busy)
+void server_lifecycle_iteration(struct octo_server *server, bool host_busy)
 {
     const struct server_lifecycle *lifecycle = &server->lifecycle;
 

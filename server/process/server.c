@@ -237,8 +237,8 @@ static bool dispatch(struct octo_server *server, const struct octo_server_event 
     case OCTO_SERVER_START:
         server_start(server);
         break;
-    case OCTO_SERVER_TURN:
-        return server_turn(server, event->turn.host_busy);
+    case OCTO_SERVER_ITERATION:
+        return server_iteration(server, event->iteration.host_busy);
     case OCTO_SERVER_STOP:
         server_stop(server, event->stop.why);
         break;
@@ -298,7 +298,7 @@ void octo_server_step(struct octo_server *server, const struct octo_server_event
     /* Every other event needs a TURN anyway, which computes the real deadline. */
     if (!server->lifecycle.exited)
         effects->deadline =
-            again || event->kind != OCTO_SERVER_TURN ? server->now : server_deadline(server);
+            again || event->kind != OCTO_SERVER_ITERATION ? server->now : server_deadline(server);
 }
 
 /* ---- Queries --------------------------------------------------------------------------------- */

@@ -154,10 +154,10 @@ void server_disk_done(struct octo_server *server, const struct octo_event *compl
 void server_kernel_report(const struct octo_server *server, struct octo_node_report *report);
 void server_kernel_members(const struct octo_server *server, struct octo_members *members);
 
-/* ---- turn.c ---------------------------------------------------------------------------------- */
+/* ---- iteration.c ----------------------------------------------------------------------------- */
 
-/* server_turn returns true if it should be called again at once. */
-bool server_turn(struct octo_server *server, bool host_busy);
+/* server_iteration returns true if it should be called again at once. */
+bool server_iteration(struct octo_server *server, bool host_busy);
 octo_time_ns server_deadline(const struct octo_server *server);
 
 /* ---- lifecycle.c ----------------------------------------------------------------------------- */
@@ -168,12 +168,12 @@ void server_displaced(struct octo_server *server, const struct octo_server_event
 void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
                  const char *why);
 void server_stop(struct octo_server *server, const char *why);
-/* server_shutdown_turn stops a node that was removed, and makes a stopping leader hand over.
+/* server_shutdown_iteration stops a node that was removed, and makes a stopping leader hand over.
  * server_handed_over takes the kernel's result. */
-void server_shutdown_turn(struct octo_server *server);
+void server_shutdown_iteration(struct octo_server *server);
 void server_handed_over(struct octo_server *server, enum octo_err status);
-/* server_lifecycle_turn continues a shutdown or a restart. */
-void server_lifecycle_turn(struct octo_server *server, bool host_busy);
+/* server_lifecycle_iteration continues a shutdown or a restart. */
+void server_lifecycle_iteration(struct octo_server *server, bool host_busy);
 octo_time_ns server_lifecycle_deadline(const struct octo_server *server);
 
 /* ---- log.c ----------------------------------------------------------------------------------- */

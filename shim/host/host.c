@@ -16,9 +16,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define TURNS_MAX   16u /* After this many iterations in a row, the loop polls its sockets. */
-#define TURNS_NS    (5 * OCTO_MS) /* This limits their time, so that heartbeats are read. */
-#define CLOSE_TURNS 100           /* The loop gets this many milliseconds to close its handles. */
+#define ITERATIONS_MAX   16u /* After this many iterations in a row, the loop polls its sockets. */
+#define TURNS_NS         (5 * OCTO_MS) /* This limits their time, so that heartbeats are read. */
+#define CLOSE_ITERATIONS 100 /* The loop gets this many milliseconds to close its handles. */
 
 /* Descriptors that are not for clients: the disk's files, other nodes, the loop's own. */
 #define DESCRIPTORS_KEPT   256u
@@ -202,7 +202,7 @@ void octo_host_stop(struct octo_host *host, const char *why)
 
 static void on_due(uv_timer_t *timer)
 {
-    (void)timer; /* octo_host_turn runs next. */
+    (void)timer; /* octo_host_iteration runs next. */
 }
 
 /* The timers of libuv count milliseconds. The loop wakes up to one late, and never early. */
@@ -220,15 +220,16 @@ static void timer_arm(struct octo_host *host)
                              due <= now ? 0 : (due - now + OCTO_MS - 1) / OCTO_MS, 0);
 }
 
-void octo_host_turn(struct octo_host *host)
+void octo_host_iteration(struct octo_host *host)
 {
     octo_time_ns until = OCTO_NEVER;
     bool again = true;
 
-    for (uint32_t turns = 0; again && turns < TURNS_MAX && !host->ended; turns++) {
-        struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
-        if (host->program.turn != NULL)
-            event.turn.host_busy = host->program.turn(host->program.context);
+    for (uint32_t iterations = 0; again && iterations < ITERATIONS_MAX && !host->ended;
+         iterations++) {
+        struct octo_server_event event = {.kind = OCTO_SERVER_ITERATION};
+        if (host->program.iteration != NULL)
+            event.iteration.host_busy = host->program.iteration(host->program.context);
         again = octo_host_step(host, &event) || host->effects.deadline <= event.now;
         /* An operation may finish at once, such as a sync of data that is already durable. */
         again = octo_host_disk_poll(host) || again;
@@ -241,9 +242,9 @@ void octo_host_turn(struct octo_host *host)
     timer_arm(host);
 }
 
-static void on_turn(uv_prepare_t *handle)
+static void on_iteration(uv_prepare_t *handle)
 {
-    octo_host_turn(handle->data);
+    octo_host_iteration(handle->data);
 }
 
 static void on_second(uv_timer_t *timer)
@@ -489,10 +490,10 @@ enum octo_err octo_host_open(struct octo_host *host, uint32_t clients_max, uint3
         (void)uv_timer_init(&host->loop, &host->files_retry);
         (void)uv_timer_start(&host->files_retry, on_files_retry, 1000, 1000);
     }
-    (void)uv_prepare_init(&host->loop, &host->turn);
+    (void)uv_prepare_init(&host->loop, &host->iteration);
     (void)uv_timer_init(&host->loop, &host->due);
-    host->turn.data = host;
-    (void)uv_prepare_start(&host->turn, on_turn);
+    host->iteration.data = host;
+    (void)uv_prepare_start(&host->iteration, on_iteration);
     started_log(host, redis);
     return OCTO_ERR_OK;
 }
@@ -508,7 +509,7 @@ static void handle_close(uv_handle_t *handle, void *context)
 
 void octo_host_close(struct octo_host *host)
 {
-    uint32_t turns = 0;
+    uint32_t iterations = 0;
 
     host->ended = true;
     octo_udp_close(host);
@@ -522,7 +523,7 @@ void octo_host_close(struct octo_host *host)
     uv_walk(&host->loop, handle_close, NULL);
     do
         (void)uv_run(&host->loop, UV_RUN_NOWAIT);
-    while (uv_loop_alive(&host->loop) && turns++ < CLOSE_TURNS && usleep(1000) == 0);
+    while (uv_loop_alive(&host->loop) && iterations++ < CLOSE_ITERATIONS && usleep(1000) == 0);
 }
 
 void octo_host_free(struct octo_host *host)

@@ -15,7 +15,7 @@
 struct octo_host_program {
     void *context;
     /* This delivers the program's calls. It returns true while a shutdown has to wait. */
-    bool (*turn)(void *context);
+    bool (*iteration)(void *context);
     /* This takes the effects ANSWER, LEADER, APPLIED and STOPPING. */
     void (*effect)(void *context, const struct octo_server_effect *effect);
 };
@@ -49,7 +49,7 @@ struct octo_host {
     struct octo_metrics *metrics; /* This is NULL if metrics are not served. */
     bool pid_written;
 
-    uv_prepare_t turn;
+    uv_prepare_t iteration;
     uv_timer_t due, second, files_retry;
     octo_time_ns started;
 
@@ -87,8 +87,8 @@ void octo_host_free(struct octo_host *host);
 bool octo_host_step(struct octo_host *host, struct octo_server_event *event);
 void octo_host_stop(struct octo_host *host, const char *why);
 
-/* octo_host_turn does the work that precedes each wait of the loop. */
-void octo_host_turn(struct octo_host *host);
+/* octo_host_iteration does the work that precedes each wait of the loop. */
+void octo_host_iteration(struct octo_host *host);
 
 /* octo_host_knows returns true if `id` is this node or a peer. Any thread may call it. */
 bool octo_host_knows(const struct octo_host *host, octo_node_id id);

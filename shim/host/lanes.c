@@ -38,11 +38,11 @@ uint32_t octo_lane_handlers_lanes(const struct octo_host *host)
     return lanes;
 }
 
-void octo_lane_handlers_turn(const struct octo_host *host, octo_time_ns now)
+void octo_lane_handlers_iteration(const struct octo_host *host, octo_time_ns now)
 {
     for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
          lane_handler = next(host, lane_handler))
-        lane_handler->turn(lane_handler->context, now);
+        lane_handler->iteration(lane_handler->context, now);
 }
 
 octo_time_ns octo_lane_handlers_deadline(const struct octo_host *host)

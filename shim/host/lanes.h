@@ -16,12 +16,12 @@ struct octo_lane_handler {
                     uint32_t size);
     /* Reports whether messages can now be sent to the node (octo_server_send). */
     void (*up)(void *context, octo_time_ns now, octo_node_id node, bool up);
-    void (*turn)(void *context, octo_time_ns now); /* at least once per iteration */
-    octo_time_ns (*deadline)(const void *context); /* latest time for the next `turn` */
-    void (*stop)(void *context);                   /* starts refusing the program's new requests */
-    bool (*quiet)(void *context);                  /* true once all of its requests have ended */
-    void (*end)(void *context);                    /* ends the remaining requests */
-    void (*free)(void *context);                   /* called after the loop has ended */
+    void (*iteration)(void *context, octo_time_ns now); /* at least once per iteration */
+    octo_time_ns (*deadline)(const void *context);      /* latest time for the next `iteration` */
+    void (*stop)(void *context);  /* starts refusing the program's new requests */
+    bool (*quiet)(void *context); /* true once all of its requests have ended */
+    void (*end)(void *context);   /* ends the remaining requests */
+    void (*free)(void *context);  /* called after the loop has ended */
 };
 
 /* These functions apply to all handlers of a host. octo_lane_handlers_effect takes LANE_MESSAGE and
@@ -29,7 +29,7 @@ struct octo_lane_handler {
 void octo_lane_handlers_effect(const struct octo_host *host,
                                const struct octo_server_effect *effect);
 uint32_t octo_lane_handlers_lanes(const struct octo_host *host);
-void octo_lane_handlers_turn(const struct octo_host *host, octo_time_ns now);
+void octo_lane_handlers_iteration(const struct octo_host *host, octo_time_ns now);
 octo_time_ns octo_lane_handlers_deadline(const struct octo_host *host);
 void octo_lane_handlers_stop(const struct octo_host *host);
 bool octo_lane_handlers_quiet(const struct octo_host *host);

@@ -56,7 +56,7 @@ static void step_end(struct octo_journal *journal, struct octo_step *step)
 
 /* Waits for a disk completion, for the log's next retry, or for its periodic check of the disk.
  * Returns true if a completion has arrived in *event. */
-static bool turn(struct octo_journal *journal, struct octo_event *event)
+static bool iteration(struct octo_journal *journal, struct octo_event *event)
 {
     const octo_time_ns now = octo_clock();
     const octo_time_ns until = octo_min_u64(journal->deadline, now + journal->config.heartbeat_ns);
@@ -80,7 +80,7 @@ enum octo_err octo_journal_operation(struct octo_journal *journal, struct octo_d
 
     step_end(journal, &step);
     do {
-        event->disk.id = turn(journal, event) ? event->disk.id : 0;
+        event->disk.id = iteration(journal, event) ? event->disk.id : 0;
     } while (event->disk.id != id);
     return event->disk.result;
 }
@@ -152,7 +152,7 @@ static enum octo_err term_begin(struct octo_journal *journal, bool after_loss)
     while (!octo_wal_vote_saved(journal->wal)) {
         if (octo_wal_disk_state(journal->wal) == OCTO_DISK_STATE_FAILED)
             return OCTO_ERR_IO;
-        (void)turn(journal, &event);
+        (void)iteration(journal, &event);
     }
     return OCTO_ERR_OK;
 }
@@ -166,7 +166,7 @@ static enum octo_err boot(struct octo_journal *journal, bool after_loss)
     octo_wal_boot(journal->wal, &step, true);
     step_end(journal, &step);
     while (octo_wal_stage(journal->wal) == OCTO_WAL_OPENING)
-        (void)turn(journal, &event);
+        (void)iteration(journal, &event);
     if (octo_wal_stage(journal->wal) == OCTO_WAL_WAITING) {
         const enum octo_err err = octo_journal_start_load(journal, &start);
         if (err != OCTO_ERR_OK)
@@ -176,7 +176,7 @@ static enum octo_err boot(struct octo_journal *journal, bool after_loss)
         step_end(journal, &step);
     }
     while (octo_wal_stage(journal->wal) == OCTO_WAL_RECOVERING)
-        (void)turn(journal, &event);
+        (void)iteration(journal, &event);
     if (octo_wal_stage(journal->wal) == OCTO_WAL_FAILED)
         return octo_wal_reason(journal->wal);
     return term_begin(journal, after_loss);
@@ -283,7 +283,7 @@ enum octo_err octo_journal_sync(struct octo_journal *journal)
     while (octo_wal_durable(journal->wal) < octo_journal_last(journal)) {
         if (octo_wal_disk_state(journal->wal) == OCTO_DISK_STATE_FAILED)
             return octo_wal_space(journal->wal, 0, false) ? OCTO_ERR_IO : OCTO_ERR_NO_SPACE;
-        (void)turn(journal, &event);
+        (void)iteration(journal, &event);
     }
     return OCTO_ERR_OK;
 }

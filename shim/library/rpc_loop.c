@@ -219,7 +219,7 @@ static void on_up(void *context, octo_time_ns now, octo_node_id node, bool up)
     octo_rpc_up(endpoint->rpc, now, node, up);
 }
 
-static void on_turn(void *context, octo_time_ns now)
+static void on_iteration(void *context, octo_time_ns now)
 {
     struct octo_rpc_endpoint *endpoint = context;
 
@@ -315,7 +315,7 @@ struct octo_lane_handler octo_rpc_lane_handler(struct octo_rpc_endpoint *endpoin
     return (struct octo_lane_handler){.context = endpoint,
                                       .message = on_message,
                                       .up = on_up,
-                                      .turn = on_turn,
+                                      .iteration = on_iteration,
                                       .deadline = on_deadline,
                                       .stop = on_stop,
                                       .quiet = on_quiet,

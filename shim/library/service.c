@@ -314,7 +314,7 @@ static void begin_all(struct octo_service *service, struct request *request)
     }
 }
 
-static bool on_turn(void *context)
+static bool on_iteration(void *context)
 {
     struct octo_service *service = context;
     const octo_time_ns now = octo_clock();
@@ -330,7 +330,7 @@ static bool on_turn(void *context)
     begin_all(service, waiting);
     if (to_stop)
         octo_host_stop(service->host, "asked by the program");
-    octo_lane_handlers_turn(service->host, octo_clock());
+    octo_lane_handlers_iteration(service->host, octo_clock());
     return service->stopping && !octo_lane_handlers_quiet(service->host);
 }
 
@@ -359,7 +359,7 @@ static void on_effect(void *context, const struct octo_server_effect *effect)
     }
 }
 
-/* Waking the loop is enough, because on_turn follows. */
+/* Waking the loop is enough, because on_iteration follows. */
 static void on_wake(uv_async_t *handle)
 {
     (void)handle;
@@ -444,7 +444,7 @@ void octo_service_turn(struct octo_service *service)
     if (service->over)
         return;
     (void)uv_run(&service->host->loop, UV_RUN_NOWAIT);
-    octo_host_turn(service->host);
+    octo_host_iteration(service->host);
     uv_update_time(&service->host->loop);
     if (service->host->ended)
         end(service);
@@ -465,8 +465,8 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
 {
     struct octo_host *host = service->host;
 
-    host->program =
-        (struct octo_host_program){.context = service, .turn = on_turn, .effect = on_effect};
+    host->program = (struct octo_host_program){
+        .context = service, .iteration = on_iteration, .effect = on_effect};
     (void)snprintf(why, why_bytes, "no memory");
     if (!memory_take(service) || uv_async_init(&host->loop, &service->wake, on_wake) != 0)
         return OCTO_ERR_FULL;

@@ -268,7 +268,7 @@ static void on_up(void *context, octo_time_ns now, octo_node_id node, bool up)
         octo_ship_down(ships->ship, node);
 }
 
-static void on_turn(void *context, octo_time_ns now)
+static void on_iteration(void *context, octo_time_ns now)
 {
     struct octo_ships *ships = context;
     struct octo_ship_event event;
@@ -425,7 +425,7 @@ enum octo_err octo_ships_open(struct octo_service *service, struct octo_host *ho
     host->lane_handlers[OCTO_LANE_SHIP] = (struct octo_lane_handler){.context = ships,
                                                                      .message = on_message,
                                                                      .up = on_up,
-                                                                     .turn = on_turn,
+                                                                     .iteration = on_iteration,
                                                                      .deadline = on_deadline,
                                                                      .end = on_end,
                                                                      .free = on_free};

@@ -170,8 +170,8 @@ Test(resp_failover, busy_connections_take_turns)
             }
         }
         cr_assert_leq(now - began, 30);
-        client_share_turn(&share);
-        client_share_turn(&share);
+        client_share_iteration(&share);
+        client_share_iteration(&share);
     }
     for (size_t i = 0; i < ROWS(reads); i++)
         cr_assert_geq(reads[i], 10, "connection %zu", i);

@@ -146,7 +146,7 @@ Test(server, can_stop_says_what_is_missing)
             admin_can_stop_answered(server, connection, id, answers[id - 1], sizeof answers[0]);
         while (connection->state == ADMIN_AWAITS_POLL) {
             server->now = server_admin_forward_deadline(server);
-            admin_forward_turn(server);
+            admin_forward_iteration(server);
         }
         cr_assert_not_null(strstr(text, rows[i].answer), "row %zu: %s", i, text);
     }
@@ -267,7 +267,7 @@ Test(server, a_disk_that_hangs_is_logged_once_and_so_is_its_return)
         logged[0] = '\0';
         server->now = began + steps[i].second * OCTO_SECOND;
         server->kernel.disk_pending = steps[i].pending;
-        server_diagnostics_turn(server);
+        server_diagnostics_iteration(server);
         cr_assert_str_eq(logged, steps[i].line, "step %zu", i);
     }
 }
@@ -280,7 +280,7 @@ static void halt(enum octo_err reason)
     server->lifecycle = (struct server_lifecycle){
         .started = true, .restart_at = OCTO_NEVER, .restart_pause = server->sizes.restart_pause_ns};
     server->kernel.halted = reason;
-    server_lifecycle_turn(server, false);
+    server_lifecycle_iteration(server, false);
 }
 
 Test(server, a_final_halt_exits_with_the_reason_and_the_remedy)
@@ -300,7 +300,7 @@ Test(server, a_restart_begins_at_its_deadline_and_logs_why_it_fails)
         cr_assert_eq(due - server->now, server->sizes.restart_pause_ns << attempt);
         for (octo_time_ns now = due - 1; now <= due; now++) {
             server->now = now;
-            server_lifecycle_turn(server, false);
+            server_lifecycle_iteration(server, false);
             cr_assert_eq(server->lifecycle.opening, now == due);
         }
         server_opened(server, &(struct octo_server_event){
@@ -413,14 +413,14 @@ static void members_append(void)
 Test(server, an_introduction_waits_for_space_in_the_queue_and_is_sent_once)
 {
     server_membership_connected(server, 2);
-    server_membership_turn(server);
+    server_membership_iteration(server);
     cr_assert_eq(sent, 0, "the members have never changed");
     members_append();
     server_membership_connected(server, 2);
     for (uint32_t turn = 0; turn < 4; turn++) {
         send_result = turn < 2 ? OCTO_ERR_FULL : OCTO_ERR_OK;
         sent = 0;
-        server_membership_turn(server);
+        server_membership_iteration(server);
         cr_assert_eq(sent, turn == 2 ? BIT(2) : 0, "turn %u", turn);
     }
 }
@@ -445,7 +445,7 @@ Test(server, a_node_without_a_leader_passes_on_an_introduction_that_is_ahead_of_
         server->now = turns[i].now;
         server->kernel.view.leader = turns[i].leader;
         sent = 0;
-        server_membership_turn(server);
+        server_membership_iteration(server);
         cr_assert_eq(sent, turns[i].sent, "turn %u", i);
         cr_assert_eq(server->membership.due, i == 1 ? due : OCTO_NEVER, "turn %u", i);
     }
@@ -480,7 +480,7 @@ Test(server, the_head_start_of_quic_ends_at_its_deadline)
     *quic = (struct server_quic){.endpoint = (void *)text,
                                  .waiting = BIT(1) | BIT(2),
                                  .tcp_at = {[1] = server->now, [2] = server->now + 1}};
-    server_quic_turn(server);
+    server_quic_iteration(server);
     quic->endpoint = NULL;
     cr_assert_eq(quic->waiting, BIT(2));
 }
@@ -539,10 +539,10 @@ Test(server, newer_code_waits_for_a_missing_digest_until_its_deadline)
         .unjudged = true,
         .sample_at = due};
     server->now = due - 1;
-    cr_assert_not(server_digests_turn(server));
+    cr_assert_not(server_digests_iteration(server));
     cr_assert_eq(server_digests_deadline(server), due);
     server->now = due;
-    cr_assert(server_digests_turn(server));
+    cr_assert(server_digests_iteration(server));
 }
 
 /* ---- Backups --------------------------------------------------------------------------------- */

@@ -103,7 +103,7 @@ static void turn(enum octo_role role, octo_index applied, octo_index snapshot)
 {
     const struct octo_node_view view = {.role = role, .applied = applied, .snapshot = snapshot};
 
-    admin_snapshots_turn(&rig.snapshots, rig.now, &view);
+    admin_snapshots_iteration(&rig.snapshots, rig.now, &view);
 }
 
 Test(server_snapshots, waits_for_what_the_leader_has_applied_and_for_the_disk)

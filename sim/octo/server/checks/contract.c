@@ -16,7 +16,7 @@
 bool contract_waited(struct machine *machine)
 {
     struct process *const process = &machine->process;
-    struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
+    struct octo_server_event event = {.kind = OCTO_SERVER_ITERATION};
     const uint64_t effects = process->effects;
     const bool unusual = machine->host->halted || process->stopping || process->contract.eventful;
 

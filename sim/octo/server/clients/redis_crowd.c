@@ -96,12 +96,12 @@ bool crowds_hold_up(struct octo_world *world, struct socket *socket)
     return world->over;
 }
 
-void crowds_turn_begins(struct machine *machine)
+void crowds_iteration_begins(struct machine *machine)
 {
     struct crowds *const crowds = server_clients_of(machine->world)->crowds;
 
     if (crowds != NULL)
         crowds->busy_ns[machine->id] = 0;
     else if (server_clients_of(machine->world)->slow_reads != NULL)
-        slow_reads_turn_begins(machine);
+        slow_reads_iteration_begins(machine);
 }

@@ -109,7 +109,7 @@ void failover_create(struct octo_world *world)
 
 /* ---- Nodes without a leader ------------------------------------------------------------------ */
 
-void redis_turn_begins(struct machine *machine)
+void redis_iteration_begins(struct machine *machine)
 {
     const struct octo_world *const world = machine->world;
     const struct process *const process = &machine->process;
@@ -117,7 +117,7 @@ void redis_turn_begins(struct machine *machine)
 
     if (!cluster_listens(world))
         return;
-    crowds_turn_begins(machine);
+    crowds_iteration_begins(machine);
     struct failover_node *const node = &failover_of(world)->nodes[machine->id];
     if (node->incarnation != machine->host->incarnation)
         *node = (struct failover_node){.incarnation = machine->host->incarnation,

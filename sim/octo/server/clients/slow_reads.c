@@ -196,7 +196,7 @@ bool slow_reads_hold_up(struct octo_world *world, struct socket *socket)
     return world->over;
 }
 
-void slow_reads_turn_begins(struct machine *machine)
+void slow_reads_iteration_begins(struct machine *machine)
 {
     struct slow_process *const process = &slow_reads_of(machine->world)->processes[machine->id];
     const bool rested =

@@ -393,9 +393,9 @@ void sentence_split(struct sentence *sentence, const char *text);
 void crowds_create(struct octo_world *world);
 void failover_create(struct octo_world *world);
 
-/* redis_turn_begins precedes each TURN of a process. It calls crowds_turn_begins. */
-void redis_turn_begins(struct machine *machine);
-void crowds_turn_begins(struct machine *machine);
+/* redis_iteration_begins precedes each TURN of a process. It calls crowds_iteration_begins. */
+void redis_iteration_begins(struct machine *machine);
+void crowds_iteration_begins(struct machine *machine);
 
 /* read_admitted asks the server whether it reads from a socket now. If not, it arranges for a turn
  * and for another try. */
@@ -414,7 +414,7 @@ bool failover_explains_close(const struct octo_world *world,
  * last two for any. slow_reads_hold_up is like crowds_hold_up. */
 void slow_reads_create(struct octo_world *world);
 bool slow_reads_hold_up(struct octo_world *world, struct socket *socket);
-void slow_reads_turn_begins(struct machine *machine);
+void slow_reads_iteration_begins(struct machine *machine);
 /* slow_reads_queried lets a query take its time. slow_reads_stopwatch returns the sum of those. */
 void slow_reads_queried(struct machine *machine, const struct octo_buffer *result);
 octo_time_ns slow_reads_stopwatch(const struct machine *machine);

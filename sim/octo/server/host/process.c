@@ -282,8 +282,8 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
     event->wall = host_wall(world, machine->host, event->now);
     process->now = event->now;
     process->wall = event->wall;
-    if (event->kind == OCTO_SERVER_TURN)
-        redis_turn_begins(machine);
+    if (event->kind == OCTO_SERVER_ITERATION)
+        redis_iteration_begins(machine);
     trace_server_event(machine, event);
     servers->stepping = machine;
     step_until_ended(process->server, event, &effects);
@@ -294,7 +294,7 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
         supervisor_exited(machine);
         return false;
     }
-    process->turn_due = event->kind != OCTO_SERVER_TURN;
+    process->turn_due = event->kind != OCTO_SERVER_ITERATION;
     process->deadline = effects.deadline;
     return true;
 }
@@ -324,10 +324,10 @@ static void heap_idle_note(const struct machine *machine)
         *least = octo_min_u64(*least, machine->heap.blocks.bytes);
 }
 
-static void turn(struct machine *machine)
+static void iteration(struct machine *machine)
 {
     struct process *const process = &machine->process;
-    struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
+    struct octo_server_event event = {.kind = OCTO_SERVER_ITERATION};
     const uint64_t before = process->effects + machine->world->events;
 
     do {
@@ -349,7 +349,7 @@ void process_continue(struct machine *machine)
     if (!connections_write(machine) || turn_postponed(machine))
         return;
     if (turn_ns == 0)
-        turn(machine);
+        iteration(machine);
     else if (world->now + turn_ns < machine->host->wanted)
         host_timer_set(machine->host, world->now + turn_ns);
 }
@@ -362,7 +362,7 @@ void process_deliver(struct machine *machine, struct octo_server_event *event)
 
 void process_timer(struct octo_host_node *host)
 {
-    turn(machine_of(host->world, host->id));
+    iteration(machine_of(host->world, host->id));
 }
 
 void process_disk_done(struct octo_host_node *host, struct octo_event *completion)

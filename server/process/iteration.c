@@ -75,7 +75,7 @@ static bool timer_step(struct octo_server *server)
 
 /* Requests reach the kernel before its TIMER, so that they share one batch. The sockets of peers
  * are written last, so that the messages of the whole iteration share one system call. */
-bool server_turn(struct octo_server *server, bool host_busy)
+bool server_iteration(struct octo_server *server, bool host_busy)
 {
     octo_gateway_leader(server->gateway, server->now, leader(server));
     if (server->now >= server->gateway_due) {
@@ -85,23 +85,23 @@ bool server_turn(struct octo_server *server, bool host_busy)
     if (octo_gateway_reads_wait(server->gateway))
         octo_gateway_reads(server->gateway, server->now,
                            server_kernel_runs(server) && octo_node_readable(server->kernel.node));
-    server_admin_turn(server);
-    server_shutdown_turn(server);
+    server_admin_iteration(server);
+    server_shutdown_iteration(server);
     if (server->setup.redis)
-        server_redis_turn(server);
+        server_redis_iteration(server);
     if (server->setup.calls_max > 0)
-        server_calls_turn(server);
+        server_calls_iteration(server);
     bool again = requests_step(server);
     again = timer_step(server) || again;
-    server_membership_turn(server);
-    again = server_digests_turn(server) || again;
-    server_port_turn(server);
-    again = server_peers_turn(server) || again;
+    server_membership_iteration(server);
+    again = server_digests_iteration(server) || again;
+    server_port_iteration(server);
+    again = server_peers_iteration(server) || again;
     if (server->gateway_due == OCTO_NEVER)
         server->gateway_due = octo_gateway_deadline(server->gateway, server->now);
-    server_diagnostics_turn(server);
-    commit_file_turn(server);
-    server_lifecycle_turn(server, host_busy);
+    server_diagnostics_iteration(server);
+    commit_file_iteration(server);
+    server_lifecycle_iteration(server, host_busy);
     return again;
 }
 
