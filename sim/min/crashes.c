@@ -57,18 +57,18 @@ static void nth_set(struct octo_key *key, uint64_t nth)
 struct merge {
     const struct min_search *search;
     uint32_t line; /* of the crash */
-    uint32_t node, life;
-    octo_time_ns time;      /* of the crash; if `life` is 0, it is the incarnation at this time */
+    uint32_t node, incarnation;
+    octo_time_ns time; /* of the crash; if `incarnation` is 0, it is the incarnation at this time */
     octo_time_ns starts[2]; /* start times of that incarnation and the next one */
     uint32_t watched;       /* The trace has reached this incarnation. */
     uint32_t next; /* line of the next incarnation's last fault at an operation, or UINT32_MAX */
-    /* For each line of the next incarnation, the number of matching operations in `life`. */
+    /* For each line of the next incarnation, the number of matching operations in `incarnation`. */
     uint64_t *counts;
 };
 
-static bool in_next_life(const struct merge *merge, const struct octo_plan_line *line)
+static bool in_next_incarnation(const struct merge *merge, const struct octo_plan_line *line)
 {
-    return line->key.actor == merge->node && line->key.incarnation == merge->life + 1;
+    return line->key.actor == merge->node && line->key.incarnation == merge->incarnation + 1;
 }
 
 static bool is_like(const struct octo_key *key, const char *op, const char *path)
@@ -101,24 +101,24 @@ static void merge_watch(void *context, uint64_t event, const char *text)
     const char *const what = strlen(text) > TRACE_WHAT ? text + TRACE_WHAT : "";
     char op[16], path[OCTO_FS_PATH_BYTES] = "";
     unsigned long long us, ns;
-    unsigned node, life = 0;
+    unsigned node, incarnation = 0;
 
     (void)event;
     if (sscanf(text, "%*u %llu.%llu n%u", &us, &ns, &node) != 3 || node != merge->node)
         return;
-    if (sscanf(what, " boot incarnation=%u", &life) == 1 &&
-        (merge->life != 0 || us * 1000 + ns <= merge->time))
-        merge->watched = life;
-    if (life != 0 && life - merge->life < 2)
-        merge->starts[life - merge->life] = us * 1000 + ns;
-    if (merge->life == 0 || merge->watched != merge->life)
+    if (sscanf(what, " boot incarnation=%u", &incarnation) == 1 &&
+        (merge->incarnation != 0 || us * 1000 + ns <= merge->time))
+        merge->watched = incarnation;
+    if (incarnation != 0 && incarnation - merge->incarnation < 2)
+        merge->starts[incarnation - merge->incarnation] = us * 1000 + ns;
+    if (merge->incarnation == 0 || merge->watched != merge->incarnation)
         return;
     const bool file = sscanf(what, " file %15s %191s", op, path) == 2;
     if (!file && (what[0] != ' ' || sscanf(what, " disk #%*u %15s %191s", op, path) < 1))
         return;
     for (uint32_t i = 0; i < best->count; i++)
         merge->counts[i] +=
-            in_next_life(merge, &best->lines[i]) && counts_operations(&best->lines[i]) &&
+            in_next_incarnation(merge, &best->lines[i]) && counts_operations(&best->lines[i]) &&
             has_path(&best->lines[i].key) == file && is_like(&best->lines[i].key, op, path);
 }
 
@@ -159,24 +159,25 @@ static bool merged(void *context, uint32_t number, struct octo_plan *plan)
     for (uint32_t i = 0; i < best->count; i++) {
         struct octo_plan_line line = best->lines[i];
         const bool own = line.key.actor == merge->node;
-        if (i == merge->line || (own && line.key.incarnation == merge->life && is_outcome(&line)) ||
-            (in_next_life(merge, &line) && !octo_key_strikes(&line.key)))
+        if (i == merge->line ||
+            (own && line.key.incarnation == merge->incarnation && is_outcome(&line)) ||
+            (in_next_incarnation(merge, &line) && !octo_key_strikes(&line.key)))
             continue;
         const uint64_t nth = nth_of(&line.key) + merge->counts[i];
         nth_set(&line.key, i == merge->next && !timing ? nth_try(nth, number - SHIFTS) : nth);
         if (timing && line.timed && line.at_ns >= restart && line.key.purpose != OCTO_PLAN_OP)
             line.at_ns -= shifts[number];
-        line.key.incarnation -= own && line.key.incarnation > merge->life;
+        line.key.incarnation -= own && line.key.incarnation > merge->incarnation;
         plan->lines[plan->count++] = line;
     }
     return true;
 }
 
-static bool has_later_life(const struct octo_plan *plan, uint32_t node, uint32_t life)
+static bool has_later_incarnation(const struct octo_plan *plan, uint32_t node, uint32_t incarnation)
 {
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_key *key = &plan->lines[i].key;
-        if (key->actor == node && key->incarnation > life)
+        if (key->actor == node && key->incarnation > incarnation)
             return true;
     }
     return false;
@@ -189,16 +190,16 @@ static bool crash_drop(struct min_search *search, uint32_t index, uint32_t node)
     struct merge merge = {.search = search,
                           .line = index,
                           .node = node,
-                          .life = key->actor == node ? key->incarnation : 0,
+                          .incarnation = key->actor == node ? key->incarnation : 0,
                           .time = best->lines[index].at_ns,
                           .next = UINT32_MAX};
 
-    if (merge.life == 0 && has_later_life(best, node, 1) && merge_survey(&merge))
-        merge.life = merge.watched;
-    if (merge.life == 0 || !has_later_life(best, node, merge.life))
+    if (merge.incarnation == 0 && has_later_incarnation(best, node, 1) && merge_survey(&merge))
+        merge.incarnation = merge.watched;
+    if (merge.incarnation == 0 || !has_later_incarnation(best, node, merge.incarnation))
         return false;
     for (uint32_t i = 0; i < best->count; i++) {
-        if (in_next_life(&merge, &best->lines[i]) && counts_operations(&best->lines[i]))
+        if (in_next_incarnation(&merge, &best->lines[i]) && counts_operations(&best->lines[i]))
             merge.next = i;
     }
     merge.counts = calloc(best->count + 1, sizeof *merge.counts);

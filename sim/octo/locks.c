@@ -22,7 +22,7 @@ static bool clocks_exempt(struct octo_world *world, enum counted_check check)
 }
 
 /* Reads a command as the taking of the lock; life in ns. */
-static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
+static bool lock_command(const struct octo_buffer *command, octo_time_ns *lifetime)
 {
     struct octo_kv_calls calls;
     struct octo_kv_argument words[5];
@@ -35,10 +35,10 @@ static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
         words[i] = octo_kv_argument_next(&calls);
     if (words[0].size != 4 || memcmp(words[0].bytes, "lock", 4) != 0)
         return false;
-    *life = 0;
+    *lifetime = 0;
     for (uint32_t i = 0; i < words[4].size; i++)
-        *life = *life * 10 + (octo_time_ns)(words[4].bytes[i] - '0');
-    *life *= OCTO_MS;
+        *lifetime = *lifetime * 10 + (octo_time_ns)(words[4].bytes[i] - '0');
+    *lifetime *= OCTO_MS;
     return true;
 }
 
@@ -59,7 +59,7 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
     struct client_lock taken = {.asked = asked, .told = world->now};
     struct octo_kv_replies replies;
 
-    if (!lock_command(command, &taken.life) ||
+    if (!lock_command(command, &taken.lifetime) ||
         octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK || replies.size == 0 ||
         replies.bytes[0] != '+')
         return;
@@ -73,12 +73,12 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
     taken.late = asked >= locks->began ? locks->late : locks->late_most;
     for (uint32_t i = 0; i < octo_min_u64(locks->count, CLIENT_LOCKS); i++) {
         const struct client_lock *other = &locks->items[i];
-        if (taken.told + skew + other->late >= other->asked + other->life ||
-            other->told + skew + taken.late >= taken.asked + taken.life)
+        if (taken.told + skew + other->late >= other->asked + other->lifetime ||
+            other->told + skew + taken.late >= taken.asked + taken.lifetime)
             continue;
         octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LOCK, world->events,
                            "a lock taken for %llu ms at %llu us is taken again by %llu us",
-                           (unsigned long long)(other->life / OCTO_MS),
+                           (unsigned long long)(other->lifetime / OCTO_MS),
                            (unsigned long long)(other->asked / 1000),
                            (unsigned long long)(taken.told / 1000));
         world->over = true;

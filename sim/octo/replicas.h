@@ -90,7 +90,7 @@ struct replica {
 #define CLIENT_LOCKS 64u
 struct client_locks {
     struct client_lock {
-        octo_time_ns asked, told, life;
+        octo_time_ns asked, told, lifetime;
         octo_time_ns late; /* Faults may have put the log time of its entry this far behind. */
     } items[CLIENT_LOCKS];
     uint32_t count;
@@ -159,7 +159,7 @@ struct strict_phase {
     /* This is the step `strict-pile` (strict/pile.c). */
     struct strict_pile {
         uint32_t stage;
-        octo_node_id keeper, rival;
+        octo_node_id owner, rival;
         octo_node_id
             candidate; /* The requests of other nodes for pre-votes are lost, unless it is 0. */
         bool appends_lost;

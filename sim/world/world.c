@@ -138,7 +138,7 @@ struct octo_world *octo_world_create_planned(void *block, size_t size, const str
 /* ---- Steps ----------------------------------------------------------------------------------- */
 
 /* Handles an item that starts, resumes or crashes a node. */
-static void life_dispatch(struct octo_world *world, const struct octo_item *item)
+static void lifecycle_dispatch(struct octo_world *world, const struct octo_item *item)
 {
     const octo_node_id id = item->subject;
     const struct octo_host_node *const host = &world->hosts[id];
@@ -171,7 +171,7 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     case OCTO_ITEM_START:
     case OCTO_ITEM_RESUME:
     case OCTO_ITEM_CRASH:
-        life_dispatch(world, item);
+        lifecycle_dispatch(world, item);
         return;
     case OCTO_ITEM_SCHEDULE:
         schedule_item(world, item->subject, item->token);

@@ -37,7 +37,7 @@
 struct asked {
     uint64_t question, answer; /* hashes of the bytes sent; answer 0: none was given */
     octo_time_ns deadline;     /* on the sender's clock */
-    uint32_t life;             /* the sender's incarnation */
+    uint32_t incarnation;      /* the sender's incarnation */
     uint16_t handler;
     uint8_t from, to;
     uint8_t end; /* enum octo_rpc_end; NONE: it is in flight, or its sender is gone */
@@ -277,7 +277,7 @@ static bool judge_end(struct octo_world *world, octo_node_id id, const struct oc
     octo_assert(number <= rpc->asked_count);
     if (asked->end != OCTO_RPC_NONE)
         wrong = "it ends twice";
-    else if (asked->from != id || asked->life != world->hosts[id].incarnation ||
+    else if (asked->from != id || asked->incarnation != world->hosts[id].incarnation ||
              asked->to != event->node)
         wrong = "somebody else is told how it ends";
     else if (event->end == OCTO_RPC_ANSWERED &&
@@ -456,7 +456,7 @@ static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_n
     rpc->asked[number] = (struct asked){
         .question = octo_hash(content, request.size, 0),
         .deadline = request.deadline,
-        .life = world->hosts[id].incarnation,
+        .incarnation = world->hosts[id].incarnation,
         .handler = (uint16_t)request.handler,
         .from = (uint8_t)id,
         .to = (uint8_t)request.to,

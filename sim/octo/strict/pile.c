@@ -2,11 +2,11 @@
  * such a pile (kernel/raft/noop.c). The step sets up figure 8 of the Raft paper around it:
  *
  * 1. All members take a snapshot, and restart with a log of 16 or 32 entries.
- * 2. Appends are lost. The *keeper* is elected and killed until its log is full of no-ops.
+ * 2. Appends are lost. The *owner* is elected and killed until its log is full of no-ops.
  * 3. The *rival* is elected, appends a no-op of a later term, and is killed.
- * 4. The keeper is elected, and gives the pile to the others. The oracles object if it commits the
+ * 4. The owner is elected, and gives the pile to the others. The oracles object if it commits the
  *    pile now, because the rival could still win an election.
- * 5. The rival returns, and the keeper has to commit the pile without an entry of its own term.
+ * 5. The rival returns, and the owner has to commit the pile without an entry of its own term.
  *
  * The step selects each leader by losing the other nodes' requests for pre-votes. */
 #include "oracle/raft/raft.h"
@@ -59,7 +59,7 @@ static bool possible(const struct octo_world *world)
            !harmed(world, strict_members(world) & world->budget.impaired, HARM_DAMAGE, 0);
 }
 
-/* Selects the keeper and the rival. Returns false unless all members run, and three of them vote.
+/* Selects the owner and the rival. Returns false unless all members run, and three of them vote.
  */
 static bool roles_assign(struct octo_world *world)
 {
@@ -78,10 +78,9 @@ static bool roles_assign(struct octo_world *world)
         host_count(strict_members(world)) != octo_members_count(octo_members_all(&members)))
         return false;
     (void)replica_look(world, leader, &view);
-    const octo_node_id keeper = strict_pick(world, voters);
-    *pile_of(world) = (struct strict_pile){.keeper = keeper,
-                                           .rival = strict_pick(world, voters & ~(1u << keeper)),
-                                           .index = view.last};
+    const octo_node_id owner = strict_pick(world, voters);
+    *pile_of(world) = (struct strict_pile){
+        .owner = owner, .rival = strict_pick(world, voters & ~(1u << owner)), .index = view.last};
     return true;
 }
 
@@ -145,15 +144,15 @@ static void stage_begin(struct octo_world *world, enum stage stage, octo_node_id
     strict_progress(world);
 }
 
-static void keeper_kill(struct octo_world *world, const struct octo_node_view *view)
+static void owner_kill(struct octo_world *world, const struct octo_node_view *view)
 {
     struct strict_pile *const pile = pile_of(world);
     const bool full = view->last - view->base == replicas_of(world)->config.log_entries_max;
 
     pile->index = view->last;
-    host_stop(world, pile->keeper, false);
-    host_start(world, pile->keeper);
-    stage_begin(world, full ? RIVAL : PILE, full ? pile->rival : pile->keeper);
+    host_stop(world, pile->owner, false);
+    host_start(world, pile->owner);
+    stage_begin(world, full ? RIVAL : PILE, full ? pile->rival : pile->owner);
 }
 
 /* Continues the stages after the first. Returns what the step waits for, or NULL at its end. */
@@ -162,17 +161,17 @@ static const char *stage_continue(struct octo_world *world)
     struct strict_pile *const pile = pile_of(world);
     struct octo_node_view view;
 
-    if (pile->stage == PILE && leads(world, pile->keeper, &view)) {
-        keeper_kill(world, &view);
+    if (pile->stage == PILE && leads(world, pile->owner, &view)) {
+        owner_kill(world, &view);
     } else if (pile->stage == RIVAL && leads(world, pile->rival, &view)) {
         host_stop(world, pile->rival, false);
-        stage_begin(world, MAJORITY, pile->keeper);
+        stage_begin(world, MAJORITY, pile->owner);
     } else if (pile->stage == MAJORITY && pile_spread(world)) {
         if (pile->until == 0) /* The last acknowledgements may be on their way. */
             pile->until = world->now + strict_round_trip_ns(world);
         if (world->now >= pile->until) {
             host_start(world, pile->rival);
-            stage_begin(world, ALL, pile->keeper);
+            stage_begin(world, ALL, pile->owner);
         }
     } else if (pile->stage == ALL &&
                octo_oracles_committed(replicas_of(world)->oracles) >= pile->index) {
@@ -192,7 +191,7 @@ enum strict_result strict_pile(struct octo_world *world, bool first, char *why, 
     if (pile_of(world)->stage == SNAPSHOTS) {
         if (!snapshots_taken(world, why, size) || world->over)
             return STRICT_WAITS;
-        stage_begin(world, PILE, pile_of(world)->keeper);
+        stage_begin(world, PILE, pile_of(world)->owner);
         octo_oracles_sound_end(replicas_of(world)->oracles);
         logs_shrink(world);
     }

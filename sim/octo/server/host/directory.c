@@ -4,13 +4,13 @@
 
 #include <stdio.h>
 
-#define RUNS_PPM      200000u /* This share of the default runs with kills has the two faults. */
-#define LATER_PPM     400000u /* This share of the starts meets relabelled data, */
-#define ROTTEN_PPM    250000u /* which is only rotten this often. */
-#define DISPLACED_PPM 500000u /* This share of the processes loses its directory, */
-#define LIFE_WINDOWS  16u     /* within this many windows of its start. */
-#define WATCH_NS      OCTO_SECOND
-#define FILES_MAX     512u
+#define RUNS_PPM       200000u /* This share of the default runs with kills has the two faults. */
+#define LATER_PPM      400000u /* This share of the starts meets relabelled data, */
+#define ROTTEN_PPM     250000u /* which is only rotten this often. */
+#define DISPLACED_PPM  500000u /* This share of the processes loses its directory, */
+#define UPTIME_WINDOWS 16u     /* within this many windows of its start. */
+#define WATCH_NS       OCTO_SECOND
+#define FILES_MAX      512u
 
 static struct directory_state *state_of(struct machine *machine)
 {
@@ -218,7 +218,7 @@ void directory_process_begins(struct machine *machine)
         return;
     state_of(machine)->bits = octo_mix(bits);
     timer_set(world, &machine->displaced,
-              world->now + octo_range(bits, LIFE_WINDOWS * world->swarm.window_ns));
+              world->now + octo_range(bits, UPTIME_WINDOWS * world->swarm.window_ns));
 }
 
 void directory_process_ends(struct machine *machine)

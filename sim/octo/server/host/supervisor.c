@@ -10,7 +10,7 @@
 #define UNIT_NOT_RESTARTED (1u << 0 | 1u << 1 | 1u << 2)
 
 #define RESTART_NS     (50 * OCTO_MS) /* A process that was asked to stop is down for this long. */
-#define LIFE_WINDOWS   16u /* A fault's SIGTERM comes within this many windows of the start. */
+#define UPTIME_WINDOWS 16u /* A fault's SIGTERM comes within this many windows of the start. */
 #define LOG_ERASED_PPM 100000u
 
 /* ---- Addresses ------------------------------------------------------------------------------- */
@@ -66,8 +66,8 @@ static void terminate_draw(struct machine *machine)
 
     if (ppm == 0 || world->quiet || !world_chance(world, &key, ppm, false, &bits))
         return;
-    const octo_time_ns life = octo_range(octo_mix(bits), LIFE_WINDOWS * world->swarm.window_ns);
-    timer_set(world, &machine->terminated, world->now + world_value(world, VALUE_AFTER, life));
+    const octo_time_ns uptime = octo_range(octo_mix(bits), UPTIME_WINDOWS * world->swarm.window_ns);
+    timer_set(world, &machine->terminated, world->now + world_value(world, VALUE_AFTER, uptime));
     machine->impatient =
         world_value(world, VALUE_HOW, octo_strikes(octo_mix(bits + 1), 250000)) != 0;
     machine->down_ns = world_value(world, VALUE_DOWN, crash_down(world, octo_mix(~bits)));
