@@ -2,6 +2,7 @@
 import dataclasses
 import json
 import pathlib
+import platform
 import re
 from collections.abc import Sequence
 
@@ -107,10 +108,12 @@ class BuildFailed(Exception):
 # the suite "short" or "unsanitized". Likewise, unit tests run in two builds, and in a third only with --long. A test of
 # the suite "slow" runs in the release build, and with sanitizers only with --long.
 #
-# -march=native shows that trace hashes do not depend on vector instructions either.
+# -march=native shows that trace hashes do not depend on vector instructions either. Tests run this build under
+# valgrind, which cannot execute AVX-512.
+NATIVE = "-march=native" + (" -mno-avx512f" if platform.machine() == "x86_64" else "")
 RELEASE = Build("release", "gcc",
                 ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dlto_all=false",
-                 "-Dc_args=-march=native"],
+                 f"-Dc_args={NATIVE}"],
                 {"short", "unsanitized", "slow", "unit", "golden", "view", "lint", "fuzz", "bench", "cluster"}, {"cli"})
 SANITIZE = Build("sanitize", "gcc",
                  ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1 -finline-small-functions",
