@@ -300,7 +300,8 @@ static void judge_loss(struct survey *survey)
               survey->first_loose.segment, wide(survey->first_loose.offset));
     if (survey->watermark_unknown) {
         finding = found(survey, SEVERITY_DAMAGE, "",
-                        "no marker can be read: how far this node had acknowledged is unknown");
+                        "no readable marker bounds the loss: how far this node had acknowledged is "
+                        "unknown");
         finding->other_copy = "no";
         finding->remedy = "the node comes up recovering and does not vote until its log holds an "
                           "entry of a term later than its own";
