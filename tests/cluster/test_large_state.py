@@ -36,20 +36,22 @@ class Kills(FolderCase):
     def transferred(self, node, counter):
         return int(pathlib.Path(f"/proc/{self.cluster.processes[node].pid}/io").read_text().split(counter)[1].split()[0])
 
-    def kill_after(self, node, counter, more):
-        """Kills the node once it has read or written this many more bytes. It runs only in short slices until then."""
-        process = self.cluster.processes[node]
+    def step_until(self, node, reached):
+        """Lets the node run only in short slices until the condition holds, and leaves it stopped."""
+        process, end = self.cluster.processes[node], time.monotonic() + WAIT_SECONDS
         process.send_signal(signal.SIGSTOP)
-        goal, end = self.transferred(node, counter) + more, time.monotonic() + WAIT_SECONDS
-        while self.transferred(node, counter) < goal:
+        while not reached():
             self.assertLess(time.monotonic(), end)
             process.send_signal(signal.SIGCONT)
             time.sleep(0.001)  # one slice
             process.send_signal(signal.SIGSTOP)
-        self.cluster.end(node)
 
-    def since_start(self, node):
-        return self.cluster.log(node).rpartition(" started ")[2]
+    def kill_after(self, node, counter, more):
+        """Kills the node once it has read or written this many more bytes."""
+        self.cluster.processes[node].send_signal(signal.SIGSTOP)
+        goal = self.transferred(node, counter) + more
+        self.step_until(node, lambda: self.transferred(node, counter) >= goal)
+        self.cluster.end(node)
 
     def test_in_a_snapshot_an_install_and_a_restart(self):
         cluster = self.cluster
@@ -79,9 +81,12 @@ class Kills(FolderCase):
 
         for node in (1, 2, 3):
             cluster.end(node)
+            before = len(cluster.log(node))
             self.start(node)
+            # The node first searches its files for unknown formats, and loads its state after this line.
+            self.step_until(node, lambda: " started " in cluster.log(node)[before:])
             self.kill_after(node, "rchar:", 16 * MIB)
-            self.assertNotIn(" ready ", self.since_start(node))
+            self.assertNotIn(" ready ", cluster.log(node)[before:])
         self.start()
         self.write([KEYS])
         commit = cluster.status(cluster.leader())["commit"]
