@@ -223,7 +223,8 @@ bool octo_checker_last_read(struct checker *checker, enum octo_op_function funct
         if (op->outcome == OCTO_OP_OK && (op->final || !last->final)) {
             *last = (struct last_read){i, op->final};
             retried = false;
-        } else if (op->outcome == OCTO_OP_FAIL && last->op != OCTO_OP_NEVER) {
+        } else if (last->op != OCTO_OP_NEVER && op->outcome != OCTO_OP_OK &&
+                   (op->outcome == OCTO_OP_FAIL || function == OCTO_OP_READ)) {
             retried = retried || op->invoked > checker->ops[last->op].completed;
         }
     }

@@ -121,8 +121,8 @@ struct last_read {
 };
 
 /* octo_checker_last_read finds the last read, poll or dequeue. In a history without final reads,
- * that one is final, unless a later one failed or, for a poll or a dequeue, it is not empty. If
- * none is OK, the verdict is undecided. */
+ * that one is final, unless a later one failed, a later read has an unknown outcome, or it is a
+ * poll or a dequeue that is not empty. If none is OK, the verdict is undecided. */
 bool octo_checker_last_read(struct checker *checker, enum octo_op_function function,
                             struct last_read *last);
 

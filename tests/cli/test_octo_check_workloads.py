@@ -64,6 +64,7 @@ HISTORIES = [
     ("a set that is never read", op("add", 1) + op("read", outcome="fail"), [], "undecided"),
     ("a set that is never written", op("add", 1, outcome="fail") + op("read", None, []), [], "undecided"),
     ("a final read that fails", op("add", 1) + op("read", None, []) + op("read", outcome="fail"), [], "undecided"),
+    ("a final read that times out", op("add", 1) + op("read", None, []) + op("read", outcome="info"), [], "undecided"),
     ("a stale read", STALE_SET, [], "ok"),
     ("a stale read that is forbidden", STALE_SET, ["--consistency", "linearizable"], "stale-read"),
     ("a final read that is not the last", op("add", 1) + op("read", None, [], final=True) + op("read", None, [1]), [], "lost"),
