@@ -248,6 +248,14 @@ time.sleep(999)
                       "  - at 3s power off n1\n  - at 4s start n1\n")
         self.assertEqual(self.output("n1"), "1\n3\n1\n")
 
+    def test_the_boot_id_changes_only_after_a_power_loss(self):
+        self.scenario(client=WORKS, time="6s", node="cat /proc/sys/kernel/random/boot_id; sleep 999",
+                      more="steps:\n  - at 1s kill n1\n  - at 2s start n1\n  - at 3s power off n1\n  - at 4s start n1\n")
+        first, killed, booted = self.output("n1").split()
+        self.assertRegex(booted, r"^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$")
+        self.assertEqual(killed, first)
+        self.assertNotEqual(booted, first)
+
     def test_a_partition_delays_tcp_and_drops_udp(self):
         self.scenario(nodes=2, client=WORKS, time="4s", more="steps:\n  - at 1s cut n1 to n2 for 2s\n",
                       node=self.python("peers", """

@@ -363,9 +363,11 @@ int place_create(struct thread *thread, struct place *place, uint32_t mode, cons
 /* ---- root.c ---- */
 
 /* root_create makes the tree that all computers share, or returns false if the host lacks
- * resources. root_mount gives one computer empty directories. */
+ * resources. So does root_boot_id_renew, which gives a computer the ID of its next boot.
+ * root_mount gives one computer empty directories. */
 bool root_create(struct linux_model *model);
 void root_mount(struct computer *computer);
+bool root_boot_id_renew(struct computer *computer);
 
 /* ---- regular.c ---- */
 

@@ -61,7 +61,8 @@ enum draw {
     DRAW_SYNC,
     DRAW_TRANSIT,
     DRAW_SPLIT,
-    DRAW_STYLE
+    DRAW_STYLE,
+    DRAW_BOOT_ID
 };
 
 /* Each computer has its own of these. */
@@ -72,6 +73,7 @@ enum mount {
     MOUNT_SHM,
     MOUNT_HOST_NAME,
     MOUNT_HOSTS,
+    MOUNT_BOOT_ID,
     MOUNT_OUTPUT,
     MOUNTS
 };

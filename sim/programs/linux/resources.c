@@ -183,6 +183,8 @@ int64_t call_sched_getscheduler(struct thread *thread, int id)
 
     if (id < 0)
         return -EINVAL;
+    if (id == 1) /* This is the parent of each command. */
+        return SCHED_OTHER;
     return named != NULL ? named->options.policy : -ESRCH;
 }
 

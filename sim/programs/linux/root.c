@@ -36,8 +36,14 @@ static const char *const links[][2] = {
     {"proc/thread-self", "self"},      {"etc/localtime", "/usr/share/zoneinfo/Etc/UTC"},
 };
 
-static const char *const mount_paths[MOUNTS] = {
-    "octo/work", "tmp", "var/tmp", "dev/shm", "etc/hostname", "etc/hosts", &LINUX_OUTPUT[1]};
+static const char *const mount_paths[MOUNTS] = {"octo/work",
+                                                "tmp",
+                                                "var/tmp",
+                                                "dev/shm",
+                                                "etc/hostname",
+                                                "etc/hosts",
+                                                "proc/sys/kernel/random/boot_id",
+                                                &LINUX_OUTPUT[1]};
 
 /* Adds an inode. The directories above it are the host's if it has them, and otherwise new. */
 static struct inode *add(struct linux_model *model, const char *path, uint32_t mode)
@@ -143,6 +149,23 @@ static bool hosts_mount(struct computer *computer)
     return text_mount(computer, MOUNT_HOSTS, text);
 }
 
+/* The ID is a random UUID. */
+bool root_boot_id_renew(struct computer *computer)
+{
+    const uint64_t high = model_draw(computer, DRAW_BOOT_ID, computer->boots, 0);
+    const uint64_t low = model_draw(computer, DRAW_BOOT_ID, computer->boots, 1);
+    const struct inode *const file = computer->mounts[MOUNT_BOOT_ID];
+    char text[40];
+    const int size =
+        snprintf(text, sizeof text, "%08x-%04x-4%03x-%04x-%012llx\n", (uint32_t)(high >> 32),
+                 (uint32_t)(high >> 16) & 0xffff, (uint32_t)high & 0xfff,
+                 (uint32_t)(low >> 50) | 0x8000, (unsigned long long)low & 0xffffffffffff);
+
+    if (file == NULL)
+        return text_mount(computer, MOUNT_BOOT_ID, text);
+    return storage_write(file->handle, 0, text, (size_t)size) == size;
+}
+
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size)
 {
     struct inode *const output = model->computers[computer]->mounts[MOUNT_OUTPUT];
@@ -188,6 +211,7 @@ bool root_create(struct linux_model *model)
         root_mount(computer);
         (void)snprintf(line, sizeof line, "%s\n", computer->name);
         made = text_mount(computer, MOUNT_HOST_NAME, line) && hosts_mount(computer) &&
+               root_boot_id_renew(computer) &&
                (!model->settings.keeps_output || text_mount(computer, MOUNT_OUTPUT, ""));
     }
     return made;
