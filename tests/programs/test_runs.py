@@ -162,7 +162,7 @@ time.sleep(999)
     def test_no_program_outlives_the_simulator(self):
         self.scenario(nodes=3, node="setsid sleep 9999 & exec sleep 9999", client=WORKS, time="1h")
         self.run_seed("--until", 1)
-        with subprocess.Popen([TOOLS / "octo-sim", "--scenario", "test.yaml", "--seed", "1", "--trace", "-"],
+        with subprocess.Popen([TOOLS / "octo-sim", "--scenario", "test.yaml", "--seed", "1", "--trace", "-", "--calls"],
                               cwd=self.folder, stdout=subprocess.PIPE) as simulator:
             next(line for line in simulator.stdout if b"reply" in line)
             programs = [os.pidfd_open(process) for process in self.descendants(simulator)]
@@ -276,7 +276,8 @@ while True:
     ready = select.select([stream, datagrams], [], [])[0][0]
     print("tcp" if ready is stream else "udp", ready.recv(1).decode(), int(time.monotonic() - start + 0.1))
 """))
-        self.assertEqual(self.output("n2").split("\n"), ["tcp 0 0", "udp 0 0", "tcp 1 3", "tcp 2 3", "tcp 3 3", "udp 3 3", ""])
+        # The segment of 1.5 s is sent again at 1.7 s, 2.1 s and 2.9 s, and gets through at 4.5 s.
+        self.assertEqual(self.output("n2").split("\n"), ["tcp 0 0", "udp 0 0", "udp 3 3", "tcp 1 4", "tcp 2 4", "tcp 3 4", ""])
 
     def test_streams_keep_their_bytes_through_faults(self):
         self.scenario(node=self.python("echo", ECHO), time="3s", clients=1,

@@ -153,7 +153,7 @@ class Clients(Workloads):
                 run, trace = self.trace()
                 self.assertEqual((run["verdict"], run["unknown"]), ("ok", 4))
                 ends, begins = self.times(trace, f"unknown .*{error}"), self.times(trace, " request ")
-                pauses = [min(begin for begin in begins if begin > end) - end for end in ends]
+                pauses = [round(min(begin for begin in begins if begin > end) - end, 6) for end in ends]
                 self.assertTrue(len(pauses) == 4 and pauses[3] >= 400, pauses)
 
     def test_a_printed_info_keeps_the_process(self):
