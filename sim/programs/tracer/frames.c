@@ -191,11 +191,12 @@ int tracer_stack_set(struct tracee *tracee, const struct alternate_stack *stack)
 
 /* ---- Frames ---------------------------------------------------------------------------------- */
 
-#define REGISTERS(X)                                                                              \
-    X(R8, r8)                                                                                     \
-    X(R9, r9) X(R10, r10) X(R11, r11) X(R12, r12) X(R13, r13) X(R14, r14) X(R15, r15) X(RDI, rdi) \
-        X(RSI, rsi) X(RBP, rbp) X(RBX, rbx) X(RDX, rdx) X(RAX, rax) X(RCX, rcx) X(RSP, rsp)       \
-            X(RIP, rip)
+/* clang-format off */
+#define REGISTERS(X)                                                                               \
+    X(R8, r8) X(R9, r9) X(R10, r10) X(R11, r11) X(R12, r12) X(R13, r13) X(R14, r14) X(R15, r15)    \
+    X(RDI, rdi) X(RSI, rsi) X(RBP, rbp) X(RBX, rbx) X(RDX, rdx) X(RAX, rax) X(RCX, rcx)            \
+    X(RSP, rsp) X(RIP, rip)
+/* clang-format on */
 
 static bool is_fault(const siginfo_t *signal)
 {
