@@ -162,7 +162,7 @@
  * peers. `index` is the first missing entry, and `chain` is the chain hash of its log before that
  * entry. The header carries the sender's term, which the receiver ignores.
  *
- * A follower that does not know how much it has lost sends the index OCTO_FLOOR_UNKNOWN to its
+ * A follower that does not know how much it has lost sends the index OCTO_WATERMARK_UNKNOWN to its
  * leader, with a number in `chain` that is unique to its incarnation. The leader answers with
  * LOG_END. Older releases ignore the request, because no log has that index.
  *

@@ -19,8 +19,8 @@ struct socket_handler {
     void (*closed)(struct octo_world *world, void *context);
 };
 
-#define TCP_RETRANSMIT_NS (200 * OCTO_MS) /* the first timeout; each further one is twice as long \
-                                           */
+/* This is the first timeout. Each further one is twice as long. */
+#define TCP_RETRANSMIT_NS (200 * OCTO_MS)
 
 /* These are the settings of a socket for the timers of tcp.c. */
 struct tcp_limits {
