@@ -14,9 +14,9 @@ static const char *const trace_texts[OCTO_TRACE_COUNT][5] = {
 #undef TRACE_TEXT
 };
 
-const char *octo_mark_text(enum octo_mark probe)
+const char *octo_mark_text(enum octo_mark mark)
 {
-    return (uint32_t)probe < OCTO_MARK_COUNT ? probe_texts[probe] : "unknown";
+    return (uint32_t)mark < OCTO_MARK_COUNT ? probe_texts[mark] : "unknown";
 }
 
 const char *octo_trace_text(enum octo_trace_kind kind)

@@ -34,7 +34,7 @@ size_t octo_adopt_bytes(void)
     return octo_align_up(sizeof(struct adopt), 64) + octo_block_work_bytes();
 }
 
-/* ---- Out ------------------------------------------------------------------------------------- */
+/* ---- Out ----------------------------------------------------------------------------------- */
 
 static bool give(struct adopt *adopt, const uint8_t *bytes, uint32_t size)
 {
@@ -90,7 +90,7 @@ static bool end_give(struct adopt *adopt)
     return give(adopt, adopt->block, bytes);
 }
 
-/* ---- In -------------------------------------------------------------------------------------- */
+/* ---- In ------------------------------------------------------------------------------------ */
 
 static enum octo_err members_take(const struct adopt *adopt, struct octo_snapshot_facts *facts)
 {
@@ -195,10 +195,10 @@ static enum octo_err blocks_take(struct adopt *adopt, const uint8_t *file, uint6
                : OCTO_ERR_CHECKSUM;
 }
 
-static enum octo_err walk(const uint8_t *file, uint64_t size, void *space,
+static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
                           const struct octo_adoption *adoption, struct octo_snapshot_facts *facts)
 {
-    struct adopt *adopt = space;
+    struct adopt *adopt = room;
     struct octo_snapshot_header header;
 
     *facts = (struct octo_snapshot_facts){.bytes = OCTO_SNAPSHOT_HEADER_BYTES};
@@ -228,17 +228,17 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *space,
     return end_give(adopt) ? OCTO_ERR_OK : OCTO_ERR_IO;
 }
 
-enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *space,
+enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *room,
                                  struct octo_snapshot_facts *facts)
 {
-    return walk(file, size, space, NULL, facts);
+    return walk(file, size, room, NULL, facts);
 }
 
-enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *space,
+enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *room,
                                   const struct octo_adoption *adoption)
 {
     struct octo_snapshot_facts facts;
 
     octo_assert(adoption->cluster != 0);
-    return walk(file, size, space, adoption, &facts);
+    return walk(file, size, room, adoption, &facts);
 }
