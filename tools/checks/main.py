@@ -13,9 +13,11 @@ import os
 import subprocess
 import sys
 
+import programs
 import stages
 from builds import BuildFailed
 from report import ROOT, Report
+from scope import Scope, Stage
 
 STAGES = {stage.__name__: stage for stage in stages.FULL + stages.LONG}
 
@@ -59,14 +61,14 @@ def main() -> int:
         return 0
     began = clocks()
     chosen = [STAGES[name] for name in options.only or []] or stages.FULL + stages.LONG * options.long
-    scope = stages.Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
-                         remaining=options.full or options.remaining or options.long or bool(options.only))
-    packages = ("--long" if {stages.recipes, stages.aarch64, stages.suites} & set(chosen) else
+    scope = Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
+                  remaining=options.full or options.remaining or options.long or bool(options.only))
+    packages = ("--long" if {stages.recipes, stages.aarch64, *programs.STAGES} & set(chosen) else
                 "--full" if scope.remaining or options.update else "--check")
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1
-    order: list[stages.Stage] = [*(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
-                                 *(stage for stage in chosen if stage in stages.LONG)]
+    order: list[Stage] = [*(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
+                          *(stage for stage in chosen if stage in stages.LONG)]
     if options.update:
         order = [stages.update]
     try:

@@ -7,16 +7,16 @@ Stages do not run tests with time bounds, or plain simulations, themselves. They
 """
 import collections
 import concurrent.futures
-import dataclasses
 import os
-import pathlib
 import shutil
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
-from builds import BUILDS, LTO, RELEASE, SANITIZE, Build, Test
-from report import CORES, ROOT, Check, Command, Report, end_idle_commands, run
+import programs
+from builds import BUILDS, LTO, RELEASE, SANITIZE
+from report import CORES, ROOT, Check, Command, end_idle_commands, run
+from scope import Scope, Stage
 
 # Python that is older than the type check.
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
@@ -32,19 +32,6 @@ HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 
          "--unbounded")
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
-
-
-@dataclasses.dataclass
-class Scope:
-    report: Report
-    short: bool  # run the short part of each stage
-    remaining: bool  # run the remaining part
-    quick: bool  # with fewer seeds
-    timed: list[tuple[Build, list[Test]]] = dataclasses.field(default_factory=list)
-    simulations: list[Check] = dataclasses.field(default_factory=list)  # each uses one core, and has no time bound
-
-    def sim(self, build: Build = RELEASE) -> pathlib.Path:
-        return build.program(self.report, "tools/octo-sim")
 
 
 def source_files() -> list[str]:
@@ -359,33 +346,6 @@ def libraft(scope: Scope) -> None:
         sys.executable, "tests/engines/libraft_defects.py", RELEASE.folder / "examples/libraft"]))
 
 
-def programs(scope: Scope) -> None:
-    """200 pairs of runs of examples and languages, 300 seeds of etcd and octod, workloads, minimizing, power losses"""
-    RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
-    pairs, last = (3, 5) if scope.quick else (200, 300)
-    script = [sys.executable, "tests/run.py", "tests/programs/test_pairs.py", str(RELEASE.folder)]
-    scope.report.in_parallel(
-        [Check(f"programs: {case}", [*script, f"1..{pairs}", case], show=True)
-         for case in ("Examples", "Stores", "Compiled", "Minimized", "Findings", "Serializable")] +
-        [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True),
-         Check("programs: dead peers on the real Linux",
-               [*script[:2], "tests/programs/test_network.py", script[-1], "Native"]),
-         Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True),
-         Check("programs: bugs in the shim", [*script[:2], "tests/programs/test_shim_bugs.py", script[-1], "Hunt"],
-               show=True)] +
-        [Check(f"programs: seeds {pairs + 1}..{last} of etcd and octod",
-               [*script, f"{pairs + 1}..{last}", "Examples.test_etcd", "Examples.test_octod"], show=True)])
-
-
-def suites(scope: Scope) -> None:
-    """the tests of CPython and Go that pass on the real Linux also pass in the simulator, in memory and on its disk"""
-    scope.sim()
-    scope.report.in_parallel(Check(f"outside suites: {name}", show=True, may_skip=True, command=[
-        sys.executable, "tests/programs/suites/compare.py", RELEASE.folder, "--jobs", "1", pattern])
-        for name, pattern in (("CPython", "python/fcntl" if scope.quick else "python/*"),
-                              ("Go", "go/syscall" if scope.quick else "go/*")))
-
-
 def sqlite(scope: Scope) -> None:
     """SQLite survives 100,000 power losses"""
     scope.report.check(Check("SQLite under power losses", show=True, command=[
@@ -475,8 +435,7 @@ def run_postponed(scope: Scope) -> None:
             end_idle_commands()
 
 
-Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, programs, suites, quic, clients, sqlite, recipes,
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, *programs.STAGES, quic, clients, sqlite, recipes,
                      project, aarch64, cluster, gigabytes, files, piles]

@@ -1,0 +1,39 @@
+"""The long stages that run unmodified programs. They need the packages of `tools/install --long`."""
+import sys
+
+from builds import RELEASE
+from report import Check
+from scope import Scope, Stage
+
+
+def programs(scope: Scope) -> None:
+    """200 pairs of runs of examples and languages, 300 seeds of etcd and octod, workloads, minimizing, power losses"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
+    pairs, last = (3, 5) if scope.quick else (200, 300)
+    script = [sys.executable, "tests/run.py", "tests/programs/test_pairs.py", str(RELEASE.folder)]
+    scope.report.in_parallel(
+        [Check(f"programs: {case}", [*script, f"1..{pairs}", case], show=True)
+         for case in ("Examples", "Stores", "Compiled", "Minimized", "Findings", "Serializable")] +
+        [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True),
+         Check("programs: dead peers on the real Linux",
+               [*script[:2], "tests/programs/test_network.py", script[-1], "Native"]),
+         Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True),
+         Check("programs: bugs in the shim", [*script[:2], "tests/programs/test_shim_bugs.py", script[-1], "Hunt"],
+               show=True)] +
+        [Check(f"programs: seeds {pairs + 1}..{last} of etcd and octod",
+               [*script, f"{pairs + 1}..{last}", "Examples.test_etcd", "Examples.test_octod"], show=True)])
+
+
+def suites(scope: Scope) -> None:
+    """the tests of CPython and Go that pass on the real Linux also pass in the simulator, in memory and on its disk"""
+    scope.sim()
+    scope.report.in_parallel(Check(f"outside suites: {name}", show=True, may_skip=True, command=[
+        sys.executable, "tests/programs/suites/compare.py", RELEASE.folder, "--jobs", "1", pattern])
+        for name, pattern in (("CPython", "python/fcntl" if scope.quick else "python/*"),
+                              ("Go", "go/syscall" if scope.quick else "go/*")))
+
+
+STAGES: list[Stage] = [
+    programs,
+    suites,
+]
