@@ -205,6 +205,7 @@ sim_sources = files(
   'scenario/sentence.c',
   'scenario/source.c',
   'scenario/values.c',
+  'scenario/vary.c',
   'scenario/workloads.c',
   'workload/clients.c',
   'workload/commands.c',

@@ -333,6 +333,8 @@ test('programs-reports', python, args: [runner, files('programs/test_reports.py'
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
 test('programs-sanitizers', python, args: [runner, files('programs/test_sanitizers.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
+test('programs-vary', python, args: [runner, files('programs/test_vary.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

@@ -32,7 +32,8 @@ struct reader {
     size_t texts_used;
     struct entry next; /* the entry whose key has been read */
     char section[ENTRY_KEY_BYTES];
-    uint32_t depth; /* mappings that are open */
+    char list_key[ENTRY_KEY_BYTES]; /* of an open list within a section; otherwise "" */
+    uint32_t depth;                 /* mappings that are open */
     bool has_key, in_list, done;
     bool no_yaml;        /* the error is a YAML syntax error */
     bool bracket_failed; /* a value starts with '[', and may be an address instead of a list */
@@ -75,7 +76,8 @@ static bool entry_add(struct reader *reader, bool is_section)
 
     for (uint32_t i = 0; i < entries->count && !next->is_item; i++) {
         const struct entry *item = &entries->items[i];
-        if (strcmp(item->key, next->key) == 0 && strcmp(item->section, next->section) == 0)
+        if (strcmp(entry_name(item), entry_name(next)) == 0 &&
+            strcmp(item->section, next->section) == 0)
             return entries_refuse(entries, next->line, "'%s' is given twice, first in line %u",
                                   next->key, item->line);
     }
@@ -105,6 +107,29 @@ static bool take_text(struct reader *reader, const yaml_event_t *event)
     return entry_add(reader, false);
 }
 
+static bool is_in(const struct reader *reader, const char *section)
+{
+    return reader->entries->lists && section != NULL && reader->depth == 2 &&
+           strcmp(reader->section, section) == 0;
+}
+
+static bool take_name(struct reader *reader, const yaml_event_t *event)
+{
+    char *const name = reader->entries->texts + reader->texts_used;
+
+    if (reader->texts_used + ENTRY_NAME_BYTES > ENTRIES_TEXT_BYTES)
+        return entries_refuse(reader->entries, line_of(event),
+                              "commands and names have at most %u bytes together",
+                              ENTRIES_TEXT_BYTES - ENTRY_NAME_BYTES);
+    if (!scalar_copy(reader, event, name, ENTRY_NAME_BYTES, "key"))
+        return false;
+    reader->texts_used += strlen(name) + 1;
+    reader->next.name = name;
+    (void)snprintf(reader->next.key, sizeof reader->next.key, "%.*s", (int)ENTRY_KEY_BYTES - 1,
+                   name);
+    return true;
+}
+
 static bool take_scalar(struct reader *reader, const yaml_event_t *event)
 {
     if (reader->depth == 0)
@@ -113,11 +138,15 @@ static bool take_scalar(struct reader *reader, const yaml_event_t *event)
     if (!reader->has_key) {
         reader->next = (struct entry){.line = line_of(event), .is_item = reader->in_list};
         memcpy(reader->next.section, reader->section, sizeof reader->section);
+        memcpy(reader->next.key, reader->list_key, sizeof reader->list_key);
         if (reader->in_list)
             return scalar_copy(reader, event, reader->next.value, sizeof reader->next.value,
                                "value") &&
                    entry_add(reader, false);
         reader->has_key = true;
+        if (is_in(reader, reader->entries->name_section) &&
+            event->data.scalar.length >= ENTRY_KEY_BYTES)
+            return take_name(reader, event);
         return scalar_copy(reader, event, reader->next.key, sizeof reader->next.key, "key");
     }
     const char *const long_section = reader->entries->lists ? reader->entries->long_section : NULL;
@@ -135,6 +164,9 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
         return entries_refuse(reader->entries, line, "anchors and tags are not used here");
     if (reader->in_list)
         return entries_refuse(reader->entries, line, "a list's item is a text without ': '");
+    if (is_in(reader, reader->entries->list_section))
+        return entries_refuse(reader->entries, line, "'%s' holds lists of values, not sections",
+                              reader->section);
     if (reader->depth == 2 || (reader->depth == 1 && !reader->has_key))
         return entries_refuse(reader->entries, line, "sections hold settings, not more sections");
     if (reader->depth == 1) {
@@ -146,12 +178,16 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
     return true;
 }
 
-/* Handles a list, which is allowed only in place of a section. */
+/* Handles a list, which is allowed only in place of a section, and in the section of lists. */
 static bool take_list(struct reader *reader, const yaml_event_t *event)
 {
     const uint32_t line = line_of(event);
+    const bool inner = is_in(reader, reader->entries->list_section);
 
-    if (!reader->entries->lists || reader->depth != 1 || !reader->has_key) {
+    if (inner && reader->in_list)
+        return entries_refuse(reader->entries, line,
+                              "a list's item is a text, not a list; put it in quotes");
+    if (!reader->entries->lists || (reader->depth != 1 && !inner) || !reader->has_key) {
         reader->bracket_failed = !reader->entries->lists && reader->has_key &&
                                  event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE;
         reader->bracket = event->start_mark;
@@ -160,7 +196,7 @@ static bool take_list(struct reader *reader, const yaml_event_t *event)
     }
     if (event->data.sequence_start.anchor != NULL || event->data.sequence_start.tag != NULL)
         return entries_refuse(reader->entries, line, "anchors and tags are not used here");
-    memcpy(reader->section, reader->next.key, sizeof reader->section);
+    memcpy(inner ? reader->list_key : reader->section, reader->next.key, ENTRY_KEY_BYTES);
     reader->in_list = true;
     return entry_add(reader, true);
 }
@@ -197,7 +233,7 @@ static bool take_event(struct reader *reader, const yaml_event_t *event)
         return take_list(reader, event);
     case YAML_SEQUENCE_END_EVENT:
         reader->in_list = false;
-        reader->section[0] = '\0';
+        (reader->depth == 1 ? reader->section : reader->list_key)[0] = '\0';
         return true;
     case YAML_MAPPING_START_EVENT:
         return take_mapping(reader, event);

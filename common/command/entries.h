@@ -15,6 +15,7 @@
 
 #define ENTRY_KEY_BYTES     48u
 #define ENTRY_VALUE_BYTES   160u
+#define ENTRY_NAME_BYTES    160u
 #define ENTRIES_MAX         256u
 #define ENTRIES_TEXT_BYTES  16384u
 #define ENTRIES_ERROR_BYTES 256u
@@ -26,11 +27,17 @@ struct entry {
     uint32_t line;                 /* from 1 */
     bool is_section, is_item;
     const char *text; /* the full value in the long section; `value` is its prefix */
+    const char *name; /* the full key in the section of names; `key` is its prefix */
 };
 
 static inline const char *entry_text(const struct entry *entry)
 {
     return entry->text != NULL ? entry->text : entry->value;
+}
+
+static inline const char *entry_name(const struct entry *entry)
+{
+    return entry->name != NULL ? entry->name : entry->key;
 }
 
 struct entries {
@@ -40,6 +47,11 @@ struct entries {
     bool lists;       /* lists are allowed */
     /* With `lists`, the values of this section may be long and have several lines. NULL: none. */
     const char *long_section;
+    /* Likewise, the values of this section may be lists. Such a key has `is_section`, and its items
+     * follow with the same section and key. */
+    const char *list_section;
+    /* Likewise, the keys of this section may have up to ENTRY_NAME_BYTES. */
+    const char *name_section;
     char texts[ENTRIES_TEXT_BYTES];
     struct entry items[ENTRIES_MAX];
     uint32_t count;

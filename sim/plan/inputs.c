@@ -1,11 +1,40 @@
-/* The headers of a plan for programs: the number of clients, and the inputs that the run depends
- * on. */
+/* The headers of a plan for programs: the number of clients, the values of `vary`, and the inputs
+ * that the run depends on. */
 #include "sim/plan/parse.h"
 #include "sim/scenario/programs.h"
 
 #include <limits.h>
 
 #define NOTE_BYTES (PATH_MAX + 64)
+
+/* A plan has comments, and its lines lose their last blanks. So those bytes are written as %HH. */
+static void setting_escape(const char *setting, char out[3 * VARY_SETTING_BYTES])
+{
+    for (const char *at = setting; *at != '\0'; at++) {
+        if (*at == '#' || *at == '%' || (*at == ' ' && at[1] == '\0'))
+            out += snprintf(out, 4, "%%%02X", (unsigned)*at);
+        else
+            *out++ = *at;
+    }
+    *out = '\0';
+}
+
+static bool setting_pin(struct octo_sim_options *options, const char *text)
+{
+    const struct vary *const vary = vary_of(options);
+    char escaped[3 * VARY_SETTING_BYTES];
+
+    for (uint32_t i = 0; i < vary->count; i++) {
+        for (uint32_t choice = 0; choice < vary->variables[i].count; choice++) {
+            setting_escape(vary->variables[i].settings[choice], escaped);
+            if (strcmp(escaped, text) != 0)
+                continue;
+            vary_pin(options, i, choice);
+            return true;
+        }
+    }
+    return false;
+}
 
 void plan_programs_write(const struct octo_sim_options *options, FILE *file)
 {
@@ -16,6 +45,10 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     if (programs == NULL)
         return;
     fprintf(file, "clients %" PRIu64 "\n", options->tuning.engine_values[PROGRAMS_CLIENTS]);
+    for (uint32_t i = 0; i < programs->vary.count; i++) {
+        setting_escape(vary_setting(options, i), path);
+        fprintf(file, "vary %s\n", path);
+    }
     if (programs->folder != NULL && strpbrk(programs->folder, "#\n\r") == NULL)
         fprintf(file, "folder %s\n", programs->folder);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
@@ -72,6 +105,9 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     if (strncmp(text, "clients ", 8) == 0) {
         if (!plan_number(value, 10, PROGRAMS_CLIENTS_MAX, clients) || *clients == 0)
             wants = "clients wants a whole number from 1 to 64";
+    } else if (strncmp(text, "vary ", 5) == 0) {
+        if (!setting_pin(&plan->options, value))
+            wants = "vary wants NAME=VALUE, with a variable and a value that the scenario lists";
     } else if (strncmp(text, "folder ", 7) == 0) {
         if ((size_t)snprintf(path, sizeof path, "%s/.", value) < sizeof path)
             programs_locate(programs, path);

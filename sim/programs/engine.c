@@ -186,6 +186,8 @@ static bool create(struct octo_world *world)
                                       .hashes_memory = programs_inspection.memory};
 
     settings.keeps_output = run->programs->texts[PROGRAMS_CHECK_NODE] != NULL;
+    for (uint32_t i = 0; i < run->programs->vary.count; i++)
+        settings.environment[i] = vary_setting(&world->options, i);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};

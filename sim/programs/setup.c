@@ -2,8 +2,8 @@
  * is therefore the same whether it has made the images or found them.
  *
  * The images are in a sparse file in memory, which the workers of a farm and the trials of a
- * minimizer inherit. Each number of nodes has a region of it, with a header and then the image of
- * each node. */
+ * minimizer inherit. Each combination of a number of nodes and values of `vary` has a region of it,
+ * with a header and then the image of each node. */
 #include "sim/main/isolation/child.h"
 #include "sim/plan.h"
 #include "sim/programs/state.h"
@@ -16,8 +16,10 @@
 #include <unistd.h>
 
 #define IMAGE_BYTES (1ull << 36)
+#define REGIONS     (1ull << 22) /* All of them fit into 62 bits. */
 
 struct header {
+    uint64_t owner; /* the combination that has claimed the region; 0: none */
     bool written;
     struct octo_verdict verdict;
     uint64_t inputs_size; /* The lines of programs->inputs follow. */
@@ -25,7 +27,17 @@ struct header {
 
 static uint64_t offset_of(const struct octo_world *world, octo_node_id id)
 {
-    return ((uint64_t)world->options.node_count * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
+    return (run_of(world)->programs->region * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
+}
+
+/* Returns a hash of what the images depend on, which is not 0. */
+static uint64_t combination_of(const struct octo_world *world)
+{
+    uint64_t hash = octo_mix(world->options.node_count);
+
+    for (uint32_t i = 0; i < vary_of(&world->options)->count; i++)
+        hash = octo_mix(hash + vary_choice(&world->options, i));
+    return hash | 1ull << 63;
 }
 
 static void host_lacks(struct octo_world *world)
@@ -66,6 +78,8 @@ static void images_make(const struct octo_world *asker)
     values[PROGRAMS_NUMBER] = asker->options.tuning.engine_values[PROGRAMS_NUMBER];
     values[PROGRAMS_CLIENTS] = 1;
     values[PROGRAMS_TIME] = values[PROGRAMS_RECOVERY] = 3600 * OCTO_SECOND;
+    for (uint32_t i = 0; i < programs->vary.count; i++)
+        vary_pin(&options, i, vary_choice(&asker->options, i));
     programs->makes_images = true;
     programs->texts[PROGRAMS_SETUP] = programs->texts[PROGRAMS_CHECK] =
         programs->texts[PROGRAMS_SETUP_ONCE];
@@ -85,7 +99,7 @@ static void images_make(const struct octo_world *asker)
         return;
     octo_world_run(world, UINT64_MAX);
     octo_world_destroy(world);
-    const struct header header = {true, run_of(world)->verdict,
+    const struct header header = {combination_of(asker), true, run_of(world)->verdict,
                                   programs->inputs != NULL ? strlen(programs->inputs) : 0};
     const uint64_t at = offset_of(world, 0);
     if (storage_write(programs->images, at + sizeof header, programs->inputs, header.inputs_size) ==
@@ -142,10 +156,17 @@ static bool inputs_take(const struct octo_world *world, const struct header *hea
 
 void setup_begin(struct octo_world *world)
 {
+    uint64_t *const region = &run_of(world)->programs->region;
+    const uint64_t combination = combination_of(world);
     struct header header;
 
-    if (!header_read(world, &header))
-        maker_run(world);
+    /* If another combination has got the region first, the next one is tried. */
+    for (*region = combination % REGIONS;; *region = (*region + 1) % REGIONS) {
+        if (!header_read(world, &header))
+            maker_run(world);
+        if (!header_read(world, &header) || header.owner == combination)
+            break;
+    }
     if (!header_read(world, &header) || !inputs_take(world, &header)) {
         host_lacks(world);
     } else if (header.verdict.property != OCTO_PROPERTY_NONE || header.verdict.undecided) {

@@ -57,7 +57,7 @@ static uint64_t entries_digest(const struct entries *entries)
 
     for (uint32_t i = 0; i < entries->count; i++) {
         const struct entry *entry = &entries->items[i];
-        const char *const words[] = {entry->section, entry->key, entry_text(entry)};
+        const char *const words[] = {entry->section, entry_name(entry), entry_text(entry)};
         for (size_t word = 0; word < sizeof words / sizeof words[0]; word++)
             digest = octo_hash(words[word], strlen(words[word]), digest);
     }

@@ -417,7 +417,7 @@ static const struct {
 static const char *const sections[] = {
     "faults",     "schedule",    "network", "disk",    "clock",    "clients",
     "workload",   "storage",     "oracles", "require", "ceilings", "consensus",
-    "slow-links", "lossy-links", "steps",   "engine",  "programs"};
+    "slow-links", "lossy-links", "steps",   "engine",  "programs", "vary"};
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -543,6 +543,8 @@ bool scenario_key_apply(const struct apply *apply)
 
     if (strcmp(entry->section, "steps") == 0) /* apply_steps reads them once the nodes are known */
         return true;
+    if (strcmp(entry->section, "vary") == 0)
+        return vary_read(apply);
     if (entry->is_item && strcmp(entry->section, "nodes") == 0)
         return add_nodes(apply);
     if (entry->is_item && strcmp(entry->section, "operations") == 0)

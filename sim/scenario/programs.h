@@ -7,10 +7,23 @@
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
 #include "sim/scenario.h"
+#include "sim/scenario/vary.h"
 #include "sim/workload/generated/operation.h"
 #include "sim/workload/observations.h"
 
 #define PROGRAMS_CLIENTS_MAX 64u
+
+/* These tell Antithesis's SDKs where to write. */
+#define PROGRAMS_SDK_FILE_VARIABLE   "ANTITHESIS_SDK_LOCAL_OUTPUT"
+#define PROGRAMS_SDK_FOLDER_VARIABLE "ANTITHESIS_OUTPUT_DIR"
+
+/* Seeds 1 to 16 form start group 0, and so on. The seeds of a group share their start. Seed 0 has
+ * the last group. */
+#define PROGRAMS_GROUP_SEEDS 16u
+static inline uint64_t programs_start_group(uint64_t seed)
+{
+    return (seed - 1) / PROGRAMS_GROUP_SEEDS;
+}
 
 /* The table lists the keys whose values are texts, as (name, key). */
 /* clang-format off */
@@ -38,6 +51,8 @@ enum programs_value {
     PROGRAMS_RECOVERY,
     PROGRAMS_AVAILABILITY, /* 0 if the scenario makes no such claim */
     PROGRAMS_TIMEOUT,
+    PROGRAMS_VARY, /* This and the next have a byte for each variable; see vary_pin. */
+    PROGRAMS_VARY_LAST,
 };
 
 /* One exists for each scenario that has been read, until the process ends. */
@@ -49,11 +64,13 @@ struct programs {
     bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these disk errors and permanent faults. */
     bool excuses_sigsegv, excuses_sigfpe; /* after a disk error */
     int images;                           /* an in-memory file for the output of `setup-once` */
+    uint64_t region;                      /* of `images`, for the world of this process */
     bool makes_images;                    /* This process runs that command, as `setup`. */
     enum generated_kind workload;
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
     bool duplicates;
+    struct vary vary;
 };
 
 static inline bool programs_have_clients(const struct programs *programs)

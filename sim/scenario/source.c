@@ -18,7 +18,7 @@ struct source {
 
 static struct source *sources; /* all that this process has loaded, which are few */
 
-static void value_write(const char *value, FILE *file)
+static void scalar_write(const char *value, FILE *file)
 {
     const size_t size = strlen(value);
     const bool plain = size > 0 && strspn(value, PLAIN) == size && value[size - 1] != ' ' &&
@@ -31,7 +31,7 @@ static void value_write(const char *value, FILE *file)
                 fputc('\\', file);
             fputc(*at == '\n' ? 'n' : *at == '\t' ? 't' : *at, file);
         }
-        fputs("\"\n", file);
+        fputc('"', file);
         return;
     }
     if (!plain)
@@ -41,7 +41,7 @@ static void value_write(const char *value, FILE *file)
             fputc('\'', file);
         fputc(*at, file);
     }
-    fputs(plain ? "\n" : "'\n", file);
+    fputs(plain ? "" : "'", file);
 }
 
 static char *text_of(const struct entries *entries)
@@ -52,13 +52,13 @@ static char *text_of(const struct entries *entries)
 
     for (uint32_t i = 0; file != NULL && i < entries->count; i++) {
         const struct entry *entry = &entries->items[i];
-        if (entry->is_section) {
-            fprintf(file, "%s:\n", entry->key);
-            continue;
-        }
         fputs(entry->section[0] != '\0' ? "  " : "", file);
-        fprintf(file, entry->is_item ? "- " : "%s: ", entry->key);
-        value_write(entry_text(entry), file);
+        if (!entry->is_item)
+            scalar_write(entry_name(entry), file);
+        fputs(entry->is_item ? "- " : entry->is_section ? ":" : ": ", file);
+        if (!entry->is_section)
+            scalar_write(entry_text(entry), file);
+        fputc('\n', file);
     }
     if (file != NULL && fclose(file) == 0)
         return text;

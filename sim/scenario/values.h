@@ -49,6 +49,9 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
 const char *programs_key(size_t number);
 bool programs_read(const struct apply *apply, size_t number);
 
+/* vary.c. vary_read takes an entry of the section `vary`. */
+bool vary_read(const struct apply *apply);
+
 /* workloads.c. workload_key_read checks the value of such a key, if it is about workloads or
  * models, and points *text to its usual spelling. workload_keys_fit checks them together, at the
  * end. */

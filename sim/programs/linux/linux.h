@@ -12,15 +12,16 @@
 #include "vfs/files/files.h"
 #include "sim/world/world.h"
 
-#define LINUX_CLIENTS_MAX 64u
-#define LINUX_LINE_MIB    64u           /* A longer line of output makes the run undecided. */
-#define LINUX_ITEMS       8u            /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
-#define LINUX_FILES       "/octo/files" /* Programs see the scenario's folder here. */
-#define LINUX_TOOLS       "/octo/bin" /* They see the folder of the simulator's own program here. */
-#define LINUX_OUTPUT      "/octo/output" /* A node finds the lines of linux_output_add here. */
+#define LINUX_CLIENTS_MAX   64u
+#define LINUX_VARIABLES_MAX 24u
+#define LINUX_LINE_MIB      64u /* A longer line of output makes the run undecided. */
+#define LINUX_ITEMS         8u  /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
+#define LINUX_FILES         "/octo/files" /* Programs see the scenario's folder here. */
+#define LINUX_TOOLS         "/octo/bin" /* They see the folder of the simulator's own program here. */
+#define LINUX_OUTPUT        "/octo/output" /* A node finds the lines of linux_output_add here. */
 /* Programs never see this name in a folder of the user's. Python would find its cache stale or not,
  * depending on what the user has run before. */
-#define LINUX_CACHE       "__pycache__"
+#define LINUX_CACHE         "__pycache__"
 
 #define LINUX_ITEM_TIMER  OCTO_ITEM_ENGINE /* the engine's timer_kind */
 #define LINUX_STREAMS_MIB 256u /* The world's streams may take this much of its arena. */
@@ -63,6 +64,8 @@ struct linux_settings {
     const struct linux_observer *observer;
     const char *folder; /* of the scenario, on the host; NULL: none */
     const char *shown;  /* the names in the host's /tmp that programs see, each between slashes */
+    /* Every command also gets these, which have the form NAME=VALUE, up to the first NULL. */
+    const char *environment[LINUX_VARIABLES_MAX];
     uint32_t clients;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;

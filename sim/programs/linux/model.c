@@ -266,21 +266,21 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
     char own[32], address[32], count[32], clients[32],
         all[32 + 12 * OCTO_SIM_NODES_MAX] = "OCTO_ADDRESSES=";
     char *const argv[] = {"/bin/sh", "-c", (char *)command, NULL};
-    char *const environment[] = {("PATH=" SHELL_SEARCHES),
-                                 "HOME=/octo/work",
-                                 "USER=octo",
-                                 "LOGNAME=octo",
-                                 "LC_ALL=C.UTF-8",
-                                 "TZ=UTC",
-                                 "TERM=dumb",
-                                 "NO_COLOR=1",
-                                 ("OCTO_FILES=" LINUX_FILES),
-                                 own,
-                                 address,
-                                 count,
-                                 all,
-                                 clients,
-                                 NULL};
+    char *environment[16 + LINUX_VARIABLES_MAX] = {("PATH=" SHELL_SEARCHES),
+                                                   "HOME=/octo/work",
+                                                   "USER=octo",
+                                                   "LOGNAME=octo",
+                                                   "LC_ALL=C.UTF-8",
+                                                   "TZ=UTC",
+                                                   "TERM=dumb",
+                                                   "NO_COLOR=1",
+                                                   ("OCTO_FILES=" LINUX_FILES),
+                                                   own,
+                                                   address,
+                                                   count,
+                                                   all,
+                                                   clients,
+                                                   NULL};
     uint8_t random[TRACER_RANDOM_BYTES];
 
     (void)snprintf(own, sizeof own, "OCTO_%s=%s", computer->node != 0 ? "NODE" : "CLIENT",
@@ -292,6 +292,11 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
     for (uint32_t id = 1; id <= nodes; id++)
         (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s10.0.0.%u",
                        id > 1 ? " " : "", id);
+    size_t used = 0;
+    while (environment[used] != NULL)
+        used++;
+    memcpy(environment + used, computer->model->settings.environment,
+           sizeof computer->model->settings.environment);
     model_random(computer, random, sizeof random);
     return tracer_spawn(computer->model->tracer, computer->clock, argv, environment, random);
 }

@@ -1,0 +1,165 @@
+/* This reads the section `vary`, and chooses the values of each start group. */
+#include "sim/scenario/vary.h"
+
+#include "sim/scenario/values.h"
+
+#include <stdlib.h>
+
+#define DIGITS       "0123456789"
+#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_" DIGITS
+
+_Static_assert(ENTRY_KEY_BYTES + ENTRY_VALUE_BYTES <= VARY_SETTING_BYTES, "every setting fits");
+_Static_assert(VARY_VARIABLES_MAX <= 8 * (PROGRAMS_VARY_LAST + 1 - PROGRAMS_VARY),
+               "each variable has a byte of engine_values");
+
+/* ---- Reading --------------------------------------------------------------------------------- */
+
+static bool variable_add(const struct apply *apply, struct vary *vary)
+{
+    const struct entries *const entries = apply->entries;
+    const struct entry *const entry = apply->entry;
+    const char *const name = entry->key;
+
+    if (*name == '\0' || strspn(name, DIGITS) > 0 || name[strspn(name, NAME_LETTERS)] != '\0')
+        return entries_refuse(entries, entry->line,
+                              "'%s' is no name of an environment variable: use letters, digits "
+                              "and '_', and begin with a letter",
+                              name);
+    if (strncmp(name, "OCTO_", 5) == 0 || strcmp(name, PROGRAMS_SDK_FILE_VARIABLE) == 0 ||
+        strcmp(name, PROGRAMS_SDK_FOLDER_VARIABLE) == 0)
+        return entries_refuse(entries, entry->line, "'%s' cannot vary, because %s", name,
+                              *name == 'O' ? "the names that begin with OCTO_ are reserved"
+                                           : "Octo sets it");
+    if (entry->is_section && (entry + 1 == entries->items + entries->count || !entry[1].is_item))
+        return entries_refuse(entries, entry->line, "'%s' needs at least one value", name);
+    if (!entry->is_section)
+        return entries_refuse(entries, entry->line, "'%s' needs a list of values, such as [8, 30]",
+                              name);
+    if (vary->count == VARY_VARIABLES_MAX)
+        return entries_refuse(entries, entry->line, "'vary' has at most %u variables",
+                              VARY_VARIABLES_MAX);
+    vary->variables[vary->count++].name_size = (uint32_t)strlen(name);
+    return true;
+}
+
+static bool value_add(const struct apply *apply, struct vary_variable *variable)
+{
+    const struct entry *const entry = apply->entry;
+    char setting[VARY_SETTING_BYTES];
+
+    (void)snprintf(setting, sizeof setting, "%s=%s", entry->key, entry->value);
+    for (uint32_t i = 0; i < variable->count; i++) {
+        if (strcmp(variable->settings[i], setting) == 0)
+            return entries_refuse(apply->entries, entry->line, "'%s' has the value '%s' twice",
+                                  entry->key, entry->value);
+    }
+    if (variable->count == VARY_VALUES_MAX)
+        return entries_refuse(apply->entries, entry->line, "'%s' has more than %u values",
+                              entry->key, VARY_VALUES_MAX);
+    return (variable->settings[variable->count++] = strdup(setting)) != NULL ||
+           entries_refuse(apply->entries, 0, "no memory for a scenario");
+}
+
+bool vary_read(const struct apply *apply)
+{
+    struct programs *const programs = programs_of(&apply->scenario->options);
+    const struct entry *const entry = apply->entry;
+
+    if (programs == NULL)
+        return entries_refuse(apply->entries, entry->line,
+                              "the section 'vary' needs 'host: programs'");
+    if (!entry->is_item)
+        return variable_add(apply, &programs->vary);
+    if (entry->key[0] == '\0')
+        return entries_refuse(apply->entries, entry->line,
+                              "'vary' needs lines such as 'TTL: [8, 30]', not a list");
+    octo_assert(programs->vary.count > 0);
+    return value_add(apply, &programs->vary.variables[programs->vary.count - 1]);
+}
+
+/* ---- Choosing -------------------------------------------------------------------------------- */
+
+const struct vary *vary_of(const struct octo_sim_options *options)
+{
+    static const struct vary none;
+    const struct programs *const programs = programs_of(options);
+
+    return programs != NULL ? &programs->vary : &none;
+}
+
+static uint64_t common_divisor(uint64_t a, uint64_t b)
+{
+    while (b != 0) {
+        const uint64_t rest = a % b;
+        a = b;
+        b = rest;
+    }
+    return a;
+}
+
+/* A variable with N values has them in turn, so the first N groups have them all. The variables
+ * before it repeat their combinations after `period` groups, and `shift` makes each of those meet
+ * every value within period * N groups. Any function of their combination may be added without
+ * harm to that. `scatter` is one, which keeps two late variables from moving in step for long. */
+static uint32_t choice_of_group(const struct vary *vary, uint32_t variable, uint64_t group)
+{
+    const uint64_t values = vary->variables[variable].count;
+    uint64_t period = 1;
+
+    for (uint32_t i = 0; i < variable && period <= UINT64_MAX >> 16; i++)
+        period *= vary->variables[i].count;
+    const uint64_t divisor = common_divisor(period, values);
+    const uint64_t shift = group / (period / divisor * values) % divisor;
+    const uint64_t round = group % period / values;
+    const uint64_t scatter = round > 0 ? octo_mix(round << 8 | variable) % values : 0;
+    return (uint32_t)((group + shift + scatter) % values);
+}
+
+uint32_t vary_choice(const struct octo_sim_options *options, uint32_t variable)
+{
+    const struct vary *const vary = vary_of(options);
+
+    octo_assert(variable < vary->count);
+    const uint8_t pinned =
+        (uint8_t)(options->tuning.engine_values[PROGRAMS_VARY + variable / 8] >> variable % 8 * 8);
+    return pinned != 0 ? pinned - 1u
+                       : choice_of_group(vary, variable, programs_start_group(options->seed));
+}
+
+void vary_pin(struct octo_sim_options *options, uint32_t variable, uint32_t choice)
+{
+    uint64_t *const word = &options->tuning.engine_values[PROGRAMS_VARY + variable / 8];
+    const uint32_t at = variable % 8 * 8;
+
+    octo_assert(choice < vary_of(options)->variables[variable].count);
+    *word = (*word & ~(0xffull << at)) | (uint64_t)(choice + 1) << at;
+}
+
+const char *vary_setting(const struct octo_sim_options *options, uint32_t variable)
+{
+    return vary_of(options)->variables[variable].settings[vary_choice(options, variable)];
+}
+
+const char *vary_value(const char *setting)
+{
+    const char *const sign = strchr(setting, '=');
+
+    return sign != NULL ? sign + 1 : "";
+}
+
+void vary_quote(const char *setting, FILE *out)
+{
+    const char *const value = vary_value(setting);
+
+    if (*value != '\0' && value[strspn(value, NAME_LETTERS "./+-@%:")] == '\0') {
+        fputs(setting, out);
+        return;
+    }
+    fprintf(out, "%.*s'", (int)(value - setting), setting);
+    for (const char *at = value; *at != '\0'; at++) {
+        if (*at == '\'')
+            fputs("'\\'", out);
+        fputc(*at, out);
+    }
+    fputc('\'', out);
+}
