@@ -2,7 +2,7 @@
 import sys
 
 from builds import RELEASE
-from report import Check
+from report import ROOT, Check
 from scope import Scope, Stage
 
 
@@ -33,7 +33,19 @@ def suites(scope: Scope) -> None:
                               ("Go", "go/syscall" if scope.quick else "go/*")))
 
 
+def servers(scope: Scope) -> None:
+    """servers of Debian and conda-forge, as they are shipped, pass kills and partitions, and their runs repeat"""
+    scope.sim()
+    folder = ROOT / "tests/programs/shipped"
+    installed = [name for name in sorted(path.stem for path in folder.glob("*/*.yaml"))
+                 if scope.report.check(Check(f"servers: installing {name}", [folder / "install", name]))]
+    scope.report.in_parallel(Check(f"servers: {name}", show=True, command=[
+        sys.executable, folder / "check.py", RELEASE.folder, "--seeds", "1" if scope.quick else "3", name])
+        for name in installed)
+
+
 STAGES: list[Stage] = [
     programs,
     suites,
+    servers,
 ]

@@ -3,7 +3,7 @@
 
 usage: check.py BUILD [--seeds N] [NAME]...
 
-NAME is a folder beside this file; the default is all of them. `install` first installs what each needs.
+NAME is a folder beside this file; the default is all of them. First run `install NAME` in this folder.
 """
 import argparse
 import json
@@ -45,7 +45,6 @@ def cpu_seconds():
 
 
 def check(sim, name, seeds):
-    subprocess.run([HERE / "install", name], check=True, stdout=sys.stderr)
     began = cpu_seconds()
     runs = simulate(sim, name, seeds)
     cost = (cpu_seconds() - began) / seeds
