@@ -237,6 +237,7 @@ static int mode_set(struct thread *thread, struct inode *inode, uint32_t mode)
         return error;
     inode->mode = (inode->mode & S_IFMT) | (mode & 07777);
     inode->changed = timespec_of(computer_wall(thread->computer));
+    notify_use(thread->computer, inode, IN_ATTRIB);
     return 0;
 }
 
@@ -321,6 +322,13 @@ static void time_set(struct timespec *time, struct timespec wanted, struct times
         *time = (struct timespec){time->tv_sec < 0 ? SECONDS_LEAST : SECONDS_MOST, 0};
 }
 
+static uint32_t times_event(const struct timespec times[2])
+{
+    if (times[0].tv_nsec == UTIME_OMIT)
+        return IN_MODIFY;
+    return times[1].tv_nsec == UTIME_OMIT ? IN_ACCESS : IN_ATTRIB;
+}
+
 /* Without a path, `base` is the file itself. Whoever may write a file may give it the present time.
  */
 static int times_set(struct thread *thread, int base, guest_ptr path, uint32_t flags,
@@ -345,6 +353,7 @@ static int times_set(struct thread *thread, int base, guest_ptr path, uint32_t f
     place.inode->changed = timespec_of(computer_wall(thread->computer));
     time_set(&place.inode->accessed, times[0], place.inode->changed);
     time_set(&place.inode->modified, times[1], place.inode->changed);
+    notify_use(thread->computer, place.inode, times_event(times));
     return 0;
 }
 

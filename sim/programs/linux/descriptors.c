@@ -30,6 +30,11 @@ void file_release(struct file *file)
     locks_drop(file, file);
     if (file->kind->release != NULL)
         file->kind->release(file);
+    if (file->inode != NULL && file->kind != &path_kind)
+        notify_use(file->computer, file->inode,
+                   file_allows(file, true) ? IN_CLOSE_WRITE : IN_CLOSE_NOWRITE);
+    if (file->inode != NULL)
+        notify_release(file->computer, file->inode);
     model_free(model, file);
 }
 

@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -359,6 +360,16 @@ int open_check(const struct thread *thread, const struct inode *inode, int flags
 /* place_create gives a new inode the name of a place. `target` is NULL but for a symbolic link. It
  * returns 0 or a negative errno. */
 int place_create(struct thread *thread, struct place *place, uint32_t mode, const char *target);
+
+/* ---- inotify.c ---- */
+
+/* notify_use reports an IN_ event to the watchers of an inode and of its directory. notify_names
+ * follows name_change, with the same places. notify_release follows the end of any use of an inode,
+ * which is deleted if it has no name either. */
+void notify_use(struct computer *computer, const struct inode *inode, uint32_t event);
+void notify_names(struct computer *computer, const struct inode *inode, const struct place *from,
+                  const struct place *to);
+void notify_release(struct computer *computer, const struct inode *inode);
 
 /* ---- root.c ---- */
 

@@ -158,5 +158,6 @@ int64_t call_getdents64(struct thread *thread, int descriptor, guest_ptr buffer,
         return -EINVAL;
     if ((file->flags & O_NOATIME) == 0)
         inode_accessed(thread->computer, file->inode);
+    notify_use(thread->computer, file->inode, IN_ACCESS);
     return guest_write(thread, buffer, bytes, size) != 0 ? -EFAULT : (int64_t)size;
 }

@@ -118,6 +118,8 @@ struct computer {
     struct ports *ports;
     struct membership *memberships;
     struct epoll *epolls;
+    struct notifier *notifiers;    /* instances of inotify */
+    uint32_t renames;              /* the latest cookie of their events */
     octo_time_ns dns_faulty_until; /* Its queries fail or wait until then. */
     bool dns_fails;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */

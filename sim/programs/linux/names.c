@@ -55,6 +55,7 @@ static int names_change(struct thread *thread, enum octo_fs_op op, struct inode 
         inode_touch(thread->computer, to->directory);
     if (to != NULL && to->inode != NULL)
         to->inode->changed = inode->changed;
+    notify_names(thread->computer, inode, from, to);
     return 0;
 }
 
@@ -78,6 +79,7 @@ int place_create(struct thread *thread, struct place *place, uint32_t mode, cons
     if ((error = name_create(model_of(thread), inode, place)) != 0)
         return error;
     inode_touch(thread->computer, place->directory);
+    notify_names(thread->computer, inode, NULL, place);
     place->inode = inode;
     return 0;
 }

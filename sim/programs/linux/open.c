@@ -86,6 +86,8 @@ static int64_t descriptor_open(struct thread *thread, struct inode *inode, int f
     struct file *const file = file_create(thread->computer, kind, sizeof *file, flags);
     file->inode = inode;
     disk_open(file);
+    if (kind != &path_kind)
+        notify_use(thread->computer, inode, IN_OPEN);
     return descriptor_add(thread->process, file, flags);
 }
 

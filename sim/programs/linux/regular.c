@@ -11,6 +11,7 @@ static void contents_changed(struct computer *computer, struct inode *inode)
 {
     inode->mode = mode_unprivileged(inode->mode);
     inode_touch(computer, inode);
+    notify_use(computer, inode, IN_MODIFY);
 }
 
 static int limit_exceeded(struct thread *thread)
@@ -118,6 +119,8 @@ static int64_t regular_read(struct file *file, struct transfer *transfer)
         file->position += (uint64_t)size;
     if ((file->flags & O_NOATIME) == 0)
         inode_accessed(file->computer, file->inode);
+    if (size > 0)
+        notify_use(file->computer, file->inode, IN_ACCESS);
     return size;
 }
 

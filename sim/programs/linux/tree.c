@@ -224,6 +224,7 @@ void inode_unmap(struct computer *computer, struct inode *inode, bool stores)
     octo_assert(inode->storing_maps >= stores);
     inode->storing_maps -= stores;
     inode_close(computer->model, inode);
+    notify_release(computer, inode);
 }
 
 /* ---- Names ----------------------------------------------------------------------------------- */

@@ -58,6 +58,7 @@ int main(int count, char **words)
                     {"permissions", test_permissions},
                     {"files", test_files},
                     {"names", test_names},
+                    {"inotify", test_inotify},
                     {"memory", test_memory},
                     {"maps", test_maps},
                     {"futexes", test_futexes},
