@@ -17,6 +17,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c',
     'linux/ancillary.c', 'linux/multicast.c', 'linux/netlink.c', 'linux/ports.c', 'linux/unix.c',
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
+    'linux/loader.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

@@ -217,7 +217,7 @@ static void locks_set(struct address_space *space, struct span span, bool locked
 {
     maps_split(space, span);
     FOR_MAPS (map, space, span)
-        map->locked = locked && map->kind != KIND_SIMULATOR && map->kind != KIND_HOST;
+        map->locked = locked && map->kind != KIND_SIMULATOR;
     maps_merge(space, span);
 }
 

@@ -1,9 +1,7 @@
-/* execve. The model finds the program and the interpreters of scripts; the real kernel loads it. */
+/* execve. The model finds the program and the interpreters of scripts, and loader.c loads it. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/loader.h"
 #include "sim/programs/tracer/storage.h"
-
-#include <elf.h>
-#include <unistd.h>
 
 #define HEAD_BYTES        256u /* of a script's first line */
 #define SCRIPTS_MAX       4u   /* The interpreter of a script may be a script. */
@@ -43,16 +41,9 @@ static int64_t program_find(struct thread *thread, struct place *place, struct c
     for (uint32_t depth = 0;; depth++) {
         struct inode *const inode = place->inode;
         char *const head = line->heads[depth];
-        if (inode == NULL)
-            return -ENOENT;
-        if (S_ISLNK(inode->mode))
-            return -ELOOP;
-        if (!S_ISREG(inode->mode) || !inode_permits(inode, X_OK))
-            return -EACCES;
-        int64_t error = inode_open(thread, inode);
+        int64_t error = executable_open(thread, inode);
         if (error != 0)
             return error;
-        inode_report(model_of(thread), inode);
         (void)storage_read(inode->handle, 0, head, HEAD_BYTES);
         const bool elf = memcmp(head, ELFMAG, SELFMAG) == 0;
         if (elf && head[EI_CLASS] == ELFCLASS64)
@@ -106,9 +97,8 @@ static void process_renew(struct thread *thread, struct inode *program, const ch
 }
 
 /* The other threads end and the robust locks are freed before the real kernel has accepted the
- * program. That cannot be undone. */
-static int64_t program_load(struct thread *thread, struct inode *program,
-                            const struct command_line *line)
+ * arguments. That cannot be undone. */
+static int64_t process_empty(struct thread *thread, const struct command_line *line)
 {
     uint64_t *const arguments =
         model_alloc(model_of(thread), TRACER_ARGUMENTS_MAX * sizeof *arguments);
@@ -128,8 +118,7 @@ static int64_t program_load(struct thread *thread, struct inode *program,
     }
     model_random(thread->computer, random, sizeof random);
     const int64_t error = tracer_exec(
-        thread->tracee, &(struct exec){.program = {program->handle, program->number, false},
-                                       .words = line->words + line->first,
+        thread->tracee, &(struct exec){.words = line->words + line->first,
                                        .word_count = script ? WORDS_MAX - line->first : 0,
                                        .arguments = arguments + skipped,
                                        .argument_count = (uint32_t)count - skipped,
@@ -159,11 +148,13 @@ static bool script_name(const struct process *process, int at, const char *path,
 int64_t call_execveat(struct thread *thread, int at, guest_ptr path, guest_ptr arguments,
                       guest_ptr environment, uint32_t flags)
 {
+    struct linux_model *const model = model_of(thread);
     char given[PATH_BYTES], script[SCRIPT_PATH_BYTES];
     struct command_line line = {.words[WORDS_MAX - 1] = script,
                                 .first = WORDS_MAX - 1,
                                 .arguments = arguments,
                                 .environment = environment};
+    struct executable executable;
     struct place place;
     int64_t error = guest_string(thread, path, given, sizeof given);
 
@@ -173,14 +164,39 @@ int64_t call_execveat(struct thread *thread, int at, guest_ptr path, guest_ptr a
         (error = path_resolve(thread, (uint64_t)at, given, resolve_how(flags), &place)) != 0 ||
         (error = program_find(thread, &place, &line)) != 0)
         return error;
-    if (script_name(thread->process, at, given, script) || line.first == WORDS_MAX - 1)
-        error = program_load(thread, place.inode, &line);
-    else
+    error = executable_read(thread, place.inode, &executable);
+    if (!script_name(thread->process, at, given, script) && line.first < WORDS_MAX - 1)
         error = -ENOENT;
-    if (error == 0)
+    if (error == 0 && (error = process_empty(thread, &line)) == 0) {
         process_renew(thread, place.inode, script);
-    inode_close(model_of(thread), place.inode);
+        if (!executable_load(thread, &executable)) {
+            process_exit(thread->process, SIGSEGV, true);
+            error = CALL_SETTLED;
+        }
+    }
+    executable_close(model, &executable);
     return error;
+}
+
+void shell_load(struct thread *thread)
+{
+    struct executable executable = {.program.inode = NULL};
+    struct place shell;
+    int64_t error = path_resolve(thread, HERE, "/bin/sh", RESOLVE_FOLLOW, &shell);
+
+    space_begin(thread);
+    if (error == 0 && (error = executable_open(thread, shell.inode)) == 0)
+        error = executable_read(thread, shell.inode, &executable);
+    thread->process->program = executable.program.inode;
+    if (error == 0 && !executable_load(thread, &executable))
+        error = -ENOEXEC;
+    if (error != 0 && error != CALL_SETTLED)
+        (void)model_undecided(thread, "cannot start: %s gives %s, and commands need a shell",
+                              error == -ELIBBAD || (error == -ENOENT && shell.inode != NULL)
+                                  ? "the interpreter of /bin/sh"
+                                  : "/bin/sh",
+                              strerrorname_np((int)-error));
+    executable_close(model_of(thread), &executable);
 }
 
 int64_t call_execve(struct thread *thread, guest_ptr path, guest_ptr arguments,

@@ -84,7 +84,7 @@ struct space_sizes maps_sizes(const struct address_space *space, struct span spa
     FOR_MAPS (map, space, span) {
         const struct span part = map_part(map, span);
         uint64_t size = part.end - part.start;
-        if (map->kind == KIND_SIMULATOR || map->kind == KIND_HOST)
+        if (map->kind == KIND_SIMULATOR)
             continue;
         if (map->kind == KIND_STACK) {
             size = octo_min_u64(size, STACK_COUNTED_BYTES);
@@ -225,47 +225,18 @@ static struct address_space *space_create(struct process *process)
     return process->space = space;
 }
 
-/* Returns the open inode of a file that execve has mapped, or NULL if programs cannot see it. */
-static struct inode *region_open(const struct thread *thread, const struct tracer_region *region)
-{
-    struct place place = {.inode = thread->process->program};
-
-    if (region->kind == REGION_INTERPRETER &&
-        path_resolve(thread, HERE, region->path, RESOLVE_FOLLOW, &place) != 0)
-        return NULL;
-    if (place.inode == NULL || !S_ISREG(place.inode->mode) || inode_open(thread, place.inode) != 0)
-        return NULL;
-    return place.inode;
-}
-
-static void region_add(void *context, const struct tracer_region *region)
-{
-    static const enum map_kind kinds[] = {
-        [REGION_ANONYMOUS] = KIND_ANONYMOUS, [REGION_PROGRAM] = KIND_FILE,
-        [REGION_INTERPRETER] = KIND_FILE,    [REGION_STACK] = KIND_STACK,
-        [REGION_TRACER] = KIND_SIMULATOR,    [REGION_KERNEL] = KIND_HOST};
-    const struct thread *const thread = context;
-    struct map added = {.start = region->start,
-                        .end = region->end,
-                        .kind = kinds[region->kind],
-                        .protection = region->protection};
-
-    if (region->end > ADDRESS_END) /* the page of vsyscalls */
-        return;
-    if (added.kind == KIND_FILE) {
-        added.inode = region_open(thread, region);
-        added.offset = added.inode != NULL ? region->offset : 0;
-    }
-    maps_insert(thread->process->space, added);
-    if (added.inode != NULL)
-        inode_close(model_of(thread), added.inode);
-}
-
 void space_begin(struct thread *thread)
 {
-    (void)space_create(thread->process);
-    if (!tracer_regions(thread->tracee, region_add, thread))
-        (void)model_undecided(thread, "has memory maps that the host does not show in /proc");
+    struct address_space *const space = space_create(thread->process);
+
+    maps_insert(space, (struct map){.start = TRACER_AREA,
+                                    .end = TRACER_AREA + TRACER_AREA_BYTES,
+                                    .kind = KIND_SIMULATOR,
+                                    .protection = PROT_READ | PROT_WRITE | PROT_EXEC});
+    maps_insert(space, (struct map){.start = TRACER_STACK_END - TRACER_STACK_BYTES,
+                                    .end = TRACER_STACK_END,
+                                    .kind = KIND_STACK,
+                                    .protection = PROT_READ | PROT_WRITE});
 }
 
 /* A child of fork inherits no locks. */
@@ -306,8 +277,6 @@ static const char *map_name(const struct map *map, char path[PATH_BYTES])
 {
     switch (map->kind) {
     case KIND_FILE:
-        if (map->inode == NULL)
-            return "";
         return inode_path(map->inode, path) ? path : "/ (deleted)";
     case KIND_ANONYMOUS:
         return map->shared ? "/dev/zero (deleted)" : "";
@@ -318,11 +287,9 @@ static const char *map_name(const struct map *map, char path[PATH_BYTES])
     case KIND_STACK:
         return "[stack]";
     case KIND_SIMULATOR:
-        return "[vdso]";
-    case KIND_HOST:
         break;
     }
-    return NULL;
+    return "[vdso]";
 }
 
 void space_describe(const struct process *process, void (*line)(void *context, const char *text),
@@ -334,8 +301,6 @@ void space_describe(const struct process *process, void (*line)(void *context, c
         return;
     FOR_MAPS (map, process->space, ALL_ADDRESSES) {
         const char *const name = map_name(map, path);
-        if (name == NULL)
-            continue;
         const int size =
             snprintf(text, sizeof text,
                      "%08" PRIx64 "-%08" PRIx64 " %c%c%c%c %08" PRIx64 " 00:%02x %" PRIu64 " ",

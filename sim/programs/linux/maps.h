@@ -13,6 +13,7 @@
 
 #define ADDRESS_MIN 0x10000ull        /* vm.mmap_min_addr */
 #define ADDRESS_END 0x7ffffffff000ull /* of user space */
+#define PLACES_END  0x7ffff7000000ull /* New maps go down from here. */
 #define MAPS_MAX    65530u            /* vm.max_map_count */
 
 /* This is a half-open range of addresses. */
@@ -27,7 +28,6 @@ enum map_kind {
     KIND_HEAP,
     KIND_STACK,     /* of the first thread */
     KIND_SIMULATOR, /* the vDSO and the clocks, which a program must not change */
-    KIND_HOST,      /* The real kernel keeps it for itself. Programs are not told of it. */
 };
 
 struct map {
@@ -53,7 +53,7 @@ struct address_space {
     struct map *maps;
     uint32_t count, capacity;
     uint32_t storing_count;        /* of maps of files that have `stores` */
-    uint64_t heap_start, heap_end; /* not aligned; 0 until the first brk */
+    uint64_t heap_start, heap_end; /* The end is not aligned. */
     bool locks_new_maps;           /* MCL_FUTURE */
     bool guarded;                  /* Some map may be. */
 };

@@ -6,8 +6,7 @@
 #include <sys/syscall.h>
 
 #define PROT_ALL     (PROT_READ | PROT_WRITE | PROT_EXEC)
-#define PROT_ATOMICS 0x8u              /* PROT_SEM, which means nothing on x86 */
-#define PLACES_END   0x7ffff7000000ull /* New maps go down from here, below those of execve. */
+#define PROT_ATOMICS 0x8u /* PROT_SEM, which means nothing on x86 */
 #define LOW_PLACES   ((struct span){1ull << 30, 2ull << 30}) /* for MAP_32BIT */
 #define MAP_KNOWN                                                                            \
     (MAP_TYPE | MAP_FIXED | MAP_ANONYMOUS | MAP_32BIT | MAP_GROWSDOWN | MAP_DENYWRITE |      \
@@ -23,7 +22,7 @@ bool span_of(uint64_t address, uint64_t size, struct span *span)
 /* The model has found enough space and has applied the limits, so a lack is the host's. */
 static int64_t host_result(const struct thread *thread, int64_t result)
 {
-    if (result == -ENOMEM || result == -ENFILE || result == -EEXIST)
+    if (result == -ENOMEM || result == -ENFILE || result == -EEXIST || result == -ESRCH)
         return model_undecided(thread, "needs memory that the host refuses; see ulimit -v, "
                                        "vm.overcommit_memory and vm.max_map_count");
     return result;
@@ -354,10 +353,6 @@ static bool heap_may_grow(const struct process *process, const struct map *added
 int64_t call_brk(struct thread *thread, guest_ptr end)
 {
     struct address_space *const space = thread->process->space;
-
-    if (space->heap_start == 0)
-        space->heap_start = space->heap_end =
-            (uint64_t)tracer_memory_call(thread->tracee, SYS_brk, (const uint64_t[6]){0});
     const struct map added = {.start = octo_align_up(space->heap_end, PAGE_BYTES),
                               .end = octo_align_up(end, PAGE_BYTES),
                               .kind = KIND_HEAP,
@@ -367,13 +362,14 @@ int64_t call_brk(struct thread *thread, guest_ptr end)
     if (end < space->heap_start || end > ADDRESS_END ||
         (grows && !heap_may_grow(thread->process, &added)))
         return (int64_t)space->heap_end;
-    if ((uint64_t)tracer_memory_call(thread->tracee, SYS_brk, (const uint64_t[6]){end}) != end)
-        return grows ? host_result(thread, -ENOMEM) : (int64_t)space->heap_end;
+    int64_t result = 0;
     if (grows)
-        maps_insert(space, added);
-    else
-        maps_remove(space, (struct span){added.end, added.start});
-    return (int64_t)(space->heap_end = end);
+        result = memory_map(thread, added, (struct span){added.start, added.end}, MAP_FIXED);
+    else if (added.end < added.start)
+        result = memory_unmap(thread, (struct span){added.end, added.start});
+    if (result >= 0)
+        space->heap_end = end;
+    return result == CALL_SETTLED ? result : (int64_t)space->heap_end;
 }
 
 /* Cuts a span off at the first page that cannot get a protection, and returns the error there. */

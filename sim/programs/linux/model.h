@@ -446,8 +446,11 @@ void futex_wake_shared(struct thread *thread, guest_ptr address);
 bool futexes_release(struct thread *thread);
 bool futexes_release_all(struct process *process);
 
-/* space_begin gives a process the address space that execve has just made. space_inherit gives a
- * child that of its parent, or a copy. */
+/* shell_load loads /bin/sh into the first process of a computer, or makes the run undecided. */
+void shell_load(struct thread *thread);
+
+/* space_begin gives a process an address space without a program. space_inherit gives a child
+ * that of its parent, or a copy. */
 void space_begin(struct thread *thread);
 void space_inherit(struct process *child, const struct process *parent, bool shares);
 void space_release(struct process *process);

@@ -90,7 +90,6 @@ void process_first(struct computer *computer, struct tracee *tracee, bool piped)
         piped ? file_create(computer, &terminal_kind, sizeof *terminal, O_RDWR) : terminal;
     struct file *const input =
         piped ? pipe_input(computer) : file_create(computer, &null_kind, sizeof *input, O_RDONLY);
-    struct place shell;
 
     process->first = true;
     process->options.dumpable = true;
@@ -102,13 +101,7 @@ void process_first(struct computer *computer, struct tracee *tracee, bool piped)
     (void)descriptor_add(process, input, 0);
     (void)descriptor_add(process, terminal, 0);
     (void)descriptor_add(process, errors, 0);
-    if (path_resolve(thread_add(process, tracee, process->id), HERE, "/bin/sh", RESOLVE_FOLLOW,
-                     &shell) == 0 &&
-        shell.inode != NULL) {
-        process->program = shell.inode;
-        inode_report(computer->model, shell.inode);
-    }
-    space_begin(process->threads);
+    shell_load(thread_add(process, tracee, process->id));
 }
 
 static struct process *process_copy(struct process *parent)

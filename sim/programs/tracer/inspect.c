@@ -5,17 +5,14 @@
 #include <elf.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/procfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #define CHUNK_PAGES  512u
 #define REGIONS_MAX  16384u
-#define AUXV_BYTES   1024u
 #define PAGE_PRESENT (3ull << 62) /* in memory, or in swap space */
 #define PAGE_OF_FILE (1ull << 61) /* or shared */
 /* A larger region is the shadow memory of a sanitizer. A scan of it would take hours. */
@@ -61,38 +58,6 @@ bool region_next(struct memory *memory, struct region *region)
     region->of_file = inode != 0;
     region->name = memory->line + name;
     return found;
-}
-
-static enum region_kind region_classify(const struct region *region, const char *name,
-                                        const char *program)
-{
-    if (region->from - AREA_ADDRESS < AREA_BYTES)
-        return REGION_TRACER;
-    if (region->of_file)
-        return strcmp(name, program) == 0 ? REGION_PROGRAM : REGION_INTERPRETER;
-    if (strcmp(name, "[stack]") == 0)
-        return REGION_STACK;
-    return strncmp(name, "[v", 2) == 0 ? REGION_KERNEL : REGION_ANONYMOUS;
-}
-
-bool tracer_regions(const struct tracee *tracee,
-                    void (*visit)(void *context, const struct tracer_region *region), void *context)
-{
-    struct memory memory = memory_open(tracee->tid, false);
-    char link[64], program[PATH_MAX] = "";
-
-    (void)snprintf(link, sizeof link, "/proc/%d/exe", tracee->tid);
-    const bool shown = readlink(link, program, sizeof program - 1) > 0 && memory.maps != NULL;
-    for (struct region region; shown && region_next(&memory, &region);) {
-        const char *const name = region.name;
-        const uint32_t protection = (region.rights[0] == 'r' ? PROT_READ : 0u) |
-                                    (region.rights[1] == 'w' ? PROT_WRITE : 0u) |
-                                    (region.rights[2] == 'x' ? PROT_EXEC : 0u);
-        visit(context, &(struct tracer_region){region_classify(&region, name, program), region.from,
-                                               region.to, region.offset, protection, name});
-    }
-    memory_close(&memory);
-    return shown;
 }
 
 typedef void page_visitor(void *context, uint64_t address, const uint8_t *page);
@@ -192,10 +157,6 @@ static void note_write(FILE *file, uint32_t type, const void *bytes, size_t size
 
 static void notes_write(const struct tracee *any, FILE *file)
 {
-    uint8_t vector[AUXV_BYTES];
-    const int source = proc_open(any->tid, "auxv");
-    const ssize_t size = source < 0 ? 0 : read(source, vector, sizeof vector);
-
     for (const struct tracee *tracee = any->process->threads; tracee != NULL;
          tracee = tracee->next) {
         struct elf_prstatus status = {.pr_pid = tracee->tid};
@@ -203,10 +164,7 @@ static void notes_write(const struct tracee *any, FILE *file)
         memcpy(status.pr_reg, &tracee->registers, sizeof status.pr_reg);
         note_write(file, NT_PRSTATUS, &status, sizeof status);
     }
-    if (size > 0)
-        note_write(file, NT_AUXV, vector, (size_t)size);
-    if (source >= 0)
-        (void)close(source);
+    note_write(file, NT_AUXV, any->process->auxiliary, sizeof any->process->auxiliary);
 }
 
 /* The file has the header, space for the table of segments, the notes, and the memory. Pages of

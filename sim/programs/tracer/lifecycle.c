@@ -55,9 +55,6 @@ static bool filter_install(void)
             BPF_STMT(BPF_ALU | BPF_SUB | BPF_K, ARCH_SET_GS),
             BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, ARCH_GET_GS - ARCH_SET_GS, 1, 0),
             RETURN(SECCOMP_RET_ALLOW), RETURN(SECCOMP_RET_ERRNO | EINVAL),
-        IF_IS_NOT(SYS_mmap, 1), RETURN(SECCOMP_RET_TRACE),
-        LOAD(args[0], 1), IF_IS(AREA_ADDRESS >> 32, 3),
-            LOAD(args[0], 0), IF_IS(AREA_ADDRESS, 1), RETURN(SECCOMP_RET_ALLOW),
         RETURN(SECCOMP_RET_TRACE),
     };
     /* clang-format on */
@@ -82,6 +79,9 @@ static _Noreturn void child_run(pid_t parent, const struct area *area, char *con
         for (int descriptor = FILE_DESCRIPTOR; descriptor < 65536; descriptor++)
             (void)close(descriptor);
     }
+    if (stub_create() != FILE_DESCRIPTOR || dup2(FILE_DESCRIPTOR, STUB_DESCRIPTOR) < 0 ||
+        close(FILE_DESCRIPTOR) != 0)
+        _exit(REFUSED_OTHER);
     for (int number = 1; number <= SIGNALS; number++)
         (void)signal(number, SIG_DFL);
     (void)sigemptyset(&none);
@@ -96,7 +96,7 @@ static _Noreturn void child_run(pid_t parent, const struct area *area, char *con
     (void)raise(SIGSTOP);
     if (!filter_install())
         _exit(REFUSED_FILTER);
-    (void)syscall(SYS_execve, argv[0], argv, environment);
+    (void)syscall(SYS_execveat, STUB_DESCRIPTOR, "", argv, environment, AT_EMPTY_PATH);
     (void)syscall(SYS_exit_group, REFUSED_OTHER);
     __builtin_unreachable();
 }
@@ -269,20 +269,16 @@ static void arguments_write(const struct area *area, const struct exec *exec)
     *array = 0;
 }
 
-/* The program is executed by descriptor, because the kernel copies the path to the new stack. */
 int64_t tracer_exec(struct tracee *tracee, const struct exec *exec)
 {
     struct traced_process *const process = tracee->process;
     const uint64_t scratch = AREA_ADDRESS + AREA_SCRATCH;
-    const int64_t error = file_lend(tracee, &exec->program);
     const struct user_regs_struct saved = tracee->registers;
 
     octo_assert(process->threads == tracee && tracee->next == NULL);
-    if (error != 0)
-        return error;
     arguments_write(process->area, exec);
     tracee_prepare(tracee, SYS_execveat,
-                   (const uint64_t[6]){FILE_DESCRIPTOR, scratch, scratch + WORDS_BYTES,
+                   (const uint64_t[6]){STUB_DESCRIPTOR, scratch, scratch + WORDS_BYTES,
                                        exec->environment, AT_EMPTY_PATH});
     tracee->registers.orig_rax = UINT64_MAX;
     tracee->changed = false;
@@ -437,11 +433,11 @@ static bool memory_calls_work(void)
            process_vm_readv(getpid(), &here, 1, &there, 1, 0) == 1;
 }
 
-/* Returns 0 if a shell can be started, and otherwise an enum refusal. */
+/* Returns 0 if a process can be started, and otherwise an enum refusal. */
 static int trial(void)
 {
     static const uint8_t random[TRACER_RANDOM_BYTES];
-    char *const words[] = {"/bin/sh", NULL};
+    char *const words[] = {"trial", NULL};
     int refusal = REFUSED_OTHER;
 
     if (!memory_calls_work())
@@ -479,6 +475,7 @@ const char *tracer_unsupported(void)
         return "this system forbids process_vm_readv or process_vm_writev; "
                "Docker needs --security-opt seccomp=unconfined";
     default:
-        return "/bin/sh cannot be started under ptrace, or /proc is not mounted";
+        return "a program in memory cannot be started under ptrace (see vm.memfd_noexec), or /proc "
+               "is not mounted";
     }
 }

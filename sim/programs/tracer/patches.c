@@ -2,6 +2,7 @@
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/code.h"
 #include "sim/programs/tracer/state.h"
+#include "sim/programs/tracer/storage.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -88,7 +89,7 @@ void patches_apply(struct tracee *tracee, const struct code_range *range, int ha
     octo_assert(range->from % PAGE_BYTES == 0 && range->from < range->to);
     if (fstat(handle, &facts) != 0) {
         watch_add(tracee->process, WATCH_GENERATED, range);
-    } else if (facts.st_nlink > 0) {
+    } else if (storage_is_fixed(handle)) {
         sites_apply(tracee, sites_known(handle, &facts), range, offset);
     } else { /* A simulated program may change this file at any time. */
         const struct sites sites = sites_read(handle, (size_t)facts.st_size);

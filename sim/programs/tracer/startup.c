@@ -1,11 +1,12 @@
-/* The real kernel has loaded a program. Before its first instruction, this removes what the host
- * has left in the process: its vDSO, its auxiliary vector, and the way to its processor. */
+/* The real kernel executes only a stub, which empties the address space and puts the arguments on
+ * a new stack. This removes what the host has left in the process: its vDSO, its auxiliary vector,
+ * and the way to its processor. The model then maps the program. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/state.h"
 
 #include <asm/prctl.h>
 #include <elf.h>
-#include <fcntl.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/ptrace.h>
@@ -14,29 +15,59 @@
 
 #define SIGNAL_STACK_BYTES 1776u /* that a frame needs, as Linux counts on such a processor */
 #define TICKS_PER_SECOND   100u
-#define TYPES              32u /* The kernel's values that are kept have lower types. */
-#define ENTRIES_MAX        64u
+#define ENTRIES_MAX        64u /* of the kernel's vector */
 #ifndef AT_MINSIGSTKSZ
 #define AT_MINSIGSTKSZ 51
 #endif
+#ifndef MFD_EXEC
+#define MFD_EXEC 0x10u
+#endif
 
-/* The thread is stopped at the end of execve, which will set rax to 0. It has no vDSO yet through
- * which it could make a call, so its first instructions are replaced for a moment. */
-static bool area_map(struct tracee *tracee)
+/* ---- The stub -------------------------------------------------------------------------------- */
+
+/* Its one page lies where the area belongs. Its two instructions map the area over it, so the next
+ * ones are those that follow the call at vdso_native(). */
+int stub_create(void)
 {
-    const uint64_t code = 0x050f050f09b0; /* mov $SYS_mmap, %al; syscall; syscall */
-    const struct user_regs_struct first = tracee->registers;
-    const long text = ptrace(PTRACE_PEEKTEXT, tracee->tid, first.rip, NULL);
+    static const uint8_t code[] = {0xb0, SYS_mmap, 0x0f, 0x05}; /* mov $SYS_mmap, %al; syscall */
+    const uint64_t entry = vdso_native() - 2;
+    const struct {
+        Elf64_Ehdr header;
+        Elf64_Phdr segments[2];
+    } head = {{.e_ident = {ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB, EV_CURRENT},
+               .e_type = ET_EXEC,
+               .e_machine = EM_X86_64,
+               .e_version = EV_CURRENT,
+               .e_entry = entry,
+               .e_phoff = sizeof(Elf64_Ehdr),
+               .e_ehsize = sizeof(Elf64_Ehdr),
+               .e_phentsize = sizeof(Elf64_Phdr),
+               .e_phnum = 2},
+              {{PT_LOAD, PF_R | PF_X, 0, AREA_ADDRESS, 0, PAGE_BYTES, PAGE_BYTES, PAGE_BYTES},
+               {.p_type = PT_GNU_STACK, .p_flags = PF_R | PF_W}}};
+    uint8_t page[PAGE_BYTES] = {0};
+    int stub = memfd_create("octo-program", MFD_EXEC);
 
-    (void)ptrace(PTRACE_POKETEXT, tracee->tid, first.rip, code);
+    if (stub < 0 && errno == EINVAL) /* before Linux 6.3 */
+        stub = memfd_create("octo-program", 0);
+    octo_assert(entry - AREA_ADDRESS >= sizeof head);
+    memcpy(page, &head, sizeof head);
+    memcpy(page + (entry - AREA_ADDRESS), code, sizeof code);
+    return stub >= 0 && write(stub, page, sizeof page) == sizeof page ? stub : -1;
+}
+
+/* The thread is stopped at the end of execve, which will set rax to 0. */
+static bool stub_run(struct tracee *tracee)
+{
+    const struct user_regs_struct first = tracee->registers;
+
     tracee_prepare(tracee, 0,
                    (const uint64_t[6]){AREA_ADDRESS, AREA_BYTES, PROT_READ | PROT_WRITE | PROT_EXEC,
                                        MAP_SHARED | MAP_FIXED, AREA_DESCRIPTOR, 0});
     tracee->registers.rip = first.rip;
     (void)tracee_resume(tracee, PTRACE_CONT, 0);
     tracee_load(tracee);
-    const bool mapped = !tracee->lost && tracee->registers.orig_rax == AREA_ADDRESS;
-    (void)ptrace(PTRACE_POKETEXT, tracee->tid, first.rip, text);
+    const bool mapped = !tracee->lost && tracee->registers.rdi == AREA_ADDRESS;
     tracee->registers = first;
     tracer_return(tracee, 0);
     return mapped;
@@ -48,15 +79,18 @@ static bool area_map(struct tracee *tracee)
  * vector. Above it are the random bytes and the strings, at addresses that no host changes. */
 struct first_stack {
     uint64_t *words;
-    size_t count, lists;    /* of all words, and of those before the vector */
-    uint64_t values[TYPES]; /* of the kernel's vector */
+    size_t count, lists;       /* of all words, and of those before the vector */
+    uint64_t random, platform; /* These three are addresses from the kernel's vector. */
+    uint64_t name;
 };
 
-static bool stack_read(const struct tracee *tracee, uint64_t top, struct first_stack *stack)
+static bool stack_read(const struct tracee *tracee, struct first_stack *stack)
 {
-    const size_t count = (top - tracee->registers.rsp) / 8;
-    uint64_t *const words = stack->words = calloc(count + 2 * ENTRIES_MAX, 8);
+    const size_t count = (TRACER_STACK_END - tracee->registers.rsp) / 8;
 
+    if (count > TRACER_STACK_BYTES / 8)
+        return false;
+    uint64_t *const words = stack->words = calloc(count + 2 * ENTRIES_MAX, 8);
     octo_assert(words != NULL);
     if (!tracer_read(tracee, tracee->registers.rsp, words, 8 * count) || words[0] + 2 >= count)
         return false;
@@ -64,8 +98,12 @@ static bool stack_read(const struct tracee *tracee, uint64_t top, struct first_s
     while (words[at] != 0)
         at++;
     for (stack->lists = ++at; words[at] != AT_NULL; at += 2) {
-        if (words[at] < TYPES)
-            stack->values[words[at]] = words[at + 1];
+        if (words[at] == AT_RANDOM)
+            stack->random = words[at + 1];
+        else if (words[at] == AT_PLATFORM)
+            stack->platform = words[at + 1];
+        else if (words[at] == AT_EXECFN)
+            stack->name = words[at + 1];
     }
     stack->count = at + 2;
     octo_assert(stack->count <= count);
@@ -73,101 +111,52 @@ static bool stack_read(const struct tracee *tracee, uint64_t top, struct first_s
 }
 
 static bool stack_rewrite(struct tracee *tracee, const struct first_stack *stack,
-                          const uint8_t *random)
+                          const struct program_start *start)
 {
     static const uint64_t zeros[2 * ENTRIES_MAX];
-    const uint64_t *const given = stack->values;
+    struct traced_process *const process = tracee->process;
     /* clang-format off */
     const uint64_t vector[][2] = {
         {AT_SYSINFO_EHDR, AREA_ADDRESS},     {AT_MINSIGSTKSZ, SIGNAL_STACK_BYTES},
         {AT_HWCAP, processor_capabilities()}, {AT_PAGESZ, PAGE_BYTES},
-        {AT_CLKTCK, TICKS_PER_SECOND},       {AT_PHDR, given[AT_PHDR]},
-        {AT_PHENT, given[AT_PHENT]},         {AT_PHNUM, given[AT_PHNUM]},
-        {AT_BASE, given[AT_BASE]},           {AT_FLAGS, 0},
-        {AT_ENTRY, given[AT_ENTRY]},         {AT_UID, TRACER_USER},
+        {AT_CLKTCK, TICKS_PER_SECOND},       {AT_PHDR, start->headers},
+        {AT_PHENT, sizeof(Elf64_Phdr)},      {AT_PHNUM, start->header_count},
+        {AT_BASE, start->interpreter},       {AT_FLAGS, 0},
+        {AT_ENTRY, start->entry},            {AT_UID, TRACER_USER},
         {AT_EUID, TRACER_USER},              {AT_GID, TRACER_USER},
         {AT_EGID, TRACER_USER},              {AT_SECURE, 0},
-        {AT_RANDOM, given[AT_RANDOM]},       {AT_HWCAP2, 0},
-        {AT_EXECFN, given[AT_EXECFN]},       {AT_PLATFORM, given[AT_PLATFORM]},
+        {AT_RANDOM, stack->random},          {AT_HWCAP2, 0},
+        {AT_EXECFN, stack->name},            {AT_PLATFORM, stack->platform},
         {AT_NULL, 0}};
     /* clang-format on */
     const uint64_t old = tracee->registers.rsp, size = 8 * stack->lists + sizeof vector;
-    const uint64_t address = (given[AT_RANDOM] - size) & ~15ull;
+    const uint64_t address = (stack->random - size) & ~15ull;
     const uint64_t end = address + size;
 
-    octo_assert(old + 8 * stack->count <= given[AT_RANDOM]);
+    _Static_assert(sizeof vector == sizeof process->auxiliary, "core files have a copy");
+    octo_assert(old + 8 * stack->count <= stack->random);
+    memcpy(process->auxiliary, vector, sizeof vector);
     memcpy(stack->words + stack->lists, vector, sizeof vector);
     tracee->registers.rsp = address;
-    tracee->changed = true;
     return tracer_write(tracee, old, zeros,
                         address > old ? octo_min_u64(address - old, sizeof zeros) : 0) &&
            tracer_write(tracee, address, stack->words, size) &&
-           tracer_write(tracee, end, zeros, given[AT_RANDOM] - end) &&
-           tracer_write(tracee, given[AT_RANDOM], random, TRACER_RANDOM_BYTES);
+           tracer_write(tracee, end, zeros, stack->random - end) &&
+           tracer_write(tracee, stack->random, process->first_random, TRACER_RANDOM_BYTES);
 }
 
-/* ---- The kernel's maps ----------------------------------------------------------------------- */
-
-#define CODE_REGIONS_MAX 16u
-
-struct layout {
-    uint64_t stack_top;
-    uint64_t vdso_from, vdso_to; /* with its pages of data */
-    struct code_region {
-        struct code_range range;
-        uint64_t offset;
-        char *path;
-    } code[CODE_REGIONS_MAX];
-    uint32_t code_count;
-};
-
-static void layout_read(const struct tracee *tracee, struct layout *layout)
+bool tracer_enter(struct tracee *tracee, const struct program_start *start)
 {
-    struct memory memory = memory_open(tracee->tid, false);
+    struct first_stack stack = {0};
+    const bool entered = stack_read(tracee, &stack) && stack_rewrite(tracee, &stack, start);
 
-    for (struct region region; region_next(&memory, &region);) {
-        if (strcmp(region.name, "[stack]") == 0) {
-            layout->stack_top = region.to;
-        } else if (strcmp(region.name, "[vdso]") == 0 || strncmp(region.name, "[vvar", 5) == 0) {
-            layout->vdso_from = layout->vdso_from != 0 ? layout->vdso_from : region.from;
-            layout->vdso_to = region.to;
-        } else if (region.of_file && region.rights[2] == 'x' && region.rights[3] == 'p' &&
-                   layout->code_count < CODE_REGIONS_MAX) {
-            const uint64_t rights = PROT_EXEC | (region.rights[0] == 'r' ? PROT_READ : 0) |
-                                    (region.rights[1] == 'w' ? PROT_WRITE : 0);
-            layout->code[layout->code_count++] = (struct code_region){
-                {region.from, region.to, rights}, region.offset, strdup(region.name)};
-        }
-    }
-    memory_close(&memory);
+    tracee->registers.rip = start->first;
+    tracee->changed = true;
+    free(stack.words);
+    return entered;
 }
 
-/* The program may be a file in memory, which has no path. Its interpreter lies above it. */
-static void code_patch(struct tracee *tracee, const struct code_region *code, uint64_t interpreter)
-{
-    octo_assert(code->path != NULL);
-    const int handle = interpreter != 0 && code->range.from >= interpreter
-                           ? open(code->path, O_RDONLY | O_CLOEXEC)
-                           : proc_open(tracee->tid, "exe");
-
-    patches_apply(tracee, &code->range, handle, code->offset);
-    if (handle >= 0)
-        (void)close(handle);
-}
-
-/* Only a thread's own access makes its stack grow, so the tracer could not write below it. */
-static void layout_fix(struct tracee *tracee, const struct layout *layout)
-{
-    const uint64_t bottom = layout->stack_top - TRACER_STACK_BYTES;
-
-    if (layout->vdso_from != 0)
-        (void)tracee_call(
-            tracee, SYS_munmap,
-            (const uint64_t[6]){layout->vdso_from, layout->vdso_to - layout->vdso_from});
-    (void)tracee_call(tracee, SYS_rt_sigprocmask, (const uint64_t[6]){SIG_BLOCK, 0, bottom, 8});
-}
-
-/* ---- All together ---------------------------------------------------------------------------- */
+/* ---- A new address space --------------------------------------------------------------------- */
 
 static void process_reset(struct tracee *tracee, const uint8_t *random)
 {
@@ -177,6 +166,7 @@ static void process_reset(struct tracee *tracee, const uint8_t *random)
     tracee->stack = (struct alternate_stack){0};
     process->has_handler = false;
     process->watches = (struct watches){.count = 0};
+    memcpy(process->first_random, random, TRACER_RANDOM_BYTES);
     process->random = octo_hash(random, TRACER_RANDOM_BYTES, 0);
     process->traps_cpuid =
         !tracer->never_traps &&
@@ -185,26 +175,16 @@ static void process_reset(struct tracee *tracee, const uint8_t *random)
         vectors_load(tracee, &tracer->first_vectors);
 }
 
+/* The host's vDSO lies below the area. A kernel that seals it leaves it there, above all other
+ * maps. Only a thread's own access makes its stack grow, so the tracer could not write below it. */
 bool program_begin(struct tracee *tracee, const uint8_t *random)
 {
-    struct layout layout = {0};
-    struct first_stack stack = {0};
-
     tracee_load(tracee);
-    if (!area_map(tracee))
+    if (!stub_run(tracee))
         return false;
     process_reset(tracee, random);
-    layout_read(tracee, &layout);
-    const bool begun = layout.stack_top > tracee->registers.rsp &&
-                       stack_read(tracee, layout.stack_top, &stack) &&
-                       stack_rewrite(tracee, &stack, random);
-    if (begun)
-        layout_fix(tracee, &layout);
-    for (uint32_t i = 0; i < layout.code_count; i++) {
-        if (begun)
-            code_patch(tracee, &layout.code[i], stack.values[AT_BASE]);
-        free(layout.code[i].path);
-    }
-    free(stack.words);
-    return begun;
+    (void)tracee_call(tracee, SYS_munmap, (const uint64_t[6]){0, AREA_ADDRESS});
+    return tracee_call(
+               tracee, SYS_rt_sigprocmask,
+               (const uint64_t[6]){SIG_BLOCK, 0, TRACER_STACK_END - TRACER_STACK_BYTES, 8}) == 0;
 }

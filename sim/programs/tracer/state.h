@@ -17,12 +17,13 @@
  *     0x1000   struct shared_clock
  *     0x2000   arguments of the calls that the tracer has a thread make
  */
-#define AREA_ADDRESS    0x7ffff8000000ull /* between the stack and the other maps */
+#define AREA_ADDRESS    TRACER_AREA
 #define AREA_CLOCK      0x1000u
 #define AREA_SCRATCH    0x2000u
-#define AREA_BYTES      0x100000u
+#define AREA_BYTES      TRACER_AREA_BYTES
 #define AREA_DESCRIPTOR 0
-#define FILE_DESCRIPTOR 1 /* the file that was last mapped or executed */
+#define FILE_DESCRIPTOR 1 /* the file that was last mapped */
+#define STUB_DESCRIPTOR 2 /* the only program that the real kernel executes */
 
 #define PAGE_BYTES 4096u
 #define SIGNALS    64
@@ -79,6 +80,8 @@ struct traced_process {
     bool traps_cpuid;
     bool has_handler; /* in the real kernel, for frames.c */
     uint64_t random;  /* the state of rdrand */
+    uint8_t first_random[TRACER_RANDOM_BYTES];
+    uint64_t auxiliary[21][2]; /* the vector that its program began with */
     struct watches watches;
 };
 
@@ -124,6 +127,8 @@ bool tracee_step(struct tracee *tracee);
 
 /* ---- startup.c ---- */
 
+/* stub_create returns a descriptor for STUB_DESCRIPTOR, or -1. */
+int stub_create(void);
 /* program_begin prepares a thread that is stopped at the end of execve. False: it cannot run. */
 bool program_begin(struct tracee *tracee, const uint8_t *random);
 

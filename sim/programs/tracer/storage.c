@@ -148,6 +148,30 @@ int storage_create(void)
     return (int)or_errno(memfd_create("octo-file", MFD_CLOEXEC));
 }
 
+int storage_create_sealable(void)
+{
+    return (int)or_errno(memfd_create("octo-input", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+}
+
+int storage_seal(int handle)
+{
+    return (int)or_errno(fcntl(handle, F_ADD_SEALS, F_SEAL_GROW | F_SEAL_SHRINK | F_SEAL_SEAL));
+}
+
+bool storage_is_fixed(int handle)
+{
+    struct stat status;
+    const int seals = fcntl(handle, F_GET_SEALS);
+
+    return (seals >= 0 && (seals & F_SEAL_GROW) != 0) ||
+           (fstat(handle, &status) == 0 && status.st_nlink > 0);
+}
+
+int storage_share(int handle)
+{
+    return (int)or_errno(fcntl(handle, F_DUPFD_CLOEXEC, 0));
+}
+
 void storage_close(int handle)
 {
     (void)close(handle);

@@ -33,6 +33,12 @@ const char *storage_own_folder(void);
 /* ---- Contents ---- */
 
 int storage_create(void);
+/* storage_seal declares that a file of storage_create_sealable will not change any more. Like a
+ * file of the host, it is then fixed: no simulated program can change it. */
+int storage_create_sealable(void);
+int storage_seal(int handle);
+bool storage_is_fixed(int handle);
+int storage_share(int handle); /* returns another handle of the same file */
 void storage_close(int handle);
 int64_t storage_read(int handle, uint64_t offset, void *bytes, size_t size);
 int64_t storage_write(int handle, uint64_t offset, const void *bytes, size_t size);

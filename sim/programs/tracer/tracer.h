@@ -18,6 +18,9 @@
 #define TRACER_ENDLESS_SECONDS 2u    /* of CPU time without a system call */
 #define TRACER_MEMORY_MIB      4096u /* that one process may keep resident */
 #define TRACER_STACK_BYTES     (8u << 20)
+#define TRACER_STACK_END       0x7ffffffff000ull
+#define TRACER_AREA            0x7ffff8000000ull /* the vDSO and the clocks, below the stack */
+#define TRACER_AREA_BYTES      0x100000u
 #define TRACER_USER            1000u /* Programs see this user and group ID. */
 #define TRACER_READING_NS      20u   /* Each reading of a clock advances it by this much. */
 
@@ -81,7 +84,8 @@ const char *tracer_call_name(uint64_t number);
 
 #define TRACER_RANDOM_BYTES 16u /* A new program finds so many in its auxiliary vector. */
 
-/* tracer_spawn starts the program argv[0] of the host. NULL: it cannot be started. */
+/* tracer_spawn starts a process that has only the area, and a stack with these strings. The caller
+ * maps a program, and then calls tracer_enter. NULL: the host lacks resources. */
 struct tracee *tracer_spawn(struct tracer *tracer, struct shared_clock *clock, char *const *argv,
                             char *const *environment, const uint8_t *random);
 
@@ -99,7 +103,6 @@ struct mapped_file {
 
 #define TRACER_ARGUMENTS_MAX 65536u
 struct exec {
-    struct mapped_file program;
     const char *const *words; /* These arguments come first. Together they have at most 32 KiB. */
     uint32_t word_count;
     const uint64_t *arguments; /* These follow. They are addresses in the tracee. */
@@ -108,14 +111,24 @@ struct exec {
     const uint8_t *random;
 };
 
-/* tracer_exec replaces the program of a process, whose other threads must have exited. It returns
+/* tracer_exec leaves a process as tracer_spawn does. Its other threads must have exited. It returns
  * 0 or a negative errno. */
 int64_t tracer_exec(struct tracee *tracee, const struct exec *exec);
+
+/* These are addresses in a program that has been mapped. */
+struct program_start {
+    uint64_t first; /* instruction, which is the interpreter's if there is one */
+    uint64_t entry, headers, interpreter; /* AT_ENTRY, AT_PHDR and AT_BASE */
+    uint32_t header_count;
+};
+
+/* tracer_enter writes the auxiliary vector, and lets the thread begin. False: it cannot run. */
+bool tracer_enter(struct tracee *tracee, const struct program_start *start);
 
 /* tracer_map is mmap(2) with its six arguments, of `file` or, if that is NULL, of no file. */
 int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments,
                    const struct mapped_file *file);
-/* tracer_memory_call makes one of the calls brk, madvise, mprotect, mremap and munmap. */
+/* tracer_memory_call makes one of the calls madvise, mprotect, mremap and munmap. */
 int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_t arguments[6]);
 
 /* tracer_exit ends one thread of several, and tracer_kill a process. They free the tracees. */
@@ -173,27 +186,6 @@ uint64_t tracer_leave_handler(struct tracee *tracee);
 
 /* ---- Inspection (inspect.c) ---- */
 
-enum region_kind {
-    REGION_ANONYMOUS,
-    REGION_PROGRAM,
-    REGION_INTERPRETER,
-    REGION_STACK,
-    REGION_TRACER,
-    REGION_KERNEL
-};
-
-struct tracer_region {
-    enum region_kind kind;
-    uint64_t start, end, offset;
-    uint32_t protection; /* PROT_ bits */
-    const char *path;    /* of the interpreter, on the host */
-};
-
-/* tracer_regions lists the memory maps of a program that has not yet run, by address. False: the
- * host does not show them. */
-bool tracer_regions(const struct tracee *tracee,
-                    void (*visit)(void *context, const struct tracer_region *region),
-                    void *context);
 /* tracer_memory_hash hashes the private writable memory of a thread's process. */
 uint64_t tracer_memory_hash(const struct tracee *tracee);
 /* tracer_core writes a core file of the process. False: errno. */
