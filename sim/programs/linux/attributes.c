@@ -55,19 +55,14 @@ static void place_status(const struct place *place, struct stat *status)
 {
     const struct timespec start = timespec_of(WALL_START_NS);
     const struct inode nameless = {
-        .owner = TRACER_USER, .number = 1, .accessed = start, .modified = start, .changed = start};
+        .owner = TRACER_USER, .accessed = start, .modified = start, .changed = start};
     const struct inode *const inode = place->inode != NULL ? place->inode : &nameless;
     const struct file_kind *const kind = place->inode != NULL ? inode->device : place->file->kind;
 
     memset(status, 0, sizeof *status);
-    status->st_dev = inode->writable ? 3u + inode->mount : 2;
-    status->st_mode = inode->mode;
-    if (place->inode == NULL) {
-        const bool link = place->directory != NULL && place->file->inode != NULL;
-        status->st_dev = 1;
-        status->st_mode = link ? S_IFLNK | 0700 : kind->type | 0600;
-    }
-    status->st_ino = inode->number;
+    status->st_dev = inode_device(place->inode);
+    status->st_mode = place->inode != NULL ? inode->mode : kind->type | 0600;
+    status->st_ino = place->inode != NULL ? inode->number : place->file->number;
     status->st_nlink = links_count(inode);
     status->st_uid = status->st_gid = inode->owner;
     if (S_ISCHR(status->st_mode))
@@ -162,19 +157,13 @@ int64_t call_faccessat2(struct thread *thread, int base, guest_ptr path, uint32_
 
 /* ---- File systems ---------------------------------------------------------------------------- */
 
-static long file_system_type(const struct linux_model *model, const struct place *place)
+static long file_system_type(const struct computer *computer, const struct place *place)
 {
-    if (place->inode == NULL && place->file->kind->type == S_IFIFO)
+    if (place->inode != NULL)
+        return device_type(computer, inode_device(place->inode));
+    if (place->file->kind->type == S_IFIFO)
         return PIPEFS_MAGIC;
-    if (place->inode == NULL)
-        return place->file->kind->type == S_IFSOCK ? SOCKFS_MAGIC : ANON_INODE_FS_MAGIC;
-    if (place->inode->writable && place->inode->mount == MOUNT_SHM)
-        return TMPFS_MAGIC;
-    if (place->inode->disk != NULL && model->settings.file_system == OCTO_FS_XFS)
-        return XFS_SUPER_MAGIC;
-    if (place->inode->disk != NULL && model->settings.file_system == OCTO_FS_BTRFS)
-        return BTRFS_SUPER_MAGIC;
-    return EXT4_SUPER_MAGIC;
+    return place->file->kind->type == S_IFSOCK ? SOCKFS_MAGIC : ANON_INODE_FS_MAGIC;
 }
 
 /* A program that finds its disk full may give up, as after an error. */
@@ -183,14 +172,17 @@ static int file_system_write(struct thread *thread, const struct place *place, g
     const struct inode *const top = place->inode != NULL ? place->inode->top : NULL;
     const bool full = top != NULL && top->disk != NULL && disk_is_full(thread->computer);
     const uint64_t used = DISK_BLOCKS / 16 + (top != NULL ? top->stored / PAGE_BYTES : 0);
-    const bool read_only = place->inode != NULL && top == NULL;
-    const struct statfs facts = {.f_type = file_system_type(model_of(thread), place),
+    const uint32_t device = inode_device(place->inode);
+    const bool read_only = device == DEVICE_ROOT;
+    const uint64_t blocks = device < DEVICE_PROC ? DISK_BLOCKS : 0;
+    const uint64_t unused = full || blocks == 0 ? 0 : blocks - used;
+    const struct statfs facts = {.f_type = file_system_type(thread->computer, place),
                                  .f_bsize = PAGE_BYTES,
-                                 .f_blocks = DISK_BLOCKS,
-                                 .f_bfree = full ? 0 : DISK_BLOCKS - used,
-                                 .f_bavail = full ? 0 : DISK_BLOCKS - used,
-                                 .f_files = DISK_BLOCKS / 4,
-                                 .f_ffree = DISK_BLOCKS / 8,
+                                 .f_blocks = blocks,
+                                 .f_bfree = unused,
+                                 .f_bavail = unused,
+                                 .f_files = blocks / 4,
+                                 .f_ffree = blocks / 8,
                                  .f_namelen = 255,
                                  .f_frsize = PAGE_BYTES,
                                  .f_flags = FLAGS_VALID | (read_only ? ST_RDONLY : ST_RELATIME)};
@@ -224,6 +216,8 @@ static int owner_check(const struct inode *inode)
 {
     if (inode == NULL)
         return 0;
+    if (inode->proc.entry != NULL)
+        return -EPERM;
     if (!inode->writable && inode->device == NULL)
         return -EROFS;
     return inode->owner == TRACER_USER ? 0 : -EPERM;

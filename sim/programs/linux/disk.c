@@ -515,9 +515,6 @@ void linux_power_off(struct linux_model *model, uint32_t number)
     inodes_visit(disk, cache_refill, 0);
     segments_drop(computer);
     computer_halt(computer);
-    if (!root_boot_id_renew(computer))
-        computer->model->world->engine->checks->undecided(computer->model->world,
-                                                          "the host has no memory for files");
     computer->powerless = false;
 }
 

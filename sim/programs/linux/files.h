@@ -86,11 +86,12 @@ struct file {
     uint64_t receive_timeout_ns, send_timeout_ns; /* 0: none */
     struct inode *inode;                          /* NULL: it has no name */
     uint64_t position;
-    uint64_t errors_seen;      /* failed syncs of its file */
-    uint64_t disk_errors_seen; /* and of its whole disk */
-    struct lock *locks;        /* if it has no inode */
-    struct listing *listing;   /* of a directory that is being read */
-    bool errors;               /* This terminal is a standard error of its own. */
+    uint64_t errors_seen;        /* failed syncs of its file */
+    uint64_t disk_errors_seen;   /* and of its whole disk */
+    struct lock *locks;          /* if it has no inode */
+    struct listing *listing;     /* of a directory that is being read */
+    struct byte_string contents; /* of a file of /proc or /sys that is being read */
+    bool errors;                 /* This terminal is a standard error of its own. */
 };
 
 /* ---- descriptors.c ---- */
@@ -193,14 +194,23 @@ void locks_drop(struct file *file, const void *owner);
 
 #define NO_HANDLE (-1)
 
-/* These inodes stand for something else, which depends on who looks. */
-enum inode_magic {
-    MAGIC_NONE,
-    MAGIC_MOUNT,
-    MAGIC_PROCESSES,
-    MAGIC_PROGRAM,
-    MAGIC_DIRECTORY,
-    MAGIC_DESCRIPTORS
+/* These are the file systems, as st_dev numbers them. Pipes and sockets have the first. */
+enum device {
+    DEVICE_NONE = 1,
+    DEVICE_ROOT,
+    DEVICE_OWN, /* plus an enum mount */
+    DEVICE_PROC = DEVICE_OWN + MOUNT_SHM + 1,
+    DEVICE_SYS,
+    DEVICE_CGROUP,
+    DEVICES
+};
+
+/* This is what a name in /proc or /sys describes. */
+struct proc_name {
+    const struct proc_entry *entry; /* NULL: the inode is elsewhere. */
+    enum device device;
+    int process, thread; /* 0: none */
+    int descriptor;      /* -1: none */
 };
 
 /* This is what Linux knows of a file. Its names, and on a disk its durable state, belong to `node`.
@@ -211,10 +221,11 @@ struct inode {
     uint32_t mode, owner;
     uint64_t number, size;
     struct timespec accessed, modified, changed;
-    bool writable; /* It belongs to a computer's own directories. */
-    bool linkable; /* O_TMPFILE has made it, and it may get its first name. */
-    uint8_t mount; /* An enum mount: what MAGIC_MOUNT stands for, or where a writable inode is. */
-    enum inode_magic magic;
+    bool writable;    /* It belongs to a computer's own directories. */
+    bool linkable;    /* O_TMPFILE has made it, and it may get its first name. */
+    bool mount_point; /* It stands for a mount of the computer that looks. */
+    uint8_t mount; /* An enum mount: what a mount point stands for, or where a writable inode is. */
+    struct proc_name proc;
     struct inode *top;    /* the root of the mount of a writable inode */
     struct disk *disk;    /* of that mount, or NULL */
     struct inode *covers; /* The root of a mount takes the name of this. */
@@ -225,8 +236,8 @@ struct inode {
     char *host_path; /* NULL: the host does not have it */
     bool listed;     /* All of the host's entries have been looked up. */
     bool users;      /* It is in a folder of the user's, not of the system. */
-    bool hidden;     /* It is an output of Octo there, so listings leave it out. */
-    bool reported;   /* to the observer */
+    bool hidden;   /* Listings leave it out: it is an output of Octo there, or a number in /proc. */
+    bool reported; /* to the observer */
 
     int handle; /* of its contents */
     /* It takes at most so many bytes of the host's memory. The root of a mount has the sum. */
@@ -374,11 +385,31 @@ void notify_release(struct computer *computer, const struct inode *inode);
 /* ---- root.c ---- */
 
 /* root_create makes the tree that all computers share, or returns false if the host lacks
- * resources. So does root_boot_id_renew, which gives a computer the ID of its next boot.
- * root_mount gives one computer empty directories. */
+ * resources. root_mount gives one computer empty directories. */
 bool root_create(struct linux_model *model);
 void root_mount(struct computer *computer);
-bool root_boot_id_renew(struct computer *computer);
+
+/* ---- proc.c, mounts.c ---- */
+
+extern const struct file_kind proc_kind;
+/* proc_create adds /proc and /sys to the root. */
+void proc_create(struct linux_model *model);
+/* proc_look looks up the name of a place in one of their directories. With `follow`, the links of a
+ * process lead straight to their files. */
+void proc_look(const struct thread *thread, struct place *place, bool follow);
+/* proc_link_read is readlink for those links. It returns the size, or a negative errno. */
+int proc_link_read(const struct thread *thread, const struct inode *link, char text[PATH_BYTES]);
+/* proc_list gives a directory all names that are no numbers, and returns the count of those that
+ * are. The caller frees *numbers. proc_numbered_mode returns the mode that they have. */
+uint32_t proc_list(struct computer *computer, struct inode *directory, int **numbers);
+uint32_t proc_numbered_mode(const struct inode *directory);
+/* proc_number returns the number that a name is, or -1. */
+int proc_number(const char *name);
+
+/* inode_device returns an enum device, also for NULL. device_type returns the f_type of statfs for
+ * any device but DEVICE_NONE. */
+uint32_t inode_device(const struct inode *inode);
+long device_type(const struct computer *computer, uint32_t device);
 
 /* ---- regular.c ---- */
 

@@ -11,7 +11,7 @@
 
 int64_t call_uname(struct thread *thread, guest_ptr names)
 {
-    struct utsname own = {"Linux", "", LINUX_RELEASE, "#1 SMP", "x86_64", "(none)"};
+    struct utsname own = {"Linux", "", LINUX_RELEASE, LINUX_BUILD, "x86_64", "(none)"};
 
     memcpy(own.nodename, thread->computer->name, sizeof thread->computer->name);
     return guest_write(thread, names, &own, sizeof own);
@@ -23,7 +23,8 @@ int64_t call_sysinfo(struct thread *thread, guest_ptr facts)
 
     memset(&info, 0, sizeof info);
     info.uptime = (long)((computer_clock(thread->computer) + OCTO_SECOND - 1) / OCTO_SECOND);
-    info.totalram = info.freeram = MEMORY_BYTES;
+    info.totalram = MEMORY_BYTES;
+    info.freeram = MEMORY_BYTES - memory_used(thread->computer);
     info.procs = (uint16_t)thread->computer->thread_count;
     info.mem_unit = 1;
     return guest_write(thread, facts, &info, sizeof info);

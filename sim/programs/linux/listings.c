@@ -35,8 +35,8 @@ static void listing_add(struct file *file, const char *name)
     const uint64_t seed = octo_mix(octo_mix(model->world->options.seed) + file->computer->node);
     uint64_t position = octo_hash(name, strlen(name), seed) >> 2;
 
-    if (file->inode->magic == MAGIC_DESCRIPTORS)
-        position = name_is_dots(name) ? strlen(name) : 3 + strtoul(name, NULL, 10);
+    if (file->inode->proc.entry != NULL && (name_is_dots(name) || proc_number(name) >= 0))
+        position = name_is_dots(name) ? strlen(name) : 3 + (uint64_t)proc_number(name);
     if (position >= file->position)
         file->listing->entries[file->listing->count++] =
             (struct listed){position, model_string(model, name)};
@@ -52,23 +52,24 @@ static int listed_compare(const void *left, const void *right)
 }
 
 /* Takes the names from the file's position on. */
-static int listing_take(const struct process *process, struct file *file)
+static int listing_take(struct file *file)
 {
     struct linux_model *const model = file->computer->model;
     struct inode *const directory = file->inode;
-    const uint32_t descriptors =
-        directory->magic == MAGIC_DESCRIPTORS ? process->descriptor_count : 0;
     const int error = directory_complete(model, directory);
+    int *numbers = NULL;
     char name[16];
 
     if (error != 0)
         return error;
     if (directory->users)
         inode_report(model, directory);
+    const uint32_t count =
+        directory->proc.entry != NULL ? proc_list(file->computer, directory, &numbers) : 0;
     listing_free(file);
-    file->listing = model_alloc(model, sizeof *file->listing +
-                                           (2 + (size_t)directory->node->children + descriptors) *
-                                               sizeof(struct listed));
+    file->listing =
+        model_alloc(model, sizeof *file->listing + (2 + (size_t)directory->node->children + count) *
+                                                       sizeof(struct listed));
     file->listing->additions = directory->additions;
     listing_add(file, ".");
     listing_add(file, "..");
@@ -77,11 +78,11 @@ static int listing_take(const struct process *process, struct file *file)
         if (entry->inodes[FS_CACHED] != NULL && !inode_of(entry->inodes[FS_CACHED])->hidden)
             listing_add(file, entry->name);
     }
-    for (uint32_t i = 0; i < descriptors; i++) {
-        (void)snprintf(name, sizeof name, "%u", i);
-        if (process->descriptors[i].file != NULL)
-            listing_add(file, name);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)snprintf(name, sizeof name, "%d", numbers[i]);
+        listing_add(file, name);
     }
+    model_free(model, numbers);
     qsort(file->listing->entries, file->listing->count, sizeof(struct listed), listed_compare);
     return 0;
 }
@@ -94,9 +95,9 @@ static bool record_fill(const struct file *file, const char *name, struct dirent
 
     if (name_is_dots(name)) {
         inode = name[1] == '.' ? inode_parent(directory) : directory;
-    } else if (directory->magic == MAGIC_DESCRIPTORS) {
-        record->d_ino = 1 + strtoul(name, NULL, 10);
-        record->d_type = DT_LNK;
+    } else if (directory->proc.entry != NULL && proc_number(name) >= 0) {
+        record->d_ino = 1 + (uint64_t)proc_number(name);
+        record->d_type = (uint8_t)IFTODT(proc_numbered_mode(directory));
         return true;
     } else if ((inode = directory_find(file->computer->model, directory, name)) == NULL) {
         return false;
@@ -149,7 +150,7 @@ int64_t call_getdents64(struct thread *thread, int descriptor, guest_ptr buffer,
         return 0;
     if (file->listing == NULL || file->listing->position != file->position ||
         file->listing->additions != file->inode->additions) {
-        const int error = listing_take(thread->process, file);
+        const int error = listing_take(file);
         if (error != 0)
             return error;
     }

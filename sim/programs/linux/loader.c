@@ -232,5 +232,5 @@ bool executable_load(struct thread *thread, const struct executable *executable)
                                         .headers = headers_address(program) + own.bias,
                                         .header_count = program->header.e_phnum,
                                         .interpreter = other.bias};
-    return start.first < ADDRESS_END && tracer_enter(thread->tracee, &start);
+    return start.first < ADDRESS_END && tracer_enter(thread->tracee, &start, &space->layout);
 }

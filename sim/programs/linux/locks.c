@@ -239,6 +239,7 @@ int64_t call_flock(struct thread *thread, int descriptor, int operation)
     struct lock wanted = lock_on(file, file);
     wanted.exclusive = type == LOCK_EX;
     wanted.whole_file = true;
+    wanted.process = thread->process->id;
     if (!thread->retry)
         unlock(file, &wanted); /* A conversion is not atomic. */
     return type == LOCK_UN ? 0 : lock_take(thread, file, wanted, (operation & LOCK_NB) == 0);

@@ -1,10 +1,7 @@
 /* The table of memory maps, and the life of an address space. */
 #include "sim/programs/linux/maps.h"
 
-#include <inttypes.h>
-
 #define STACK_COUNTED_BYTES (132u << 10) /* The limits count a stack at its first size. */
-#define NAME_COLUMN         73           /* in /proc/PID/maps */
 
 /* ---- Finding --------------------------------------------------------------------------------- */
 
@@ -248,6 +245,7 @@ void space_inherit(struct process *child, const struct process *parent, bool sha
         return;
     }
     struct address_space *const space = space_create(child);
+    space->layout = parent->space->layout;
     space->heap_start = parent->space->heap_start;
     space->heap_end = parent->space->heap_end;
     space->guarded = parent->space->guarded;
@@ -271,46 +269,4 @@ void space_release(struct process *process)
     octo_assert(space->storing_count == 0);
     model_free(process->computer->model, space->maps);
     model_free(process->computer->model, space);
-}
-
-static const char *map_name(const struct map *map, char path[PATH_BYTES])
-{
-    switch (map->kind) {
-    case KIND_FILE:
-        return inode_path(map->inode, path) ? path : "/ (deleted)";
-    case KIND_ANONYMOUS:
-        return map->shared ? "/dev/zero (deleted)" : "";
-    case KIND_SEGMENT:
-        return "/SYSV00000000 (deleted)";
-    case KIND_HEAP:
-        return "[heap]";
-    case KIND_STACK:
-        return "[stack]";
-    case KIND_SIMULATOR:
-        break;
-    }
-    return "[vdso]";
-}
-
-void space_describe(const struct process *process, void (*line)(void *context, const char *text),
-                    void *context)
-{
-    char path[PATH_BYTES], text[2 * NAME_COLUMN + PATH_BYTES];
-
-    if (process->space == NULL)
-        return;
-    FOR_MAPS (map, process->space, ALL_ADDRESSES) {
-        const char *const name = map_name(map, path);
-        const int size =
-            snprintf(text, sizeof text,
-                     "%08" PRIx64 "-%08" PRIx64 " %c%c%c%c %08" PRIx64 " 00:%02x %" PRIu64 " ",
-                     map->start, map->end, (map->protection & PROT_READ) != 0 ? 'r' : '-',
-                     (map->protection & PROT_WRITE) != 0 ? 'w' : '-',
-                     (map->protection & PROT_EXEC) != 0 ? 'x' : '-', map->shared ? 's' : 'p',
-                     map->offset, map->inode != NULL, map->inode != NULL ? map->inode->number : 0);
-        if (*name != '\0')
-            (void)snprintf(text + size, sizeof text - (size_t)size, "%*s%s",
-                           size < NAME_COLUMN ? NAME_COLUMN - size : 0, "", name);
-        line(context, text);
-    }
 }

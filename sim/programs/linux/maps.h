@@ -54,8 +54,9 @@ struct address_space {
     uint32_t count, capacity;
     uint32_t storing_count;        /* of maps of files that have `stores` */
     uint64_t heap_start, heap_end; /* The end is not aligned. */
-    bool locks_new_maps;           /* MCL_FUTURE */
-    bool guarded;                  /* Some map may be. */
+    struct stack_layout layout;
+    bool locks_new_maps; /* MCL_FUTURE */
+    bool guarded;        /* Some map may be. */
 };
 
 /* ---- maps.c ---------------------------------------------------------------------------------- */
@@ -90,10 +91,6 @@ struct space_sizes {
 
 struct space_sizes maps_sizes(const struct address_space *space, struct span span);
 bool map_is_data(const struct map *map);
-
-/* space_describe passes each line of /proc/PID/maps, without its end, to `line`. */
-void space_describe(const struct process *process, void (*line)(void *context, const char *text),
-                    void *context);
 
 /* ---- memory.c -------------------------------------------------------------------------------- */
 

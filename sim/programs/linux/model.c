@@ -171,6 +171,12 @@ int guest_string(const struct thread *thread, uint64_t address, char *text, size
 
 /* ---- Computers ------------------------------------------------------------------------------- */
 
+static void boot_id_draw(struct computer *computer)
+{
+    for (uint32_t i = 0; i < 2; i++)
+        computer->boot_id[i] = model_draw(computer, DRAW_BOOT_ID, computer->boots, i);
+}
+
 static bool computer_add(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model_alloc(model, sizeof *computer);
@@ -187,6 +193,7 @@ static bool computer_add(struct linux_model *model, uint32_t number)
     computer->timers_due = OCTO_NEVER;
     (void)snprintf(computer->name, sizeof computer->name, "%c%u", node ? 'n' : 'c', own & 0xff);
     computer->clock = tracer_clock(model->tracer);
+    boot_id_draw(computer);
     model->computers[number] = computer;
     return computer->clock != NULL;
 }
@@ -197,7 +204,9 @@ void computer_halt(struct computer *computer)
     octo_assert(computer->processes == NULL);
     computer->halted = true;
     computer->boots++;
+    boot_id_draw(computer);
     computer->cpu_ns = 0;
+    memset(computer->traffic, 0, sizeof computer->traffic);
     computer->next_id = FIRST_ID;
 }
 

@@ -30,8 +30,11 @@ typedef uint64_t guest_ptr;
 #define DNS_HOST        0x0a000235u /* 10.0.2.53 */
 #define SCRATCH_BYTES   (256u << 10)
 #define LINUX_RELEASE   "6.1.0"
+#define LINUX_BUILD     "#1 SMP"
+#define SEGMENTS_MAX    4096u /* of System V shared memory */
+#define PIPE_BYTES_MAX  (1u << 20)
 #define ALL_CORES       ((1u << CORES) - 1)
-#define INIT_ID         1 /* That process is root's, and programs cannot see it. */
+#define INIT_ID         1 /* That process is root's, and exists only in /proc. */
 #define CAPABILITY_LAST 40u
 #define SLACK_NS        (50 * US) /* A timeout ends this much late, unless the thread says otherwise. */
 #define TICK_NS         (10 * OCTO_MS) /* the unit of times and of /proc */
@@ -73,7 +76,6 @@ enum mount {
     MOUNT_SHM,
     MOUNT_HOST_NAME,
     MOUNT_HOSTS,
-    MOUNT_BOOT_ID,
     MOUNT_OUTPUT,
     MOUNTS
 };
@@ -84,6 +86,10 @@ struct lack {
     octo_time_ns at;
     int process;
     bool file;
+};
+
+struct traffic {
+    uint64_t bytes, packets;
 };
 
 struct computer {
@@ -102,6 +108,8 @@ struct computer {
     bool halted;     /* It has lost power, and its clock has not started again. */
     uint32_t boots;  /* before the present one */
     uint64_t cpu_ns; /* of all processes since the boot */
+    uint64_t boot_id[2];
+    struct traffic traffic[2][2]; /* since the boot: on lo and eth0; sent and received */
     uint32_t thread_count, queued_signals;
     struct process *processes; /* by ID, with zombies */
     uint32_t process_count;
@@ -154,7 +162,7 @@ struct lock {
     struct lock *next;
     const void *owner;               /* a process or an open file */
     const struct computer *computer; /* It counts only there. NULL: everywhere */
-    int process;                     /* the ID of an owner that is a process */
+    int process;                     /* the ID of the process that took it; -1 for an OFD lock */
     uint64_t from, to;
     bool exclusive, whole_file;
 };
@@ -169,10 +177,17 @@ struct byte_string {
     size_t size, capacity;
 };
 
-/* A child inherits these settings of prctl. */
+/* A child inherits these settings of prctl and /proc. */
 struct process_options {
     bool dumpable, keeps_capabilities, no_new_privileges, no_huge_pages;
     uint32_t personality;
+    int oom_adjustment;
+    uint32_t dump_filter_changes; /* the bits that differ from the default */
+};
+
+struct process_io {
+    uint64_t bytes[2], calls[2]; /* of reads and of writes */
+    uint64_t stored_bytes;       /* written to regular files */
 };
 
 struct process {
@@ -197,6 +212,7 @@ struct process {
     struct rlimit limits[RLIM_NLIMITS];
     uint64_t started_ns;              /* on the monotonic clock */
     uint64_t cpu_ns, children_cpu_ns; /* The latter counts those that it has waited for. */
+    struct process_io io;
     bool has_cpu_timers;
     int next_timer;
     struct byte_string lines[2]; /* that it has begun to print, by `errors` of the file */
@@ -460,6 +476,8 @@ void map_syncs_drop(struct thread *thread);
  * its signal. It returns false if the program is not to get one. */
 void pages_guard(struct thread *thread);
 bool pages_fault(struct thread *thread, siginfo_t *info);
+/* memory_used returns how many bytes of its memory a computer shows as used. */
+uint64_t memory_used(const struct computer *computer);
 void segments_drop(struct computer *computer);
 void limits_init(struct process *process);
 /* limits_cpu_check signals a process that has used up its CPU time, which may end it. */
@@ -467,10 +485,6 @@ void limits_cpu_check(struct process *process);
 
 /* ---- processor.c ----------------------------------------------------------------------------- */
 
-/* processor_files gives `add` each file that describes the processor, with a path from the root. It
- * returns false if `add` has. */
-typedef bool fixed_file_adder(struct linux_model *model, const char *path, const char *text);
-bool processor_files(struct linux_model *model, fixed_file_adder *add);
 /* processor_gap_trace tells the trace if a thread's process may now see the host's processor. */
 void processor_gap_trace(const struct thread *thread);
 

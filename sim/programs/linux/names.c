@@ -240,25 +240,12 @@ int64_t call_renameat2(struct thread *thread, int old_base, guest_ptr old_path, 
 
 /* ---- Symbolic links -------------------------------------------------------------------------- */
 
-static int link_text(const struct thread *thread, const struct place *place, char text[PATH_BYTES])
+static int link_text(const struct thread *thread, const struct inode *inode, char text[PATH_BYTES])
 {
-    const struct process *const process = thread->process;
-    const struct inode *const inode = place->inode;
-
-    if (inode == NULL && place->file->inode == NULL)
-        return snprintf(text, PATH_BYTES,
-                        place->file->kind == &terminal_kind ? "/dev/tty"
-                        : place->file->kind == &null_kind   ? "/dev/null"
-                                                            : "%s:[1]",
-                        place->file->kind->name);
-    if (inode != NULL && inode->target != NULL)
-        return snprintf(text, PATH_BYTES, "%s", inode->target);
-    if (inode != NULL && !S_ISLNK(inode->mode))
+    if (inode == NULL || !S_ISLNK(inode->mode))
         return -EINVAL;
-    const struct inode *const named = inode == NULL                   ? place->file->inode
-                                      : inode->magic == MAGIC_PROGRAM ? process->program
-                                                                      : process->directory;
-    return named != NULL && inode_path(named, text) ? (int)strlen(text) : -ENOENT;
+    return inode->target != NULL ? snprintf(text, PATH_BYTES, "%s", inode->target)
+                                 : proc_link_read(thread, inode, text);
 }
 
 int64_t call_readlinkat(struct thread *thread, int base, guest_ptr path, guest_ptr buffer,
@@ -275,11 +262,10 @@ int64_t call_readlinkat(struct thread *thread, int base, guest_ptr path, guest_p
         return error;
     if (place.directory == NULL && (place.inode == NULL || !S_ISLNK(place.inode->mode)))
         return -ENOENT; /* The path is empty. */
-    int size = link_text(thread, &place, text);
+    int size = link_text(thread, place.inode, text);
     if (size < 0)
         return size;
-    if (place.inode != NULL)
-        inode_accessed(thread->computer, place.inode);
+    inode_accessed(thread->computer, place.inode);
     size = size < capacity ? size : capacity;
     return guest_write(thread, buffer, text, (size_t)size) != 0 ? -EFAULT : size;
 }

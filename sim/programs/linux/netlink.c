@@ -5,31 +5,26 @@
 #include <linux/if.h>
 #include <linux/rtnetlink.h>
 
-#define ANSWER_BYTES 512u
-#define PORT_AT      offsetof(struct sockaddr_nl, nl_pid)
+#define PORT_AT offsetof(struct sockaddr_nl, nl_pid)
 
-struct answer {
-    struct nlmsghdr header;
-    uint8_t body[ANSWER_BYTES];
-};
-
-static void answer_add(struct answer *answer, const void *bytes, size_t size)
+void netlink_add(struct netlink_message *answer, const void *bytes, size_t size)
 {
     octo_assert(answer->header.nlmsg_len + size <= sizeof *answer);
     memcpy(answer->body + answer->header.nlmsg_len - sizeof answer->header, bytes, size);
     answer->header.nlmsg_len += (uint32_t)octo_align_up(size, NLMSG_ALIGNTO);
 }
 
-static void attribute_add(struct answer *answer, uint16_t type, const void *bytes, size_t size)
+void netlink_attribute_add(struct netlink_message *answer, uint16_t type, const void *bytes,
+                           size_t size)
 {
-    answer_add(answer, &(struct rtattr){(uint16_t)(sizeof(struct rtattr) + size), type},
-               sizeof(struct rtattr));
-    answer_add(answer, bytes, size);
+    netlink_add(answer, &(struct rtattr){(uint16_t)(sizeof(struct rtattr) + size), type},
+                sizeof(struct rtattr));
+    netlink_add(answer, bytes, size);
 }
 
-static void host_add(struct answer *answer, uint16_t type, uint32_t host)
+static void host_add(struct netlink_message *answer, uint16_t type, uint32_t host)
 {
-    attribute_add(answer, type, &(uint32_t){htonl(host)}, sizeof host);
+    netlink_attribute_add(answer, type, &(uint32_t){htonl(host)}, sizeof host);
 }
 
 /* Linux gives the first socket of a process that process's ID. The model gives it to all. */
@@ -43,14 +38,15 @@ static uint32_t port_of(struct endpoint *socket)
     return port;
 }
 
-static struct answer answer_begin(struct endpoint *socket, const struct nlmsghdr *request,
-                                  uint16_t type)
+struct netlink_message netlink_begin(struct endpoint *socket, const struct nlmsghdr *request,
+                                     uint16_t type)
 {
-    return (struct answer){.header = {sizeof *request, type, type == NLMSG_ERROR ? 0 : NLM_F_MULTI,
-                                      request->nlmsg_seq, port_of(socket)}};
+    return (struct netlink_message){.header = {sizeof *request, type,
+                                               type == NLMSG_ERROR ? 0 : NLM_F_MULTI,
+                                               request->nlmsg_seq, port_of(socket)}};
 }
 
-static void answer_send(struct endpoint *socket, const struct answer *answer)
+void netlink_send(struct endpoint *socket, const struct netlink_message *answer)
 {
     struct address kernel = {.as.bytes = {0}, .size = sizeof(struct sockaddr_nl)};
 
@@ -63,19 +59,19 @@ static void answer_send(struct endpoint *socket, const struct answer *answer)
 
 /* ---- Lists ----------------------------------------------------------------------------------- */
 
-static void link_describe(struct answer *answer, const struct interface *interface)
+static void link_describe(struct netlink_message *answer, const struct interface *interface)
 {
     const struct ifinfomsg link = {.ifi_type = interface->hardware_type,
                                    .ifi_index = interface->index,
                                    .ifi_flags = interface->flags | (uint32_t)IFF_LOWER_UP};
 
-    answer_add(answer, &link, sizeof link);
-    attribute_add(answer, IFLA_IFNAME, interface->name, strlen(interface->name) + 1);
-    attribute_add(answer, IFLA_MTU, &interface->mtu, sizeof interface->mtu);
-    attribute_add(answer, IFLA_ADDRESS, interface->hardware, sizeof interface->hardware);
+    netlink_add(answer, &link, sizeof link);
+    netlink_attribute_add(answer, IFLA_IFNAME, interface->name, strlen(interface->name) + 1);
+    netlink_attribute_add(answer, IFLA_MTU, &interface->mtu, sizeof interface->mtu);
+    netlink_attribute_add(answer, IFLA_ADDRESS, interface->hardware, sizeof interface->hardware);
 }
 
-static void route_describe(struct answer *answer, const struct interface *interface)
+static void route_describe(struct netlink_message *answer, const struct interface *interface)
 {
     const bool loopback = interface->index == INTERFACE_LOOPBACK;
     const struct rtmsg route = {.rtm_family = AF_INET,
@@ -85,53 +81,73 @@ static void route_describe(struct answer *answer, const struct interface *interf
                                 .rtm_scope = RT_SCOPE_LINK,
                                 .rtm_type = RTN_UNICAST};
 
-    answer_add(answer, &route, sizeof route);
+    netlink_add(answer, &route, sizeof route);
     host_add(answer, RTA_DST, interface->address & interface->mask);
-    attribute_add(answer, RTA_OIF, &interface->index, sizeof interface->index);
+    netlink_attribute_add(answer, RTA_OIF, &interface->index, sizeof interface->index);
     host_add(answer, RTA_PREFSRC, interface->address);
 }
 
-static void address_describe(struct answer *answer, const struct interface *interface)
+static void address_describe(struct netlink_message *answer, const struct interface *interface)
 {
     const bool loopback = interface->index == INTERFACE_LOOPBACK;
     const struct ifaddrmsg head = {AF_INET, (uint8_t)__builtin_popcount(interface->mask),
                                    IFA_F_PERMANENT, loopback ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE,
                                    (uint32_t)interface->index};
 
-    answer_add(answer, &head, sizeof head);
+    netlink_add(answer, &head, sizeof head);
     host_add(answer, IFA_ADDRESS, interface->address);
     host_add(answer, IFA_LOCAL, interface->address);
     if (!loopback)
         host_add(answer, IFA_BROADCAST, interface->address | ~interface->mask);
-    attribute_add(answer, IFA_LABEL, interface->name, strlen(interface->name) + 1);
+    netlink_attribute_add(answer, IFA_LABEL, interface->name, strlen(interface->name) + 1);
 }
 
 static void list_send(struct endpoint *socket, const struct nlmsghdr *request, uint8_t family)
 {
     const uint16_t type = (uint16_t)(request->nlmsg_type - RTM_GETLINK + RTM_NEWLINK);
-    struct answer answer;
+    struct netlink_message answer;
 
     for (enum interface_index index = INTERFACE_LOOPBACK;
          index <= INTERFACE_ETHERNET && (type == RTM_NEWLINK || family != AF_INET6); index++) {
         const struct interface interface = interface_of(socket->file.computer, index);
-        answer = answer_begin(socket, request, type);
+        answer = netlink_begin(socket, request, type);
         if (type == RTM_NEWLINK)
             link_describe(&answer, &interface);
         else
             (type == RTM_NEWROUTE ? route_describe : address_describe)(&answer, &interface);
-        answer_send(socket, &answer);
+        netlink_send(socket, &answer);
     }
     if (type == RTM_NEWADDR && family != AF_INET) {
         const struct ifaddrmsg head = {AF_INET6, 128, IFA_F_PERMANENT, RT_SCOPE_HOST,
                                        INTERFACE_LOOPBACK};
-        answer = answer_begin(socket, request, type);
-        answer_add(&answer, &head, sizeof head);
-        attribute_add(&answer, IFA_ADDRESS, (const uint8_t[16]){[15] = 1}, 16);
-        answer_send(socket, &answer);
+        answer = netlink_begin(socket, request, type);
+        netlink_add(&answer, &head, sizeof head);
+        netlink_attribute_add(&answer, IFA_ADDRESS, (const uint8_t[16]){[15] = 1}, 16);
+        netlink_send(socket, &answer);
     }
-    answer = answer_begin(socket, request, NLMSG_DONE);
-    answer_add(&answer, &(int){0}, sizeof(int));
-    answer_send(socket, &answer);
+}
+
+/* clang-format off */
+static const struct named_number requests[] = {
+    NAMED(RTM_NEWLINK), NAMED(RTM_DELLINK), NAMED(RTM_GETLINK), NAMED(RTM_SETLINK),
+    NAMED(RTM_NEWADDR), NAMED(RTM_DELADDR), NAMED(RTM_GETADDR), NAMED(RTM_NEWROUTE),
+    NAMED(RTM_DELROUTE), NAMED(RTM_GETROUTE), NAMED(RTM_NEWNEIGH), NAMED(RTM_DELNEIGH),
+    NAMED(RTM_GETNEIGH), NAMED(RTM_NEWRULE), NAMED(RTM_DELRULE), NAMED(RTM_GETRULE),
+    NAMED(RTM_NEWQDISC), NAMED(RTM_DELQDISC), NAMED(RTM_GETQDISC), NAMED(RTM_GETTCLASS),
+    NAMED(RTM_GETTFILTER), NAMED(RTM_GETNETCONF), NAMED(RTM_GETNSID), NAMED(RTM_GETSTATS),
+    {0, NULL}};
+/* clang-format on */
+
+static int route_answer(struct endpoint *socket, const struct nlmsghdr *request,
+                        const struct transfer *transfer)
+{
+    if ((request->nlmsg_type != RTM_GETLINK && request->nlmsg_type != RTM_GETADDR &&
+         request->nlmsg_type != RTM_GETROUTE) ||
+        (request->nlmsg_flags & NLM_F_DUMP) == 0)
+        return (int)model_refuse_number(transfer->thread, EOPNOTSUPP, requests,
+                                        "NETLINK_ROUTE request", request->nlmsg_type);
+    list_send(socket, request, transfer->bytes[sizeof *request]);
+    return 0;
 }
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
@@ -139,23 +155,17 @@ static void list_send(struct endpoint *socket, const struct nlmsghdr *request, u
 static int64_t netlink_write(struct endpoint *socket, struct transfer *transfer)
 {
     struct nlmsghdr request;
-    char name[48];
 
     if (transfer->size <= sizeof request) /* Linux ignores it too. */
         return (int64_t)transfer->size;
     memcpy(&request, transfer->bytes, sizeof request);
-    if ((request.nlmsg_type == RTM_GETLINK || request.nlmsg_type == RTM_GETADDR ||
-         request.nlmsg_type == RTM_GETROUTE) &&
-        (request.nlmsg_flags & NLM_F_DUMP) != 0) {
-        list_send(socket, &request, transfer->bytes[sizeof request]);
-        return (int64_t)transfer->size;
-    }
-    (void)snprintf(name, sizeof name, "the request %u of NETLINK_ROUTE", request.nlmsg_type);
-    const struct nlmsgerr refusal = {(int)model_refuse(transfer->thread, EOPNOTSUPP, name),
-                                     request};
-    struct answer answer = answer_begin(socket, &request, NLMSG_ERROR);
-    answer_add(&answer, &refusal, sizeof refusal);
-    answer_send(socket, &answer);
+    const int error = (socket->netlink_family == NETLINK_ROUTE ? route_answer : diagnosis_answer)(
+        socket, &request, transfer);
+    struct netlink_message answer =
+        netlink_begin(socket, &request, error != 0 ? NLMSG_ERROR : NLMSG_DONE);
+    netlink_add(&answer, &(struct nlmsgerr){error, request},
+                error != 0 ? sizeof(struct nlmsgerr) : sizeof error);
+    netlink_send(socket, &answer);
     return (int64_t)transfer->size;
 }
 

@@ -117,8 +117,6 @@ static int64_t nameless_open(struct thread *thread, struct inode *directory, int
 /* This opens a descriptor again, as /dev/stdout does, if its file has no inode. */
 static int64_t descriptor_reopen(struct thread *thread, struct file *file, int flags)
 {
-    if ((flags & O_NOFOLLOW) != 0)
-        return -ELOOP;
     if ((flags & O_DIRECTORY) != 0)
         return -ENOTDIR;
     if (file->kind->type != S_IFIFO && file->kind->type != S_IFCHR)

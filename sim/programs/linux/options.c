@@ -8,8 +8,7 @@
 
 #define SEND_BYTES_MIN    4608u
 #define RECEIVE_BYTES_MIN 2304u
-#define ASKED_BYTES_MAX   212992u /* net.core.wmem_max and rmem_max */
-#define FIN_WAIT_MAX      120     /* seconds */
+#define FIN_WAIT_MAX      120 /* seconds */
 #define PRIORITY_MAX      6
 #define SEGMENT_BYTES_MIN 88
 #define ECN_BITS          3
@@ -250,6 +249,7 @@ static int socket_level_get(struct endpoint *socket, int name, union value *valu
         value->number = name == SO_TYPE ? socket->type : socket->domain;
         break;
     case SO_PROTOCOL:
+        value->number = socket->netlink_family;
         if (endpoint_is_inet(socket))
             value->number = socket->type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
         break;

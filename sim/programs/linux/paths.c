@@ -1,7 +1,6 @@
 /* This resolves paths, as path_resolution(7) describes. */
 #include "sim/programs/linux/files.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
 #define LINKS_MAX 40u
@@ -17,34 +16,23 @@ static struct inode *shown_find(struct linux_model *model, const char *name)
                : NULL;
 }
 
-/* Looks up place->name in place->directory. The descriptors and the program of a process lead
- * straight to their files if they are followed. */
+/* Looks up place->name in place->directory. */
 static void place_look(const struct thread *thread, struct place *place, bool follow)
 {
-    const struct process *const process = thread->process;
     struct inode *const directory = place->directory;
-    char *end;
-    const unsigned long number = strtoul(place->name, &end, 10);
 
     place->file = NULL;
     if (name_is_dots(place->name)) {
         place->inode = place->name[1] == '.' ? inode_parent(directory) : directory;
-    } else if (directory->magic == MAGIC_DESCRIPTORS) {
-        place->file =
-            *end == '\0' && number < DESCRIPTORS_MAX ? descriptor_file(process, number) : NULL;
-        place->inode = place->file != NULL && follow ? place->file->inode : NULL;
+    } else if (directory->proc.entry != NULL) {
+        proc_look(thread, place, follow);
     } else {
-        const bool self = directory->magic == MAGIC_PROCESSES && *end == '\0' &&
-                          number == (unsigned long)process->id;
-        place->inode = directory_find(model_of(thread), directory, self ? "self" : place->name);
+        place->inode = directory_find(model_of(thread), directory, place->name);
         if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
             place->inode = shown_find(model_of(thread), place->name);
     }
-    const enum inode_magic magic = place->inode != NULL ? place->inode->magic : MAGIC_NONE;
-    if (magic == MAGIC_MOUNT)
+    if (place->inode != NULL && place->inode->mount_point)
         place->inode = thread->computer->mounts[place->inode->mount];
-    else if (follow && (magic == MAGIC_PROGRAM || magic == MAGIC_DIRECTORY))
-        place->inode = magic == MAGIC_PROGRAM ? process->program : process->directory;
 }
 
 /* Moves a place on to the next name of a path, but does not look that up. */

@@ -3,9 +3,8 @@
 
 #include <sys/eventfd.h>
 
-#define PIPE_BYTES     65536u
-#define PIPE_BYTES_MAX (1u << 20)
-#define ATOMIC_BYTES   4096u /* A write of at most this size is not split. */
+#define PIPE_BYTES   65536u
+#define ATOMIC_BYTES 4096u /* A write of at most this size is not split. */
 
 enum side { READERS, WRITERS };
 

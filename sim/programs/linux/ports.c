@@ -3,9 +3,7 @@
 
 #include <netinet/tcp.h>
 
-#define FIRST_PORT 32768u
-#define LAST_PORT  60999u
-#define BUCKETS    1024u
+#define BUCKETS 1024u
 
 /* Accepted connections have lists of their own, because thousands may share a listener's port. */
 struct ports {
@@ -168,10 +166,11 @@ bool port_choose(struct endpoint *socket, const struct inet *remote)
     wanted.remote = remote != NULL ? *remote : wanted.remote;
     if (socket->binding != NULL)
         return remote == NULL || !is_taken(&wanted, shares_if_distinct);
-    for (uint32_t tries = 0; tries <= LAST_PORT - FIRST_PORT; tries++) {
+    for (uint32_t tries = 0; tries <= LAST_LOCAL_PORT - FIRST_LOCAL_PORT; tries++) {
         wanted.local.port = computer->next_port;
         computer->next_port =
-            (uint16_t)(computer->next_port == LAST_PORT ? FIRST_PORT : computer->next_port + 1u);
+            (uint16_t)(computer->next_port == LAST_LOCAL_PORT ? FIRST_LOCAL_PORT
+                                                              : computer->next_port + 1u);
         if (!is_taken(&wanted, remote != NULL ? shares_if_automatic : shares_never)) {
             binding_add(&wanted);
             return true;

@@ -1,7 +1,7 @@
 /* What Linux tells of the simulated processor, which the tracer defines. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/proc.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 
 #define FOLDER "sys/devices/system/cpu"
@@ -10,9 +10,7 @@ _Static_assert(CORES == TRACER_CORES && CORES == 2, "the texts have this number"
 
 struct writer {
     struct linux_model *model;
-    fixed_file_adder *add;
     char folder[64];
-    bool failed;
 };
 
 __attribute__((format(printf, 3, 4))) static void line_file(struct writer *writer, const char *name,
@@ -27,7 +25,7 @@ __attribute__((format(printf, 3, 4))) static void line_file(struct writer *write
     octo_assert(size >= 0 && (size_t)size < sizeof text - 1);
     memcpy(text + size, "\n", 2);
     (void)snprintf(path, sizeof path, "%s/%s", writer->folder, name);
-    writer->failed |= !writer->add(writer->model, path, text);
+    proc_fixed_add(writer->model, path, text);
 }
 
 /* Linux gives a set of cores as a mask and as a list. */
@@ -66,7 +64,7 @@ static void core_files(struct writer *writer, uint32_t core)
     }
 }
 
-static bool cpuinfo_add(struct linux_model *model, fixed_file_adder *add)
+static void cpuinfo_add(struct linux_model *model)
 {
     char text[CORES * 1024];
     size_t size = 0;
@@ -83,12 +81,12 @@ static bool cpuinfo_add(struct linux_model *model, fixed_file_adder *add)
             core, tracer_caches[TRACER_CACHES - 1].kib, core, core, tracer_features());
         octo_assert(size < sizeof text);
     }
-    return add(model, "proc/cpuinfo", text);
+    proc_fixed_add(model, "proc/cpuinfo", text);
 }
 
-bool processor_files(struct linux_model *model, fixed_file_adder *add)
+void processor_files_add(struct linux_model *model)
 {
-    struct writer writer = {.model = model, .add = add, .folder = FOLDER};
+    struct writer writer = {.model = model, .folder = FOLDER};
 
     line_file(&writer, "online", "0-1");
     line_file(&writer, "possible", "0-1");
@@ -96,7 +94,7 @@ bool processor_files(struct linux_model *model, fixed_file_adder *add)
     line_file(&writer, "kernel_max", "1");
     for (uint32_t core = 0; core < CORES; core++)
         core_files(&writer, core);
-    return !writer.failed && cpuinfo_add(model, add);
+    cpuinfo_add(model);
 }
 
 /* The line is no part of the trace hash, which must not depend on what the host can trap. */

@@ -190,7 +190,7 @@ int64_t call_lseek(struct thread *thread, int descriptor, int64_t offset, uint32
         return -EINVAL;
     if (file->kind->type == S_IFIFO || file->kind->type == S_IFSOCK || file->kind == &terminal_kind)
         return -ESPIPE;
-    if (file->kind != &regular_kind && file->kind != &directory_kind)
+    if (file->kind != &regular_kind && file->kind != &directory_kind && file->kind != &proc_kind)
         return 0;
     const uint64_t size = file->inode->size;
     if ((whence == SEEK_DATA || whence == SEEK_HOLE) && position >= size)

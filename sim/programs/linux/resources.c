@@ -50,7 +50,7 @@ int64_t call_prlimit64(struct thread *thread, int id, uint32_t resource, guest_p
     if (limit != 0 && guest_read(thread, limit, &wanted, sizeof wanted) != 0)
         return -EFAULT;
     if (process == NULL)
-        return -ESRCH;
+        return id == INIT_ID ? -EPERM : -ESRCH;
     if (resource >= RLIM_NLIMITS || (limit != 0 && wanted.rlim_cur > wanted.rlim_max))
         return -EINVAL;
     const struct rlimit before = process->limits[resource];
@@ -73,6 +73,17 @@ int64_t call_setrlimit(struct thread *thread, uint32_t resource, guest_ptr limit
 }
 
 /* ---- Priorities ------------------------------------------------------------------------------ */
+
+/* Returns the settings of a thread, or NULL. Init and zombies have none, and show the defaults. */
+static const struct thread_options *options_of(const struct thread *caller, int id)
+{
+    static const struct thread_options defaults = {.cores = ALL_CORES};
+    const struct thread *const thread = id == 0 ? caller : thread_find(caller->computer, id);
+
+    if (thread != NULL)
+        return &thread->options;
+    return id == INIT_ID || process_find(caller, id) != NULL ? &defaults : NULL;
+}
 
 /* Returns the next thread after `after` that a PRIO_ kind and an ID select, or NULL. */
 static struct thread *selected(struct thread *caller, int which, int who, struct thread *after)
@@ -98,6 +109,8 @@ int64_t call_getpriority(struct thread *thread, int which, int who)
 
     if (which < PRIO_PROCESS || which > PRIO_USER)
         return -EINVAL;
+    if (which == PRIO_PROCESS && options_of(thread, who) != NULL)
+        return NICE_MAX + 1 - options_of(thread, who)->nice;
     for (struct thread *at = NULL; (at = selected(thread, which, who, at)) != NULL;) {
         if (NICE_MAX + 1 - at->options.nice > result)
             result = NICE_MAX + 1 - at->options.nice;
@@ -126,6 +139,8 @@ int64_t call_ioprio_get(struct thread *thread, int which, int who)
 {
     if (which < IOPRIO_WHO_PROCESS || which > IOPRIO_WHO_USER)
         return -EINVAL;
+    if (which == IOPRIO_WHO_PROCESS && options_of(thread, who) != NULL)
+        return options_of(thread, who)->io_priority;
     const struct thread *const first = selected(thread, which - IOPRIO_WHO_PROCESS, who, NULL);
     return first != NULL ? first->options.io_priority : -ESRCH;
 }
@@ -179,13 +194,11 @@ int64_t call_sched_get_priority_max(struct thread *thread, int policy)
 
 int64_t call_sched_getscheduler(struct thread *thread, int id)
 {
-    const struct thread *const named = thread_named(thread, id);
+    const struct thread_options *const options = options_of(thread, id);
 
     if (id < 0)
         return -EINVAL;
-    if (id == 1) /* This is the parent of each command. */
-        return SCHED_OTHER;
-    return named != NULL ? named->options.policy : -ESRCH;
+    return options != NULL ? options->policy : -ESRCH;
 }
 
 /* Without privileges, a thread can neither get a real-time policy nor give up SCHED_IDLE or
@@ -225,7 +238,7 @@ int64_t call_sched_getparam(struct thread *thread, int id, guest_ptr parameters)
 {
     if (id < 0 || parameters == 0)
         return -EINVAL;
-    if (thread_named(thread, id) == NULL)
+    if (options_of(thread, id) == NULL)
         return -ESRCH;
     return guest_write(thread, parameters, &(int){0}, sizeof(int));
 }
@@ -239,13 +252,13 @@ int64_t call_sched_rr_get_interval(struct thread *thread, int id, guest_ptr inte
 
 int64_t call_sched_getaffinity(struct thread *thread, int id, uint32_t size, guest_ptr cores)
 {
-    const struct thread *const named = thread_named(thread, id);
+    const struct thread_options *const options = options_of(thread, id);
 
     if (size == 0 || size % sizeof(uint64_t) != 0)
         return -EINVAL;
-    if (named == NULL)
+    if (options == NULL)
         return -ESRCH;
-    if (guest_write(thread, cores, &named->options.cores, sizeof(uint64_t)) != 0)
+    if (guest_write(thread, cores, &options->cores, sizeof(uint64_t)) != 0)
         return -EFAULT;
     return sizeof(uint64_t);
 }

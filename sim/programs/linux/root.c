@@ -4,9 +4,7 @@
 
 _Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
 
-#define ZEROS_10 " 0 0 0 0 0 0 0 0 0 0"
-_Static_assert(CORES == 2 && MEMORY_BYTES == 4194304ull << 10 && TRACER_USER == 1000,
-               "the texts have these numbers");
+_Static_assert(TRACER_USER == 1000, "the texts have this number");
 
 static const char *const texts[][2] = {
     {"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nocto:x:1000:1000:octo:/octo/work:/bin/sh\n"},
@@ -16,34 +14,16 @@ static const char *const texts[][2] = {
     {"etc/host.conf", "multi on\n"},
     {"etc/machine-id", "0c700c700c700c700c700c700c700c70\n"},
     {"etc/timezone", "Etc/UTC\n"},
-    {"proc/loadavg", "0.00 0.00 0.00 1/1 1\n"},
-    {"proc/meminfo",
-     "MemTotal:        4194304 kB\nMemFree:         4194304 kB\nMemAvailable:    4194304 kB\n"
-     "Buffers:               0 kB\nCached:                0 kB\nSwapTotal:             0 "
-     "kB\nSwapFree:              0 kB\n"},
-    {"proc/stat", "cpu " ZEROS_10 "\ncpu0" ZEROS_10 "\ncpu1" ZEROS_10 "\nbtime 1767225600\n"},
-    {"proc/mounts", "octo / ext4 rw 0 0\n"},
-    {"proc/self/stat",
-     "1 (program) R" ZEROS_10 ZEROS_10 " 4096" ZEROS_10 ZEROS_10 " 0 0 0 0 0 0 0 0\n"},
-    {"proc/self/statm", "4096 4096 0 0 0 4096 0\n"},
-    {"proc/sys/net/core/somaxconn", "4096\n"},
-    {"proc/sys/vm/overcommit_memory", "1\n"},
 };
 
 static const char *const links[][2] = {
     {"dev/fd", "/proc/self/fd"},       {"dev/stdin", "/proc/self/fd/0"},
     {"dev/stdout", "/proc/self/fd/1"}, {"dev/stderr", "/proc/self/fd/2"},
-    {"proc/thread-self", "self"},      {"etc/localtime", "/usr/share/zoneinfo/Etc/UTC"},
+    {"etc/mtab", "/proc/mounts"},      {"etc/localtime", "/usr/share/zoneinfo/Etc/UTC"},
 };
 
-static const char *const mount_paths[MOUNTS] = {"octo/work",
-                                                "tmp",
-                                                "var/tmp",
-                                                "dev/shm",
-                                                "etc/hostname",
-                                                "etc/hosts",
-                                                "proc/sys/kernel/random/boot_id",
-                                                &LINUX_OUTPUT[1]};
+static const char *const mount_paths[MOUNTS] = {
+    "octo/work", "tmp", "var/tmp", "dev/shm", "etc/hostname", "etc/hosts", &LINUX_OUTPUT[1]};
 
 /* Adds an inode. The directories above it are the host's if it has them, and otherwise new. */
 static struct inode *add(struct linux_model *model, const char *path, uint32_t mode)
@@ -82,14 +62,11 @@ static void folder_add(struct linux_model *model, const char *path, const char *
 
 static void specials_add(struct linux_model *model)
 {
-    static const char *const replaced[] = {"dev", "proc", "sys", "run", "octo"};
+    static const char *const replaced[] = {"dev", "run", "octo"};
 
     for (size_t i = 0; i < sizeof replaced / sizeof replaced[0]; i++)
         (void)add(model, replaced[i], S_IFDIR | 0755);
-    directory_find(model, model->root, "proc")->magic = MAGIC_PROCESSES;
-    add(model, "proc/self/fd", S_IFDIR | 0755)->magic = MAGIC_DESCRIPTORS;
-    add(model, "proc/self/exe", S_IFLNK | 0777)->magic = MAGIC_PROGRAM;
-    add(model, "proc/self/cwd", S_IFLNK | 0777)->magic = MAGIC_DIRECTORY;
+    proc_create(model);
     add(model, "dev/null", S_IFCHR | 0666)->device = &null_kind;
     add(model, "dev/zero", S_IFCHR | 0666)->device = &zero_kind;
     add(model, "dev/random", S_IFCHR | 0666)->device = &random_kind;
@@ -101,7 +78,7 @@ static void specials_add(struct linux_model *model)
          mount++) {
         struct inode *const point =
             add(model, mount_paths[mount], mount >= MOUNT_HOST_NAME ? S_IFREG : S_IFDIR);
-        point->magic = MAGIC_MOUNT;
+        point->mount_point = true;
         point->mount = (uint8_t)mount;
         model->mount_points[mount] = point;
     }
@@ -149,23 +126,6 @@ static bool hosts_mount(struct computer *computer)
     return text_mount(computer, MOUNT_HOSTS, text);
 }
 
-/* The ID is a random UUID. */
-bool root_boot_id_renew(struct computer *computer)
-{
-    const uint64_t high = model_draw(computer, DRAW_BOOT_ID, computer->boots, 0);
-    const uint64_t low = model_draw(computer, DRAW_BOOT_ID, computer->boots, 1);
-    const struct inode *const file = computer->mounts[MOUNT_BOOT_ID];
-    char text[40];
-    const int size =
-        snprintf(text, sizeof text, "%08x-%04x-4%03x-%04x-%012llx\n", (uint32_t)(high >> 32),
-                 (uint32_t)(high >> 16) & 0xffff, (uint32_t)high & 0xfff,
-                 (uint32_t)(low >> 50) | 0x8000, (unsigned long long)low & 0xffffffffffff);
-
-    if (file == NULL)
-        return text_mount(computer, MOUNT_BOOT_ID, text);
-    return storage_write(file->handle, 0, text, (size_t)size) == size;
-}
-
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size)
 {
     struct inode *const output = model->computers[computer]->mounts[MOUNT_OUTPUT];
@@ -187,11 +147,6 @@ bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *nam
     return text_fill(file, text);
 }
 
-static bool text_add_fixed(struct linux_model *model, const char *path, const char *text)
-{
-    return text_fill(add(model, path, S_IFREG | 0444), text);
-}
-
 bool root_create(struct linux_model *model)
 {
     model->root = inode_create(model, S_IFDIR | 0755);
@@ -200,7 +155,7 @@ bool root_create(struct linux_model *model)
     model->root->number = ++model->own_inodes;
     directory_keep(model, model->root);
     specials_add(model);
-    bool made = processor_files(model, text_add_fixed);
+    bool made = true;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         made = made && text_fill(add(model, texts[i][0], S_IFREG | 0644), texts[i][1]);
     for (uint32_t i = 0; made && i < LINUX_COMPUTERS; i++) {
@@ -211,7 +166,6 @@ bool root_create(struct linux_model *model)
         root_mount(computer);
         (void)snprintf(line, sizeof line, "%s\n", computer->name);
         made = text_mount(computer, MOUNT_HOST_NAME, line) && hosts_mount(computer) &&
-               root_boot_id_renew(computer) &&
                (!model->settings.keeps_output || text_mount(computer, MOUNT_OUTPUT, ""));
     }
     return made;

@@ -4,8 +4,6 @@
 
 #include <sys/shm.h>
 
-#define SEGMENTS_MAX 4096u /* kernel.shmmni */
-
 struct segment {
     struct segment *next;
     int id;

@@ -2,11 +2,9 @@
 #include "sim/programs/linux/sockets.h"
 #include "sim/programs/linux/calls.h"
 
-#include <linux/netlink.h>
 #include <netinet/tcp.h>
 
-#define TYPE_FLAGS  (SOCK_CLOEXEC | SOCK_NONBLOCK)
-#define BACKLOG_MAX 4096u /* net.core.somaxconn */
+#define TYPE_FLAGS (SOCK_CLOEXEC | SOCK_NONBLOCK)
 
 static struct endpoint *endpoint_create(struct computer *computer, int domain, int type, int flags)
 {
@@ -214,32 +212,30 @@ const struct file_kind endpoint_kind = {.name = "socket",
 
 /* ---- Making sockets -------------------------------------------------------------------------- */
 
-static int64_t refuse_number(struct thread *thread, int error, const char *what, int number)
-{
-    char name[48];
+/* clang-format off */
+static const struct named_number families[] = {
+    NAMED(AF_AX25), NAMED(AF_IPX), NAMED(AF_APPLETALK), NAMED(AF_NETROM), NAMED(AF_BRIDGE),
+    NAMED(AF_ATMPVC), NAMED(AF_X25), NAMED(AF_ROSE), NAMED(AF_DECnet), NAMED(AF_KEY),
+    NAMED(AF_ECONET), NAMED(AF_ATMSVC), NAMED(AF_RDS), NAMED(AF_IRDA), NAMED(AF_PPPOX),
+    NAMED(AF_LLC), NAMED(AF_IB), NAMED(AF_MPLS), NAMED(AF_CAN), NAMED(AF_TIPC),
+    NAMED(AF_BLUETOOTH), NAMED(AF_IUCV), NAMED(AF_RXRPC), NAMED(AF_ISDN), NAMED(AF_PHONET),
+    NAMED(AF_IEEE802154), NAMED(AF_CAIF), NAMED(AF_ALG), NAMED(AF_NFC), NAMED(AF_VSOCK),
+    NAMED(AF_KCM), NAMED(AF_QIPCRTR), NAMED(AF_SMC), NAMED(AF_XDP), {0, NULL}};
 
-    (void)snprintf(name, sizeof name, "%s %d", what, number);
-    return model_refuse(thread, error, name);
-}
+static const struct named_number netlink_families[] = {
+    NAMED(NETLINK_USERSOCK), NAMED(NETLINK_NFLOG), NAMED(NETLINK_XFRM), NAMED(NETLINK_SELINUX),
+    NAMED(NETLINK_ISCSI), NAMED(NETLINK_AUDIT), NAMED(NETLINK_FIB_LOOKUP), NAMED(NETLINK_CONNECTOR),
+    NAMED(NETLINK_NETFILTER), NAMED(NETLINK_KOBJECT_UEVENT), NAMED(NETLINK_GENERIC),
+    NAMED(NETLINK_RDMA), NAMED(NETLINK_CRYPTO), {0, NULL}};
+/* clang-format on */
 
 static int64_t family_refuse(struct thread *thread, int domain)
 {
-    static const char *const names[] = {[AF_KEY] = "AF_KEY",
-                                        [AF_RDS] = "AF_RDS",
-                                        [AF_CAN] = "AF_CAN",
-                                        [AF_TIPC] = "AF_TIPC",
-                                        [AF_BLUETOOTH] = "AF_BLUETOOTH",
-                                        [AF_ALG] = "AF_ALG",
-                                        [AF_VSOCK] = "AF_VSOCK",
-                                        [AF_XDP] = "AF_XDP"};
-
     if (domain <= AF_UNSPEC || domain >= AF_MAX)
         return -EAFNOSUPPORT;
     if (domain == AF_PACKET)
         return -EPERM;
-    if ((size_t)domain < sizeof names / sizeof names[0] && names[domain] != NULL)
-        return model_refuse(thread, EAFNOSUPPORT, names[domain]);
-    return refuse_number(thread, EAFNOSUPPORT, "the family of sockets", domain);
+    return model_refuse_number(thread, EAFNOSUPPORT, families, "address family", (uint32_t)domain);
 }
 
 static int64_t inet_protocol_check(struct thread *thread, int type, int protocol)
@@ -276,10 +272,9 @@ static int64_t socket_check(struct thread *thread, int domain, int type, int pro
     if (type != SOCK_DGRAM && type != SOCK_RAW &&
         (domain == AF_NETLINK || (type != SOCK_STREAM && type != SOCK_SEQPACKET)))
         return -ESOCKTNOSUPPORT;
-    if (domain == AF_NETLINK && protocol == NETLINK_SOCK_DIAG)
-        return model_refuse(thread, EPROTONOSUPPORT, "NETLINK_SOCK_DIAG");
-    if (domain == AF_NETLINK && protocol != NETLINK_ROUTE)
-        return refuse_number(thread, EPROTONOSUPPORT, "the protocol of netlink", protocol);
+    if (domain == AF_NETLINK && protocol != NETLINK_ROUTE && protocol != NETLINK_SOCK_DIAG)
+        return model_refuse_number(thread, EPROTONOSUPPORT, netlink_families, "netlink family",
+                                   (uint32_t)protocol);
     return 0;
 }
 
@@ -299,7 +294,9 @@ int64_t call_socket(struct thread *thread, int domain, int type, int protocol)
 
     if (error != 0)
         return error;
-    return descriptor_add(thread->process, &socket_create(thread, domain, type)->file, type);
+    struct endpoint *const socket = socket_create(thread, domain, type);
+    socket->netlink_family = domain == AF_NETLINK ? protocol : 0;
+    return descriptor_add(thread->process, &socket->file, type);
 }
 
 int64_t call_socketpair(struct thread *thread, int domain, int type, int protocol, guest_ptr pair)

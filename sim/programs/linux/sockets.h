@@ -5,10 +5,15 @@
 
 #include "sim/programs/linux/files.h"
 
+#include <linux/netlink.h>
 #include <netinet/in.h>
 
 #define TCP_BUFFER_BYTES   (512u << 10) /* for each of sending and receiving */
 #define OTHER_BUFFER_BYTES 212992u
+#define ASKED_BYTES_MAX    212992u /* of a buffer that a program sets */
+#define BACKLOG_MAX        4096u
+#define FIRST_LOCAL_PORT   32768u
+#define LAST_LOCAL_PORT    60999u
 #define MESSAGE_OVERHEAD   768u /* A message takes this much of a buffer besides its bytes. */
 
 enum interface_index { INTERFACE_LOOPBACK = 1, INTERFACE_ETHERNET };
@@ -75,6 +80,8 @@ struct endpoint {
     enum interface_index multicast_interface; /* 0: the default */
     uint32_t multicast_host;
     struct dns_stream *dns; /* NULL unless it has a connection to the DNS server */
+
+    int netlink_family;
 
     /* Unix */
     bool named;
@@ -197,6 +204,42 @@ struct binding *bindings_at(const struct computer *computer, uint16_t port);
 struct endpoint *endpoint_at(const struct computer *computer, int type, struct inet to,
                              struct inet from);
 
+/* ---- netlink.c, diagnosis.c ---- */
+
+#define NETLINK_BODY_BYTES 512u
+
+struct netlink_message {
+    struct nlmsghdr header;
+    uint8_t body[NETLINK_BODY_BYTES];
+};
+
+/* These build one message that answers a request, and give it to the socket. */
+struct netlink_message netlink_begin(struct endpoint *socket, const struct nlmsghdr *request,
+                                     uint16_t type);
+void netlink_add(struct netlink_message *answer, const void *bytes, size_t size);
+void netlink_attribute_add(struct netlink_message *answer, uint16_t type, const void *bytes,
+                           size_t size);
+void netlink_send(struct endpoint *socket, const struct netlink_message *answer);
+/* diagnosis_answer sends the list that a request of NETLINK_SOCK_DIAG asks for, without its end. */
+int diagnosis_answer(struct endpoint *socket, const struct nlmsghdr *request,
+                     const struct transfer *transfer);
+
+/* This is what /proc/net and NETLINK_SOCK_DIAG show of a binding. For a listener, `unread` and
+ * `unsent` are the length of its backlog and the limit. */
+struct binding_facts {
+    struct inet remote;
+    int state; /* TCP_ESTABLISHED or one of its relatives, also for UDP */
+    uint32_t unread, unsent, user;
+    uint64_t number; /* of its inode; 0: it has been closed */
+};
+
+/* binding_describe returns false for a binding that Linux does not list. */
+bool binding_describe(const struct binding *binding, struct binding_facts *facts);
+/* host_words writes an address in network order. One of IPv4 takes the first word. */
+void host_words(int domain, uint64_t host, uint32_t words[4]);
+/* unix_name_size returns how many bytes of sun_path are the name of a Unix socket. */
+size_t unix_name_size(const struct endpoint *socket);
+
 /* ---- options.c ---- */
 
 void options_init(struct endpoint *socket);
@@ -222,8 +265,9 @@ size_t connection_unsent(const struct endpoint *socket);
 int connection_state(const struct binding *binding);
 /* endpoint_tcp_state does so for a socket, which is TCP_CLOSE during TIME_WAIT. */
 int endpoint_tcp_state(const struct endpoint *socket);
-/* traffic_trace writes the line for bytes that leave `here` for `there`, or arrive from there. */
-void traffic_trace(const struct computer *here, const struct computer *there, bool arrives,
+/* traffic_trace counts bytes that leave `here` for `there`, or arrive from there, and writes their
+ * line. */
+void traffic_trace(struct computer *here, const struct computer *there, bool arrives,
                    const char *what, size_t size);
 
 /* ---- datagrams.c, multicast.c ---- */

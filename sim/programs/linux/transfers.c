@@ -130,9 +130,14 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
     }
     if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0)
         pipe_signal(thread);
-    return result == CALL_WAITS || result == CALL_SETTLED || thread->progress == 0
-               ? result
-               : (int64_t)thread->progress;
+    if (result == CALL_WAITS || result == CALL_SETTLED)
+        return result;
+    if (thread->process != NULL) {
+        thread->process->io.calls[writes]++;
+        thread->process->io.bytes[writes] += thread->progress;
+        thread->process->io.stored_bytes += writes && regular ? thread->progress : 0;
+    }
+    return thread->progress == 0 ? result : (int64_t)thread->progress;
 }
 
 int64_t transfer_buffer(struct file *file, struct transfer *transfer, bool writes, uint64_t address,

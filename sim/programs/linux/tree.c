@@ -114,7 +114,7 @@ void inode_accessed(struct computer *computer, struct inode *inode)
 /* The host decides who may read its files, and it is asked when they are opened. */
 bool inode_permits(const struct inode *inode, uint32_t wanted)
 {
-    if (!inode->writable)
+    if (!inode->writable && inode->proc.entry == NULL)
         return (wanted & X_OK) == 0 || S_ISDIR(inode->mode) || (inode->mode & 0111) != 0;
     return (wanted & ~(inode->mode >> (inode->owner == TRACER_USER ? 6 : 0))) == 0;
 }

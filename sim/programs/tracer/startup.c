@@ -110,8 +110,23 @@ static bool stack_read(const struct tracee *tracee, struct first_stack *stack)
     return true;
 }
 
+/* The strings end where the name of the program begins. */
+static struct stack_layout layout_of(const struct first_stack *stack, uint64_t address,
+                                     uint64_t end)
+{
+    const uint64_t *const words = stack->words;
+    const uint64_t environment = words[words[0] + 2] != 0 ? words[words[0] + 2] : stack->name;
+
+    return (struct stack_layout){.stack = address,
+                                 .vector = address + 8 * stack->lists,
+                                 .vector_end = end,
+                                 .arguments = words[0] > 0 ? words[1] : environment,
+                                 .environment = environment,
+                                 .end = stack->name};
+}
+
 static bool stack_rewrite(struct tracee *tracee, const struct first_stack *stack,
-                          const struct program_start *start)
+                          const struct program_start *start, struct stack_layout *layout)
 {
     static const uint64_t zeros[2 * ENTRIES_MAX];
     struct traced_process *const process = tracee->process;
@@ -137,6 +152,7 @@ static bool stack_rewrite(struct tracee *tracee, const struct first_stack *stack
     octo_assert(old + 8 * stack->count <= stack->random);
     memcpy(process->auxiliary, vector, sizeof vector);
     memcpy(stack->words + stack->lists, vector, sizeof vector);
+    *layout = layout_of(stack, address, end);
     tracee->registers.rsp = address;
     return tracer_write(tracee, old, zeros,
                         address > old ? octo_min_u64(address - old, sizeof zeros) : 0) &&
@@ -145,10 +161,11 @@ static bool stack_rewrite(struct tracee *tracee, const struct first_stack *stack
            tracer_write(tracee, stack->random, process->first_random, TRACER_RANDOM_BYTES);
 }
 
-bool tracer_enter(struct tracee *tracee, const struct program_start *start)
+bool tracer_enter(struct tracee *tracee, const struct program_start *start,
+                  struct stack_layout *layout)
 {
     struct first_stack stack = {0};
-    const bool entered = stack_read(tracee, &stack) && stack_rewrite(tracee, &stack, start);
+    const bool entered = stack_read(tracee, &stack) && stack_rewrite(tracee, &stack, start, layout);
 
     tracee->registers.rip = start->first;
     tracee->changed = true;

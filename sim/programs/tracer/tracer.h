@@ -122,8 +122,17 @@ struct program_start {
     uint32_t header_count;
 };
 
-/* tracer_enter writes the auxiliary vector, and lets the thread begin. False: it cannot run. */
-bool tracer_enter(struct tracee *tracee, const struct program_start *start);
+/* These are addresses on the first stack of a program. */
+struct stack_layout {
+    uint64_t stack;                       /* the number of arguments */
+    uint64_t vector, vector_end;          /* the auxiliary vector */
+    uint64_t arguments, environment, end; /* their strings */
+};
+
+/* tracer_enter writes the auxiliary vector, fills in *layout, and lets the thread begin. False: it
+ * cannot run. */
+bool tracer_enter(struct tracee *tracee, const struct program_start *start,
+                  struct stack_layout *layout);
 
 /* tracer_map is mmap(2) with its six arguments, of `file` or, if that is NULL, of no file. */
 int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments,

@@ -1,0 +1,69 @@
+/* The file systems that a computer has mounted, for stat, statfs and /proc. */
+#include "sim/programs/linux/proc.h"
+
+#include <linux/magic.h>
+
+#define KERNEL_OPTIONS "rw,nosuid,nodev,noexec,relatime"
+
+static const struct mount_row {
+    const char *source, *point, *type, *options;
+    long magic;
+} rows[DEVICES] = {
+    [DEVICE_ROOT] = {"/dev/vda", "/", "ext4", "ro,relatime", EXT4_SUPER_MAGIC},
+    [DEVICE_OWN + MOUNT_WORK] = {"/dev/vdb", "/octo/work", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [DEVICE_OWN + MOUNT_TMP] = {"/dev/vdc", "/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [DEVICE_OWN +
+        MOUNT_VAR_TMP] = {"/dev/vdd", "/var/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [DEVICE_OWN + MOUNT_SHM] = {"tmpfs", "/dev/shm", "tmpfs", "rw,relatime", TMPFS_MAGIC},
+    [DEVICE_PROC] = {"proc", "/proc", "proc", KERNEL_OPTIONS, PROC_SUPER_MAGIC},
+    [DEVICE_SYS] = {"sysfs", "/sys", "sysfs", KERNEL_OPTIONS, SYSFS_MAGIC},
+    [DEVICE_CGROUP] = {"cgroup2", "/sys/fs/cgroup", "cgroup2", KERNEL_OPTIONS,
+                       CGROUP2_SUPER_MAGIC}};
+
+static struct mount_row row_of(const struct computer *computer, uint32_t device)
+{
+    const enum octo_fs_profile profile = computer->model->settings.file_system;
+
+    octo_assert(device >= DEVICE_ROOT && device < DEVICES);
+    struct mount_row row = rows[device];
+    if (device == DEVICE_OWN + MOUNT_WORK && computer->disk != NULL &&
+        (profile == OCTO_FS_XFS || profile == OCTO_FS_BTRFS)) {
+        row.type = profile == OCTO_FS_XFS ? "xfs" : "btrfs";
+        row.magic = profile == OCTO_FS_XFS ? XFS_SUPER_MAGIC : BTRFS_SUPER_MAGIC;
+    }
+    return row;
+}
+
+uint32_t inode_device(const struct inode *inode)
+{
+    if (inode == NULL)
+        return DEVICE_NONE;
+    if (inode->proc.entry != NULL)
+        return inode->proc.device;
+    return inode->writable ? DEVICE_OWN + (uint32_t)inode->mount : DEVICE_ROOT;
+}
+
+long device_type(const struct computer *computer, uint32_t device)
+{
+    return row_of(computer, device).magic;
+}
+
+void mounts_describe(struct proc_view *view)
+{
+    for (uint32_t device = DEVICE_ROOT; device < DEVICES; device++) {
+        const struct mount_row row = row_of(view->computer, device);
+        PRINT(view, "%s %s %s %s 0 0\n", row.source, row.point, row.type, row.options);
+    }
+}
+
+/* A mount has the ID of its device. */
+void mountinfo_describe(struct proc_view *view)
+{
+    for (uint32_t device = DEVICE_ROOT; device < DEVICES; device++) {
+        const struct mount_row row = row_of(view->computer, device);
+        const int parent = device == DEVICE_CGROUP ? DEVICE_SYS : DEVICE_ROOT;
+        PRINT(view, "%u %d 0:%u / %s %s - %s %s %.2s\n", device,
+              device == DEVICE_ROOT ? DEVICE_NONE : parent, device, row.point, row.options,
+              row.type, row.source, row.options);
+    }
+}
