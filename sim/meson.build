@@ -204,6 +204,7 @@ sim_sources = files(
   'scenario/scenario.c',
   'scenario/sentence.c',
   'scenario/source.c',
+  'scenario/start.c',
   'scenario/values.c',
   'scenario/vary.c',
   'scenario/workloads.c',

@@ -48,6 +48,12 @@ struct octo_schedule {
 /* schedule_begin queues the first window, and schedule_item handles OCTO_ITEM_SCHEDULE. */
 void schedule_begin(struct octo_world *world);
 void schedule_item(struct octo_world *world, uint32_t window, uint64_t token);
+/* After a shared start, schedule_windows_begin queues the next window instead. The other two
+ * surround a change of the plan or of the windows: they take the plan's next timed line out of the
+ * queue, and put it in. */
+void schedule_windows_begin(struct octo_world *world);
+void schedule_timed_drop(struct octo_world *world);
+void schedule_timed_queue(struct octo_world *world);
 /* schedule_whom returns the node that a target other than DRAWN selects now, or 0. */
 octo_node_id schedule_whom(const struct octo_world *world, enum octo_sim_target target,
                            uint64_t bits);

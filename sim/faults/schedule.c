@@ -357,22 +357,44 @@ static octo_time_ns first_window(const struct octo_world *world)
     return first < swarm->faults_to_ns ? swarm->window_ns / 2 : swarm->faults_from_ns;
 }
 
-/* Queues the next timed line. Its item equals that of a drawn fault, because the order of items at
- * one instant depends on their contents. */
-static void timed_queue(struct octo_world *world)
+/* Returns false if no timed line is left. The item of the next equals that of a drawn fault,
+ * because the order of items at one instant depends on their contents. */
+static bool timed_item(const struct octo_world *world, struct octo_item *item)
 {
     const struct octo_world_plan *plan = world->plan;
 
     if (plan == NULL || plan->faults_done == plan->fault_count)
-        return;
+        return false;
     const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
     const octo_time_ns first = first_window(world);
     const uint64_t window =
         line->at_ns < first ? 0 : 1 + (line->at_ns - first) / world->swarm.window_ns;
     for (uint32_t i = 0; i < FAMILIES; i++) {
-        if (families[i].purpose == line->key.purpose)
-            world_at(world, line->at_ns, OCTO_ITEM_SCHEDULE, (uint32_t)window, families[i].what);
+        if (families[i].purpose != line->key.purpose)
+            continue;
+        *item = (struct octo_item){.time = line->at_ns,
+                                   .kind = OCTO_ITEM_SCHEDULE,
+                                   .subject = (uint32_t)window,
+                                   .token = families[i].what};
+        return true;
     }
+    return false;
+}
+
+void schedule_timed_queue(struct octo_world *world)
+{
+    struct octo_item item;
+
+    if (timed_item(world, &item))
+        world_at(world, item.time, item.kind, item.subject, item.token);
+}
+
+void schedule_timed_drop(struct octo_world *world)
+{
+    struct octo_item item;
+
+    if (timed_item(world, &item))
+        queue_remove(world->queue, &item);
 }
 
 static const struct plan_entry *timed_due(const struct octo_world *world)
@@ -440,23 +462,34 @@ static void timed_inject_due(struct octo_world *world)
     if (majority)
         crash_majority_count(world);
     world->schedule.timed = false;
-    timed_queue(world);
+    schedule_timed_queue(world);
 }
 
 /* ---- Items ----------------------------------------------------------------------------------- */
+
+void schedule_windows_begin(struct octo_world *world)
+{
+    const octo_time_ns first = first_window(world), length = world->swarm.window_ns;
+
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT)
+            continue;
+        const uint64_t passed = world->now > first ? (world->now - first + length - 1) / length : 0;
+        world->schedule.window = (uint32_t)passed;
+        world_at(world, first + passed * length, OCTO_ITEM_SCHEDULE, (uint32_t)passed + 1,
+                 WHAT_WINDOW);
+        return;
+    }
+}
 
 void schedule_begin(struct octo_world *world)
 {
     world->schedule = (struct octo_schedule){0};
     world_at(world, 0, OCTO_ITEM_FINISH, 0, 0);
     crash_format_begin(world);
-    timed_queue(world);
-    for (uint32_t i = 0; i < FAMILIES; i++) {
-        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT)
-            continue;
-        world_at(world, first_window(world), OCTO_ITEM_SCHEDULE, 1, WHAT_WINDOW);
-        return;
-    }
+    schedule_timed_queue(world);
+    if (!world->start.shared)
+        schedule_windows_begin(world);
 }
 
 /* Returns the family whose fault this token injects, or NONE for other tokens. */

@@ -8,6 +8,7 @@
 
 static _Thread_local struct octo_plan *recorder;
 static _Thread_local struct plan_settings *settings;
+_Thread_local void (*plan_key_asked)(const struct octo_key *key);
 
 /* The latest decision. world_value returns its values. */
 static _Thread_local struct {
@@ -30,6 +31,8 @@ static const struct plan_slot *plan_asked(struct octo_world *world, const struct
     current.recorded = PLAN_NO_LINE;
     if (world->plan == NULL || is_branched(world, key))
         return NULL;
+    if (plan_key_asked != NULL)
+        plan_key_asked(key);
     struct plan_slot *slot = plan_slot_of(world->plan, key);
     if (slot->name == 0)
         return NULL;
@@ -345,6 +348,7 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
 
     guard_verdict(world, &verdict);
     plan->options = world->options;
+    plan->options.seed = world->start.own_seed;
     plan->options.timing = false;
     (void)snprintf(plan->machine, sizeof plan->machine, "%s", world->machine->name);
     plan->base = OCTO_BASE_CALM;

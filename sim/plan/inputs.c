@@ -36,6 +36,21 @@ static bool setting_pin(struct octo_sim_options *options, const char *text)
     return false;
 }
 
+static const char *const starts[] = {[PROGRAMS_START_OWN] = "own",
+                                     [PROGRAMS_START_SHARED] = "shared",
+                                     [PROGRAMS_START_FAULTY] = "faulty"};
+
+static bool start_read(struct octo_sim_options *options, const char *value)
+{
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        if (strcmp(value, starts[i]) == 0) {
+            options->tuning.engine_values[PROGRAMS_START] = i;
+            return true;
+        }
+    }
+    return false;
+}
+
 void plan_programs_write(const struct octo_sim_options *options, FILE *file)
 {
     const struct programs *const programs = programs_of(options);
@@ -45,6 +60,8 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     if (programs == NULL)
         return;
     fprintf(file, "clients %" PRIu64 "\n", options->tuning.engine_values[PROGRAMS_CLIENTS]);
+    if (options->tuning.engine_values[PROGRAMS_START] != PROGRAMS_START_OWN)
+        fprintf(file, "start %s\n", starts[options->tuning.engine_values[PROGRAMS_START]]);
     for (uint32_t i = 0; i < programs->vary.count; i++) {
         setting_escape(vary_setting(options, i), path);
         fprintf(file, "vary %s\n", path);
@@ -108,6 +125,9 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     } else if (strncmp(text, "vary ", 5) == 0) {
         if (!setting_pin(&plan->options, value))
             wants = "vary wants NAME=VALUE, with a variable and a value that the scenario lists";
+    } else if (strncmp(text, "start ", 6) == 0) {
+        if (!start_read(&plan->options, value))
+            wants = "start wants own, shared or faulty";
     } else if (strncmp(text, "folder ", 7) == 0) {
         if ((size_t)snprintf(path, sizeof path, "%s/.", value) < sizeof path)
             programs_locate(programs, path);

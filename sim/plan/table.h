@@ -72,6 +72,9 @@ __attribute__((format(printf, 3, 4))) void plan_stale(struct octo_world *world,
 bool branches_install(struct octo_world *world, const struct octo_plan *plan) OCTO_MUST_USE;
 void branches_record(struct octo_plan *plan, const struct octo_world *world);
 
+/* If this is not NULL, it is told each key that is asked of a plan (past.h). */
+extern _Thread_local void (*plan_key_asked)(const struct octo_key *key);
+
 /* plan_current returns the entry of the latest decision, or NULL if it has none. */
 const struct plan_entry *plan_current(void);
 

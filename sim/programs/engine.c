@@ -231,10 +231,13 @@ static bool survives(const struct octo_world *world, enum octo_fault fault)
 
 static void item(struct octo_world *world, const struct octo_item *due)
 {
-    if (due->kind >= ITEM_LOOK)
+    if (due->kind == ITEM_START_ENDS)
+        start_item(world, due);
+    else if (due->kind >= ITEM_LOOK)
         commands_item(world, due);
     else
         linux_item(run_of(world)->model, due);
+    start_look(world);
 }
 
 static void clients_continue(struct octo_world *world)

@@ -20,6 +20,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/loader.c',
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',
     'linux/proc_process.c', 'linux/proc_system.c',
+    'start.c', 'linux/copies.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

@@ -24,6 +24,14 @@ bool serving_awaited(const struct octo_world *world)
     return generates(world) || run_of(world)->programs->texts[PROGRAMS_READY] != NULL;
 }
 
+static bool early_faults_drawn(struct octo_world *world)
+{
+    const uint64_t start = programs_value(world, PROGRAMS_START);
+
+    return start == PROGRAMS_START_OWN ? swarm_chance(world, ITEM_EARLY, EARLY_PPM)
+                                       : start == PROGRAMS_START_FAULTY;
+}
+
 /* A program need not start on a disk that has errors, so those runs have no early faults. */
 void serving_configure(struct octo_world *world)
 {
@@ -35,8 +43,7 @@ void serving_configure(struct octo_world *world)
     if (!serving_awaited(world))
         return;
     if (world->options.faults != OCTO_SIM_FAULTS_NONE && !programs_disks_fail(&world->options) &&
-        !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) &&
-        swarm_chance(world, ITEM_EARLY, EARLY_PPM))
+        !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && early_faults_drawn(world))
         run->early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);
     /* A window has to begin among the faults, wherever they come to lie. */
     swarm->window_ns = octo_min_u64(swarm->window_ns, swarm->faults_to_ns - swarm->faults_from_ns);

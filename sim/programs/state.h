@@ -18,7 +18,8 @@ enum programs_item {
     ITEM_LOOK = OCTO_ITEM_ENGINE + LINUX_ITEMS,
     ITEM_ENDED,
     ITEM_POWER,
-    ITEM_CLIENT
+    ITEM_CLIENT,
+    ITEM_START_ENDS,
 };
 
 enum phase {
@@ -96,6 +97,7 @@ struct programs_run {
     octo_time_ns phase_since;
     octo_time_ns faults_from_ns, faults_to_ns; /* as the scenario counts them */
     octo_time_ns early_ns;     /* Faults last this long before the cluster serves. */
+    bool start_is_late;        /* The end of the shared start has been put off. */
     bool ready;                /* The command `ready` has passed. */
     octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
     bool last_check;           /* The nodes have been stopped for their last `check-node`. */
@@ -137,8 +139,14 @@ static inline void phase_begin(struct octo_world *world, enum phase phase)
     run_of(world)->phase_since = world->now;
 }
 
-/* programs_configure is `configure` of the engine (swarm.c). */
+/* programs_configure is `configure` of the engine (swarm.c). It calls programs_draw, which fills a
+ * zeroed world->swarm, and runs again at the end of a shared start. */
 bool programs_configure(struct octo_world *world);
+void programs_draw(struct octo_world *world);
+
+/* start_look follows each item of the engine, and start_item handles ITEM_START_ENDS (start.c). */
+void start_look(struct octo_world *world);
+void start_item(struct octo_world *world, const struct octo_item *item);
 
 /* ---- availability.c: the first three are members of the engine's checks ---------------------- */
 

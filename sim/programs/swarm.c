@@ -92,20 +92,13 @@ static void disks_draw(struct octo_world *world, bool alone)
         swarm->on[OCTO_FAULT_CRASH_AT_IO] = true;
 }
 
-bool programs_configure(struct octo_world *world)
+void programs_draw(struct octo_world *world)
 {
     struct octo_swarm *const swarm = &world->swarm;
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
     const octo_time_ns time = tuning->engine_values[PROGRAMS_TIME];
-    struct programs_run *const run = octo_arena_alloc(&world->arena, sizeof *run);
+    struct programs_run *const run = run_of(world);
 
-    if (run == NULL)
-        return false;
-    world->engine_state = memset(run, 0, sizeof *run);
-    run->programs = programs_of(&world->options);
-    run->clients = programs_have_clients(run->programs)
-                       ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
-                       : 1;
     swarm_draw_faults(world);
     /* Without kills, the world crashes a majority by power losses. */
     if (!swarm->on[OCTO_FAULT_POWER_LOSS]) {
@@ -132,8 +125,23 @@ bool programs_configure(struct octo_world *world)
     swarm->clockless = false;
     swarm->whole_pauses = true;
     swarm->timed_clients = true;
-    if (claim_made(world))
+    if (claim_made(world) && !world->start.shared)
         permanent_draw(world);
     serving_configure(world);
+}
+
+bool programs_configure(struct octo_world *world)
+{
+    const struct octo_sim_tuning *const tuning = &world->options.tuning;
+    struct programs_run *const run = octo_arena_alloc(&world->arena, sizeof *run);
+
+    if (run == NULL)
+        return false;
+    world->engine_state = memset(run, 0, sizeof *run);
+    run->programs = programs_of(&world->options);
+    run->clients = programs_have_clients(run->programs)
+                       ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
+                       : 1;
+    programs_draw(world);
     return true;
 }

@@ -51,9 +51,23 @@ enum programs_value {
     PROGRAMS_RECOVERY,
     PROGRAMS_AVAILABILITY, /* 0 if the scenario makes no such claim */
     PROGRAMS_TIMEOUT,
-    PROGRAMS_VARY, /* This and the next have a byte for each variable; see vary_pin. */
+    PROGRAMS_START, /* an enum programs_start */
+    PROGRAMS_VARY,  /* This and the next have a byte for each variable; see vary_pin. */
     PROGRAMS_VARY_LAST,
 };
+
+/* A plan without the header `start` has the first of these. */
+enum programs_start {
+    PROGRAMS_START_OWN,    /* The run's seed decides from time 0, also about early faults. */
+    PROGRAMS_START_SHARED, /* Its start is that of its group, and has no random faults. */
+    PROGRAMS_START_FAULTY, /* Its seed decides, and faults may come before the cluster serves. */
+};
+
+/* programs_start_choose sets PROGRAMS_START for options->seed. programs_start_seed returns the seed
+ * that decides the start. All three accept the options of any host. */
+void programs_start_choose(struct octo_sim_options *options);
+bool programs_start_is_shared(const struct octo_sim_options *options);
+uint64_t programs_start_seed(const struct octo_sim_options *options);
 
 /* One exists for each scenario that has been read, until the process ends. */
 struct programs {

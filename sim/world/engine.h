@@ -18,6 +18,7 @@
 
 struct octo_host_node;
 struct octo_quorums;
+struct octo_world_plan;
 struct text_line;
 
 /* The reason why a cluster does not come to rest. */
@@ -121,6 +122,22 @@ struct octo_engine_text {
     void (*dump)(const struct octo_world *world, octo_node_id id, const struct octo_watch *watch);
 };
 
+/* An engine with processes of the host has these, so that a fork of the simulator can go on with a
+ * copy of its world (sim/main/run/checkpoints.h). They are called between two items. A result is
+ * NULL, or a static text that says why no copy is possible. */
+struct world_copier {
+    /* freeze prepares for copies, and sets *bytes to the memory that the engine's processes and
+     * files keep. If it succeeds, the world must not be stepped in this process again. */
+    const char *(*freeze)(struct octo_world *world, uint64_t *bytes);
+    /* split copies the processes, for a descendant of the process `owner`. The simulator then
+     * forks, and the new process takes them over with `adopt`, preferably on this core. After an
+     * error in either, no copy is left. */
+    const char *(*split)(struct octo_world *world, int owner);
+    const char *(*adopt)(struct octo_world *world, int core);
+    /* plan_changed is called when a copy has got another plan with the same past. */
+    void (*plan_changed)(struct octo_world *world, const struct octo_world_plan *former);
+};
+
 struct world_engine {
     /* ---- Creation. A result of false means that the arena is full. ---- */
 
@@ -204,6 +221,7 @@ struct world_engine {
     const struct octo_engine_checks *checks;
     const struct octo_engine_storage *storage;
     const struct octo_engine_text *text;
+    const struct world_copier *copier; /* optional */
 };
 
 /* engine_of returns the engine that options->host selects, or NULL if there is none. */

@@ -87,7 +87,7 @@ uint64_t queue_tie(const struct octo_queue *queue, const struct octo_item *item)
     if (item->put_off)
         return item->name;
     return 1ull << 63 |
-           octo_mix(queue->world->options.seed + item->kind * TIE_KIND + item->time * TIE_TIME +
+           octo_mix(queue->world->start.seed + item->kind * TIE_KIND + item->time * TIE_TIME +
                     identity_of(queue->world, item) * TIE_IDENTITY);
 }
 
@@ -212,6 +212,37 @@ bool queue_pop(struct octo_queue *queue, struct octo_item *item)
         return false;
     heap_pop(queue, item);
     return true;
+}
+
+octo_time_ns queue_next_time(const struct octo_queue *queue)
+{
+    return octo_min_u64(queue->row_first < queue->row_end ? queue->row_first->time : OCTO_NEVER,
+                        queue->count > 0 ? queue->items[0].time : OCTO_NEVER);
+}
+
+static bool is_like(const struct octo_item *item, const struct octo_item *like)
+{
+    return item->time == like->time && item->kind == like->kind && item->token == like->token;
+}
+
+void queue_remove(struct octo_queue *queue, const struct octo_item *like)
+{
+    for (struct octo_item *at = queue->row_first; at < queue->row_end; at++) {
+        if (is_like(at, like)) {
+            memmove(at, at + 1, (size_t)(--queue->row_end - at) * sizeof *at);
+            return;
+        }
+    }
+    const uint32_t count = queue->count;
+    bool found = false;
+    queue->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct octo_item item = queue->items[i];
+        if (found || !is_like(&item, like))
+            heap_push(queue, &item);
+        else
+            found = true;
+    }
 }
 
 /* The slow path, for an item that is due later, or when the row has reached the end of its

@@ -54,5 +54,9 @@ struct octo_queue *queue_create(struct octo_world *world) OCTO_MUST_USE;
 bool queue_pop(struct octo_queue *queue, struct octo_item *item);
 uint64_t queue_tie(const struct octo_queue *queue, const struct octo_item *item);
 uint32_t queue_count(const struct octo_queue *queue);
+/* queue_next_time returns when the first item is due, or OCTO_NEVER. queue_remove removes one item
+ * with the time, kind and token of `like`, if there is one. */
+octo_time_ns queue_next_time(const struct octo_queue *queue);
+void queue_remove(struct octo_queue *queue, const struct octo_item *like);
 
 #endif

@@ -1,6 +1,7 @@
 /* This creates a world in one block, steps it item by item, and copies it. */
 #include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/network.h"
 #include "sim/world/sampler.h"
 
@@ -45,6 +46,7 @@ void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
     if (count > 0)
         options->operations = lengths[octo_range(octo_mix(seed ^ LENGTH_SALT), count)];
     options->host = octo_sim_host_of(options);
+    programs_start_choose(options);
 }
 
 static bool options_ok(const struct octo_sim_options *options)
@@ -105,7 +107,10 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
     world->options.host = octo_sim_host_of(options);
     world->engine = engine;
     world->machine = machine;
-    world->hash = octo_mix(options->seed);
+    world->start = (struct world_start){programs_start_seed(options), options->seed,
+                                        programs_start_is_shared(options), OCTO_NEVER};
+    world->options.seed = world->start.seed;
+    world->hash = octo_mix(world->start.seed);
     world->items_max =
         ITEMS_BASE + options->operations * (ITEMS_PER_OPERATION + 40ull * options->node_count);
     const size_t before_plan = world->arena.used;
@@ -133,6 +138,21 @@ struct octo_world *octo_world_create_planned(void *block, size_t size, const str
                                              const struct octo_machine *machine)
 {
     return world_create(block, size, engine_of(&plan->options), &plan->options, plan, machine);
+}
+
+void world_start_end(struct octo_world *world, void (*draw)(struct octo_world *world))
+{
+    octo_assert(world->start.shared);
+    schedule_timed_drop(world);
+    world->start.shared = false;
+    world->options.seed = world->start.own_seed;
+    world->hash = record_chain(world->hash, world->options.seed, 0);
+    draw(world);
+    world_faults_update(world);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        world->hosts[id].clock_window_end = 0;
+    schedule_timed_queue(world);
+    schedule_windows_begin(world);
 }
 
 /* ---- Steps ----------------------------------------------------------------------------------- */

@@ -37,6 +37,15 @@ struct stall_tally {
     uint32_t total, counts[OCTO_SIM_NODES_MAX + 1][STALL_LOADS];
 };
 
+/* Seeds of programs may share their start. options.seed is then `seed` until the engine calls
+ * world_start_end, and the run's own afterwards. In every other world the two are equal. */
+struct world_start {
+    uint64_t seed; /* It orders simultaneous items in the whole run. */
+    uint64_t own_seed;
+    bool shared;          /* That start still lasts. */
+    octo_time_ns ends_ns; /* The engine sets this ahead of the time. OCTO_NEVER: not known */
+};
+
 struct octo_world {
     struct octo_arena arena; /* This covers the whole block, including this struct. */
     struct octo_sim_options options;
@@ -97,6 +106,7 @@ struct octo_world {
     struct stall_tally tally;
     /* The result from before the strict phase. Its counts are the ones that are reported. */
     struct octo_sim_result *before_strict;
+    struct world_start start;
 };
 
 /* world_bytes and world_create are octo_world_bytes and octo_world_create for a given engine.
@@ -106,6 +116,10 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
                                 const struct octo_sim_options *options,
                                 const struct octo_plan *plan,
                                 const struct octo_machine *machine) OCTO_MUST_USE;
+
+/* world_start_end lets the run's own seed decide from now on. It calls `draw`, in which the engine
+ * draws the swarm configuration again. */
+void world_start_end(struct octo_world *world, void (*draw)(struct octo_world *world));
 
 /* ---- Phases ---------------------------------------------------------------------------------- */
 

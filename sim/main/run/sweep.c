@@ -260,6 +260,7 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     sweep->plan.count = sweep->points.count = 0;
     sweep->plan.options = program->arguments.options;
     octo_sim_options_seed(&sweep->plan.options, seed);
+    sweep->plan.options.tuning.engine_values[PROGRAMS_START] = PROGRAMS_START_OWN;
     sweep->plan.base = OCTO_BASE_CALM;
     sweep->plan.quiet_ns = sweep->plan.stage_ns =
         sweep->plan.options.tuning.engine_values[PROGRAMS_TIME];

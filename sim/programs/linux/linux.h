@@ -79,6 +79,13 @@ struct linux_settings {
 struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings);
 void linux_destroy(struct linux_model *model);
 
+/* linux_reseed lets the world's present seed decide the order of threads and the random bytes. */
+void linux_reseed(struct linux_model *model);
+/* linux_copy_obstacle returns why the processes cannot be copied at this moment, or NULL. It
+ * depends only on the run. linux_tracer returns what copies them. */
+const char *linux_copy_obstacle(const struct linux_model *model);
+struct tracer *linux_tracer(const struct linux_model *model);
+
 /* linux_item handles one of the model's items. */
 void linux_item(struct linux_model *model, const struct octo_item *item);
 /* linux_clocks_look lets nodes whose threads all wait notice a step of their wall clock. */

@@ -32,7 +32,7 @@ const struct file_kind directory_kind = {
 static void listing_add(struct file *file, const char *name)
 {
     struct linux_model *const model = file->computer->model;
-    const uint64_t seed = octo_mix(octo_mix(model->world->options.seed) + file->computer->node);
+    const uint64_t seed = octo_mix(octo_mix(model->world->start.seed) + file->computer->node);
     uint64_t position = octo_hash(name, strlen(name), seed) >> 2;
 
     if (file->inode->proc.entry != NULL && (name_is_dots(name) || proc_number(name) >= 0))

@@ -210,18 +210,27 @@ void computer_halt(struct computer *computer)
     computer->next_id = FIRST_ID;
 }
 
-struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings)
+void linux_reseed(struct linux_model *model)
 {
     static const uint32_t preemptions[] = {2000, 20000, 20000, 100000},
                           splits[] = {0, 0, 20000, 200000};
+    const struct octo_world *const world = model->world;
+
+    model->seed =
+        octo_mix(world->options.seed) ^ (world->plan != NULL ? world->plan->schedule_seed : 0);
+    const uint64_t style = model_draw(model->computers[1], DRAW_STYLE, 0, 0);
+    model->preemption_ppm = preemptions[style % 4];
+    model->split_ppm = splits[style / 4 % 4];
+}
+
+struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings)
+{
     struct linux_model *const model = calloc(1, sizeof *model);
 
     if (model == NULL)
         return NULL;
     model->world = world;
     model->settings = *settings;
-    model->seed =
-        octo_mix(world->options.seed) ^ (world->plan != NULL ? world->plan->schedule_seed : 0);
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
     for (uint32_t number = 1; made && number <= LINUX_CLIENT + settings->clients; number++)
@@ -231,9 +240,7 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
         linux_destroy(model);
         return NULL;
     }
-    const uint64_t style = model_draw(model->computers[1], DRAW_STYLE, 0, 0);
-    model->preemption_ppm = preemptions[style % 4];
-    model->split_ppm = splits[style / 4 % 4];
+    linux_reseed(model);
     if (connections_create(model))
         return model;
     linux_destroy(model);

@@ -74,22 +74,20 @@ static enum generator_role role_draw(const struct generator *generator, struct o
     return chance(&bits, 700000) ? ROLE_FOLLOWER : ROLE_READER;
 }
 
-void generator_init(struct generator *generator, struct octo_world *world,
-                    const struct generator_settings *settings)
+void generator_redraw(struct generator *generator, struct octo_world *world)
 {
+    const struct generator_settings *const settings = &generator->settings;
     const bool lists = settings->kind == GENERATED_LIST_APPEND;
     const bool keyed = lists || settings->kind == GENERATED_REGISTER;
     const uint64_t operations = swarm_scaled(world, ITEM_OPERATIONS, 200, 1600);
-    const uint64_t first_node = swarm_between(world, ITEM_FIRST_NODE, 1, world->options.node_count);
 
-    octo_assert(settings->clients <= GENERATOR_CLIENTS_MAX);
-    *generator = (struct generator){.settings = *settings};
     generator->burst = (uint32_t)swarm_between(world, ITEM_BURST, 1, 4);
     generator->period_ns = settings->time_ns * settings->clients * generator->burst / operations;
     generator->period_ns = octo_max_u64(generator->period_ns, generator->burst * GAP_MIN_NS);
     generator->period_ns = octo_min_u64(generator->period_ns, OCTO_SECOND);
-    if (swarm_chance(world, ITEM_TOGETHER, 800000))
-        generator->spread_ns = swarm_scaled(world, ITEM_SPREAD, 20 * US, 2 * OCTO_MS);
+    generator->spread_ns = swarm_chance(world, ITEM_TOGETHER, 800000)
+                               ? swarm_scaled(world, ITEM_SPREAD, 20 * US, 2 * OCTO_MS)
+                               : 0;
     generator->write_ppm = (uint32_t)(keyed ? swarm_between(world, ITEM_WRITES, 300000, 700000)
                                             : swarm_between(world, ITEM_WRITES, 500000, 900000));
     generator->parts_max = (uint32_t)swarm_between(world, ITEM_PARTS, 3, 6);
@@ -98,11 +96,22 @@ void generator_init(struct generator *generator, struct octo_world *world,
     generator->key_writes = (uint32_t)swarm_scaled(world, ITEM_KEY_WRITES, 8, 32);
     generator->skewed = swarm_chance(world, ITEM_SKEWED, 500000);
     for (uint32_t i = 0; i < generator->key_count; i++)
-        generator->keys[i].key = ++generator->last_key;
+        generator->keys[i] = (struct generator_key){.key = ++generator->last_key};
     for (uint32_t i = 0; i < settings->clients; i++)
-        generator->clients[i] = (struct generator_client){
-            .role = role_draw(generator, world, i),
-            .node = 1 + (octo_node_id)((first_node + i) % world->options.node_count)};
+        generator->clients[i].role = role_draw(generator, world, i);
+}
+
+void generator_init(struct generator *generator, struct octo_world *world,
+                    const struct generator_settings *settings)
+{
+    const uint64_t first_node = swarm_between(world, ITEM_FIRST_NODE, 1, world->options.node_count);
+
+    octo_assert(settings->clients <= GENERATOR_CLIENTS_MAX);
+    *generator = (struct generator){.settings = *settings};
+    for (uint32_t i = 0; i < settings->clients; i++)
+        generator->clients[i].node =
+            1 + (octo_node_id)((first_node + i) % world->options.node_count);
+    generator_redraw(generator, world);
 }
 
 /* ---- Operations ------------------------------------------------------------------------------ */

@@ -59,6 +59,8 @@ struct generator {
 /* generator_init draws the shape of the load. Clients are numbered from 0. */
 void generator_init(struct generator *generator, struct octo_world *world,
                     const struct generator_settings *settings);
+/* generator_redraw draws it again, with new keys. The clients stay on their nodes. */
+void generator_redraw(struct generator *generator, struct octo_world *world);
 
 /* generator_probe returns an operation that finds out whether the cluster serves. It depends on no
  * operation of generator_next. `attempt` counts the client's probes. */

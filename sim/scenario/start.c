@@ -1,0 +1,50 @@
+/* This chooses how a seed of programs starts (docs/checkpoints.md). */
+#include "sim/scenario/programs.h"
+
+/* Every eighth seed starts alone, so that faults can hit the start too. */
+#define ALONE_EVERY 8u
+
+/* A start is shared only if the scenario shows that its test comes later. Programs that work alone,
+ * such as tests of threads, do all that matters as soon as they run. */
+static bool has_warm_phase(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+    const struct octo_sim_tuning *const tuning = &options->tuning;
+    bool faults = options->faults != OCTO_SIM_FAULTS_NONE, steps = false;
+
+    if (programs->workload != GENERATED_NONE || programs->texts[PROGRAMS_READY] != NULL)
+        return true;
+    if ((tuning->set >> OCTO_TUNE_FAULTS_FROM & 1) != 0 &&
+        tuning->values[OCTO_TUNE_FAULTS_FROM] == 0)
+        return false;
+    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+        faults |= tuning->kinds[fault] == OCTO_SIM_KIND_ON;
+    for (uint32_t i = 0; i < tuning->step_count; i++)
+        steps |= tuning->steps[i].at > 0;
+    if (programs_have_clients(programs))
+        return faults || steps;
+    return steps && programs->texts[PROGRAMS_CHECK_NODE] == NULL;
+}
+
+void programs_start_choose(struct octo_sim_options *options)
+{
+    if (programs_of(options) == NULL)
+        return;
+    options->tuning.engine_values[PROGRAMS_START] = !has_warm_phase(options) ? PROGRAMS_START_OWN
+                                                    : options->seed % ALONE_EVERY == 0
+                                                        ? PROGRAMS_START_FAULTY
+                                                        : PROGRAMS_START_SHARED;
+}
+
+bool programs_start_is_shared(const struct octo_sim_options *options)
+{
+    return options->host == OCTO_SIM_HOST_PROGRAMS &&
+           options->tuning.engine_values[PROGRAMS_START] == PROGRAMS_START_SHARED;
+}
+
+uint64_t programs_start_seed(const struct octo_sim_options *options)
+{
+    return programs_start_is_shared(options)
+               ? programs_start_group(options->seed) * PROGRAMS_GROUP_SEEDS + 1
+               : options->seed;
+}
