@@ -174,8 +174,8 @@ static void shown_choose(struct programs_run *run)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,      command_exited, input,          node_power_fails,
-        service_received, file_is_output, service_refused};
+        output_line,      command_exited, input,           node_power_fails,
+        service_received, file_is_output, service_refused, service_unwatched};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,

@@ -17,16 +17,29 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     computers[computer].heard_event = world->events;
 }
 
+static const char *printable(char *name)
+{
+    for (char *at = name; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~')
+            *at = '?';
+    }
+    return name;
+}
+
 void service_refused(struct octo_world *world, const char *what, const char *program)
 {
     char name[OBSERVATION_NAME_BYTES];
 
     (void)snprintf(name, sizeof name, "%.45s (%s)", what, program);
-    for (char *at = name; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~')
-            *at = '?';
-    }
-    observations_add(&run_of(world)->reached, OBSERVED_REFUSAL, name, 1);
+    observations_add(&run_of(world)->reached, OBSERVED_REFUSAL, printable(name), 1);
+}
+
+void service_unwatched(struct octo_world *world, const char *program)
+{
+    char name[OBSERVATION_NAME_BYTES];
+
+    (void)snprintf(name, sizeof name, "%s", program);
+    observations_add(&run_of(world)->reached, OBSERVED_CPUID_LEAK, printable(name), 1);
 }
 
 octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since)
@@ -109,6 +122,10 @@ void service_observe(const struct octo_world *world, struct observations *out)
     bool operates = false; /* Without operations, checks judge the run. */
 
     *out = run->reached;
+    for (uint32_t i = 0; i < out->count; i++) {
+        if (out->items[i].kind >= OBSERVED_FIRST_WARNING)
+            out->items[i].count = 1; /* A warning counts runs. */
+    }
     if (run->phase != PHASE_DONE)
         return;
     for (uint32_t i = 0; i < LINUX_COMPUTERS; i++)

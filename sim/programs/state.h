@@ -108,7 +108,7 @@ struct programs_run {
     uint64_t output_bytes;
     char shown[2048];                    /* as in struct linux_settings */
     uint64_t probes[OCTO_OWN_MARKS_MAX]; /* those that the scenario requires */
-    struct observations reached;         /* all probes and refusals */
+    struct observations reached;         /* what is noted while it runs */
     char last_error[COMPLAINT_BYTES];    /* of an operation, as service_complaint returns it */
     octo_time_ns last_error_at;
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
@@ -201,8 +201,9 @@ void service_failed(struct octo_world *world, uint32_t computer, const char *err
  * computer has last got data, or 0 if that was not after the event `since`. */
 void service_received(struct octo_world *world, uint32_t computer, uint32_t sender);
 octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since);
-/* service_refused is the observer's `refused`. */
+/* These are the observer's `refused` and `unwatched`. */
 void service_refused(struct octo_world *world, const char *what, const char *program);
+void service_unwatched(struct octo_world *world, const char *program);
 /* service_complaint returns a clause for the end of a reason, "; the last error, of c1 ...", or
  * "". */
 const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES]);

@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 #define OBSERVATION_NAME_BYTES 64u
-#define OBSERVED_NAMES_MAX     128u       /* of probes, and of refusals */
-#define OBSERVATIONS_MAX       417u       /* Those leave space for all computers and faults. */
+#define OBSERVED_NAMES_MAX     128u       /* of each kind */
+#define OBSERVATIONS_MAX       546u       /* three full kinds, all computers and all faults */
 #define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
@@ -19,7 +19,8 @@
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
     K(ISOLATED_NODE, "isolated_nodes", "nodes that exchanged no data with another computer") \
-    K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred")
+    K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred") \
+    K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor")
 /* clang-format on */
 
 enum observation_kind {
@@ -34,7 +35,7 @@ enum observation_kind {
 
 struct observation {
     enum observation_kind kind;
-    char name[OBSERVATION_NAME_BYTES]; /* of a probe, a call, a computer or a fault */
+    char name[OBSERVATION_NAME_BYTES]; /* of a probe, a call, a computer, a fault or a program */
     uint64_t count;
 };
 

@@ -68,12 +68,17 @@ class Processor(Case):
                          ["flag 0", f"signatures {SIGNATURE} {SIGNATURE}", "unchanged 1", f"child {SIGNATURE}",
                           "not executable 11"])
 
-    def test_the_trace_says_what_leaks(self):
+    def test_the_report_says_what_leaks(self):
         self.scenario(check="$OCTO_FILES/processor late", time="100ms")
         self.assertEqual(self.run_seed("--trace", "run.trace", env=PATCH)["verdict"], "ok")
         self.assertEqual(len(re.findall(r"cpuid +c1 processor\[\d+\] has code at 0x\w+ in which cpuid would show the host",
                                         (self.folder / "run.trace").read_text())), 1)
+        self.assertIn("warning   programs with code in which cpuid would show the host's processor: processor\n",
+                      self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, env=PATCH, status=0).stdout)
+        self.scenario(check="$OCTO_FILES/processor late >/dev/null; $OCTO_FILES/processor late", time="100ms")
+        self.assertEqual(self.run_seed(env=PATCH)["cpuid_leaks"], {"processor": 1})
         if "cpuid_fault" in HOST:
+            self.assertEqual(self.run_seed()["cpuid_leaks"], {})
             self.assertEqual(self.output(), f"signature {SIGNATURE}\n")
         if "avx512f" in HOST:
             self.assertEqual(self.both("$OCTO_FILES/processor wide"), "7\n")

@@ -58,6 +58,8 @@ struct linux_observer {
     bool (*is_output)(const char *path);
     /* A program has got the error of a Linux that lacks the call or option `what`. */
     void (*refused)(struct octo_world *world, const char *what, const char *program);
+    /* A program has code in which cpuid would show the host's processor. */
+    void (*unwatched)(struct octo_world *world, const char *program);
 };
 
 struct linux_settings {

@@ -485,8 +485,8 @@ void limits_cpu_check(struct process *process);
 
 /* ---- processor.c ----------------------------------------------------------------------------- */
 
-/* processor_gap_trace tells the trace if a thread's process may now see the host's processor. */
-void processor_gap_trace(const struct thread *thread);
+/* processor_gap_report tells the user if a thread's process may now see the host's processor. */
+void processor_gap_report(const struct thread *thread);
 
 /* ---- calls.c --------------------------------------------------------------------------------- */
 

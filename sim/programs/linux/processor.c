@@ -98,14 +98,17 @@ void processor_files_add(struct linux_model *model)
 }
 
 /* The line is no part of the trace hash, which must not depend on what the host can trap. */
-void processor_gap_trace(const struct thread *thread)
+void processor_gap_report(const struct thread *thread)
 {
+    const struct linux_model *const model = model_of(thread);
     const uint64_t address = tracer_unwatched(thread->tracee);
 
-    if (address != 0)
-        text_request(model_of(thread)->world, thread->computer->node, "cpuid",
-                     "%s %s[%d] has code at %#" PRIx64 " in which cpuid would show the host",
-                     thread->computer->name, thread->name, thread->id, address);
+    if (address == 0)
+        return;
+    text_request(model->world, thread->computer->node, "cpuid",
+                 "%s %s[%d] has code at %#" PRIx64 " in which cpuid would show the host",
+                 thread->computer->name, thread->name, thread->id, address);
+    model->settings.observer->unwatched(model->world, thread->process->name);
 }
 
 int64_t call_sigaltstack(struct thread *thread, guest_ptr wanted, guest_ptr old)

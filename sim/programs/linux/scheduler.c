@@ -124,7 +124,7 @@ static bool thread_advance(struct thread *thread)
 
     pages_guard(thread);
     tracer_run(thread->tracee, stop);
-    processor_gap_trace(thread);
+    processor_gap_report(thread);
     thread->steps++;
     thread_charge(thread, CALL_CPU_NS);
     computer->model->world->events++;
