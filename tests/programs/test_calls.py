@@ -2,9 +2,14 @@
 """Each family of system calls does the same in the simulator as on the real Linux.
 
 usage: test_calls.py BUILD
+
+The variable FAMILIES may name those that are to run.
 """
+import os
+import pathlib
 import shutil
 import subprocess
+import tempfile
 import unittest
 
 from scenario import BUILD, Case
@@ -19,7 +24,7 @@ class Calls(Case):
         shutil.copy(CALLS, self.folder / "calls")
         families = subprocess.run([CALLS], capture_output=True, text=True, check=True).stdout.split()
         self.assertGreater(len(families), 10)
-        for family in families:
+        for family in os.environ.get("FAMILIES", "").split() or families:
             with self.subTest(family):
                 (self.folder / family).mkdir()
                 native = subprocess.run([CALLS, family], cwd=self.folder / family, stdin=subprocess.DEVNULL,
@@ -31,6 +36,21 @@ class Calls(Case):
                 self.scenario(setup=f"exec $OCTO_FILES/calls {family}", check="true", time="100ms",
                               more="disk:\n  file-system: any\n")
                 self.assertEqual(self.output("n1"), native, "on a simulated disk")
+
+    def test_the_sticky_bit_keeps_the_files_of_others(self):
+        """A folder of the host's /tmp is the only name there that belongs to another user."""
+        with tempfile.TemporaryDirectory(dir="/tmp") as other:
+            pathlib.Path(other, "file").touch()
+            self.scenario(check=f"cat {other}/file; mkdir /tmp/own; rmdir {other}; mv {other} /tmp/new; "
+                                f"mv -T /tmp/own {other}; rmdir /tmp/own", time="100ms")
+            self.assertEqual(self.output().count("Operation not permitted\n"), 3)
+
+    def test_a_stack_beyond_the_simulated_one_is_no_crash(self):
+        recursion = "exec bash -c 'f() { f; }; f'"
+        self.scenario(node=f"ulimit -s unlimited; {recursion}", check="true")
+        self.assertIn("grows its first thread's stack beyond 8 MiB", self.run_seed()["why"])
+        self.scenario(node=recursion, check="true")
+        self.assertIn("dies of SIGSEGV", self.run_seed()["why"])
 
 
 if __name__ == "__main__":

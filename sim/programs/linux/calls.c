@@ -74,8 +74,8 @@ int64_t call_perform(struct thread *thread)
     }
     if (row->known && row->result >= 0)
         return row->result;
-    /* The C library tries these two in every process, and needs neither. */
-    if (number == SYS_rseq || number == SYS_clone3)
+    /* The C library tries this in every process, and does not need it. */
+    if (number == SYS_rseq)
         return -ENOSYS;
     return model_refuse(thread, row->known ? -row->result : ENOSYS, tracer_call_name(number));
 }

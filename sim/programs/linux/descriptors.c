@@ -25,7 +25,7 @@ void file_release(struct file *file)
     if (--file->references > 0)
         return;
     epoll_forget(file);
-    octo_assert(file->watchers == 0);
+    octo_assert(file->watches == NULL);
     file->flags &= ~O_ASYNC;
     locks_drop(file, file);
     if (file->kind->release != NULL)
@@ -152,6 +152,15 @@ int descriptor_add_from(struct process *process, uint32_t lowest, struct file *f
 int descriptor_add(struct process *process, struct file *file, int flags)
 {
     return descriptor_add_from(process, 0, file, (flags & O_CLOEXEC) != 0);
+}
+
+bool descriptors_exhausted(const struct process *process)
+{
+    for (uint64_t descriptor = process->limits[RLIMIT_NOFILE].rlim_cur; descriptor-- > 0;) {
+        if (descriptor_file(process, descriptor) == NULL)
+            return false;
+    }
+    return true;
 }
 
 int descriptors_pair(struct thread *thread, struct file *const files[2], int flags,

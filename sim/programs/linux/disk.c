@@ -514,6 +514,7 @@ void linux_power_off(struct linux_model *model, uint32_t number)
     inodes_release(model);
     inodes_visit(disk, cache_refill, 0);
     segments_drop(computer);
+    semaphores_drop(computer);
     computer_halt(computer);
     computer->powerless = false;
 }

@@ -12,6 +12,7 @@
 #include <sys/un.h>
 
 #define POSITION_CURRENT UINT64_MAX
+#define TRANSFER_MAX     0x7ffff000u /* bytes in one call */
 
 union socket_address {
     sa_family_t family;
@@ -49,6 +50,7 @@ struct transfer {
     size_t size;
     uint64_t position;      /* in a regular file */
     int flags;              /* MSG_ */
+    int open_flags;         /* O_APPEND, O_DSYNC or O_SYNC, for this write alone */
     struct address address; /* of the other side of a datagram */
     struct envelope envelope;
     size_t whole; /* A read sets the size of a message here, which may be cut off. */
@@ -81,7 +83,7 @@ struct file {
         struct f_owner_ex owner; /* With O_ASYNC, it gets `signal`, or SIGIO if that is 0. */
         int signal, descriptor;
     } async;
-    uint32_t watchers;            /* items of epoll */
+    struct watch *watches;        /* items of epoll */
     uint64_t edges_in, edges_out; /* These count the events for edge-triggered watchers. */
     uint64_t receive_timeout_ns, send_timeout_ns; /* 0: none */
     struct inode *inode;                          /* NULL: it has no name */
@@ -111,6 +113,7 @@ struct file *call_file(struct thread *thread, uint64_t descriptor);
 int descriptor_add(struct process *process, struct file *file, int flags);
 int descriptor_add_from(struct process *process, uint32_t lowest, struct file *file,
                         bool closes_on_exec);
+bool descriptors_exhausted(const struct process *process);
 /* descriptors_pair adds two files and writes their descriptors to the program. */
 int descriptors_pair(struct thread *thread, struct file *const files[2], int flags,
                      uint64_t address);
@@ -130,6 +133,10 @@ int64_t transfer_buffer(struct file *file, struct transfer *transfer, bool write
                         uint64_t size);
 int64_t transfer_vector(struct file *file, struct transfer *transfer, bool writes, uint64_t vector,
                         uint64_t count);
+/* transfer_wrote must follow each write of a kind, with its result. transfer_result returns that of
+ * a call which has moved thread->progress bytes, and whose last step has given `last`. */
+void transfer_wrote(const struct file *file, const struct transfer *transfer, int64_t result);
+int64_t transfer_result(const struct thread *thread, int64_t last);
 
 /* ---- queue.c: the bytes in a pipe or a socket, as they were written ---- */
 
@@ -190,6 +197,15 @@ int64_t terminal_control(struct thread *thread, uint32_t request, uint64_t addre
 int64_t locks_control(struct thread *thread, struct file *file, int command, guest_ptr address);
 void locks_drop(struct file *file, const void *owner);
 
+/* ---- pidfds.c ---- */
+
+/* pidfd_add gives `holder` a descriptor of the process `id`, and returns as descriptor_add does.
+ * pidfd_process returns that ID, or -EBADF for NULL and for any other file. */
+int pidfd_add(struct process *holder, int id, int flags);
+int pidfd_process(const struct file *file);
+/* pidfds_notify follows the end of a process. */
+void pidfds_notify(const struct process *process);
+
 /* ---- tree.c ---- */
 
 #define NO_HANDLE (-1)
@@ -243,6 +259,8 @@ struct inode {
     /* It takes at most so many bytes of the host's memory. The root of a mount has the sum. */
     uint64_t stored;
     uint32_t opened, storing_maps;
+    uint32_t writers;          /* open files that may write it */
+    struct byte_string xattrs; /* See xattrs.c. */
     bool mapped; /* It may hold stores through a shared map that its disk has not seen. */
     const struct file_kind *device;
     struct pipe *pipe; /* of a named pipe that is open */

@@ -1,8 +1,9 @@
 /* Copies of a working directory: an image for other runs of the same process, or one for the user.
  *
  * An image is one run of bytes. Each name is a record, after that of its directory. It is followed
- * by the name itself, and for a new inode by the target of a link or the pages of a file. The
- * offset NO_PAGE ends a file, and a record without a mode ends the image. */
+ * by the name itself, and for a new inode by its extended attributes, and by the target of a link
+ * or the pages of a file. The offset NO_PAGE ends a file, and a record without a mode ends the
+ * image. */
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -12,7 +13,7 @@
 
 struct record {
     uint32_t mode, name_size;
-    uint64_t size;
+    uint64_t size, xattrs_size;
     uint64_t number, directory; /* Names of one file have the same number. The top has 0. */
 };
 
@@ -49,7 +50,8 @@ static void entry_put(struct image *image, const struct fs_entry *entry)
 {
     struct inode *const inode = inode_of(entry->inodes[FS_CACHED]);
     const struct inode *const directory = inode_of(entry->directory);
-    const struct record record = {inode->mode, (uint32_t)strlen(entry->name), inode->size,
+    const struct record record = {inode->mode,   (uint32_t)strlen(entry->name),
+                                  inode->size,   inode->xattrs.size,
                                   inode->number, directory == inode->top ? 0 : directory->number};
 
     put(image, &record, sizeof record);
@@ -57,6 +59,8 @@ static void entry_put(struct image *image, const struct fs_entry *entry)
     if (image->seen[inode->number] != NULL)
         return;
     image->seen[inode->number] = inode;
+    if (record.xattrs_size > 0)
+        put(image, inode->xattrs.bytes, record.xattrs_size);
     if (S_ISLNK(inode->mode))
         put(image, inode->target, inode->size);
     else if (S_ISREG(inode->mode))
@@ -123,6 +127,8 @@ static void entry_get(struct image *image, const struct record *record)
         return;
     }
     inode = image->seen[record->number] = inode_own(image->computer, place.directory, record->mode);
+    if (record->xattrs_size > 0 && get(image, model->scratch, record->xattrs_size))
+        string_append(model, &inode->xattrs, model->scratch, record->xattrs_size);
     if (S_ISLNK(record->mode)) {
         inode->target = model_alloc(model, record->size + 1);
         inode->size = record->size;

@@ -19,6 +19,9 @@ int64_t executable_open(struct thread *thread, struct inode *inode)
         return -ELOOP;
     if (!S_ISREG(inode->mode) || !inode_permits(inode, X_OK))
         return -EACCES;
+    if (inode->writers > 0 && inode_links(inode) > 0) /* A memfd has no name. */
+        return -ETXTBSY;
+    inode_accessed(thread->computer, inode);
     const int64_t error = inode_open(thread, inode);
     if (error == 0)
         inode_report(model_of(thread), inode);

@@ -110,7 +110,7 @@ struct computer {
     uint64_t cpu_ns; /* of all processes since the boot */
     uint64_t boot_id[2];
     struct traffic traffic[2][2]; /* since the boot: on lo and eth0; sent and received */
-    uint32_t thread_count, queued_signals;
+    uint32_t thread_count, queued_signals, posix_timers;
     struct process *processes; /* by ID, with zombies */
     uint32_t process_count;
     int next_id;
@@ -121,13 +121,14 @@ struct computer {
     bool spared;       /* Its disk gets no errors, and its operations are not traced. */
     bool powerless, disk_failed;
     struct segment *segments; /* of System V shared memory */
-    int last_segment;         /* the latest ID */
+    struct semaphore_set *semaphores;
+    int last_ipc_id; /* of a segment or a set */
     struct endpoint *sockets, *named_sockets;
     struct ports *ports;
     struct membership *memberships;
-    struct epoll *epolls;
-    struct notifier *notifiers;    /* instances of inotify */
-    uint32_t renames;              /* the latest cookie of their events */
+    struct notifier *notifiers; /* instances of inotify */
+    uint32_t renames;           /* the latest cookie of their events */
+    struct pidfd *pidfds;
     octo_time_ns dns_faulty_until; /* Its queries fail or wait until then. */
     bool dns_fails;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
@@ -415,12 +416,17 @@ void timers_drop(struct process *process, bool exec);
 
 /* ---- signals.c ------------------------------------------------------------------------------- */
 
+#define SIGNAL_FIRST_QUEUED 32 /* Lower signals are pending at most once. */
+
 /* These send a signal. A process may end by it at once. */
 void signal_process(struct process *process, const siginfo_t *info);
 void signal_thread(struct thread *thread, const siginfo_t *info);
 /* signal_post sends a signal to a process, or to one of its threads, that cannot end it before it
  * next runs. */
 void signal_post(struct process *process, struct thread *thread, const siginfo_t *info);
+/* signals_exhausted says whether the pending signals and the POSIX timers of its computer have
+ * reached a process's RLIMIT_SIGPENDING. */
+bool signals_exhausted(const struct process *process);
 /* signal_of_timer returns the pending signal of a POSIX timer, or NULL. */
 siginfo_t *signal_of_timer(struct pending_signal *pending, int id);
 siginfo_t signal_info(int number, int code, int sender);
@@ -448,6 +454,9 @@ void thread_end(struct thread *thread);
 /* process_find returns the process with this ID, or NULL. 0 is the caller's. */
 struct process *process_find(const struct thread *caller, int id);
 struct thread *thread_find(const struct computer *computer, int id);
+/* child_info describes the latest change of a child. zombie_reap frees one that has ended. */
+siginfo_t child_info(const struct process *child, int signal);
+void zombie_reap(struct process *process);
 /* process_stop stops a process or, with SIGCONT, lets it continue. */
 void process_stop(struct process *process, int signal);
 /* process_release_parent lets a parent return from vfork. */
@@ -479,6 +488,11 @@ bool pages_fault(struct thread *thread, siginfo_t *info);
 /* memory_used returns how many bytes of its memory a computer shows as used. */
 uint64_t memory_used(const struct computer *computer);
 void segments_drop(struct computer *computer);
+/* semaphores_forget ends the semop of a thread, if it is in one. semaphores_undo applies SEM_UNDO
+ * to a process that has ended. semaphores_drop removes all sets. */
+void semaphores_forget(const struct thread *thread);
+void semaphores_undo(const struct process *process);
+void semaphores_drop(struct computer *computer);
 void limits_init(struct process *process);
 /* limits_cpu_check signals a process that has used up its CPU time, which may end it. */
 void limits_cpu_check(struct process *process);

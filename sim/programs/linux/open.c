@@ -85,6 +85,7 @@ static int64_t descriptor_open(struct thread *thread, struct inode *inode, int f
         return error;
     struct file *const file = file_create(thread->computer, kind, sizeof *file, flags);
     file->inode = inode;
+    inode->writers += kind == &regular_kind && file_allows(file, true);
     disk_open(file);
     if (kind != &path_kind)
         notify_use(thread->computer, inode, IN_OPEN);
@@ -132,18 +133,6 @@ static bool flags_are_valid(int flags)
            ((flags & O_DIRECTORY) != 0 && (flags & O_ACCMODE) != O_RDONLY);
 }
 
-/* Linux finds a descriptor before it creates or truncates anything. */
-static bool has_free_descriptor(const struct process *process)
-{
-    const uint64_t limit = process->limits[RLIMIT_NOFILE].rlim_cur;
-
-    for (uint64_t descriptor = limit; descriptor-- > 0;) {
-        if (descriptor_file(process, descriptor) == NULL)
-            return true;
-    }
-    return false;
-}
-
 int64_t call_openat(struct thread *thread, int base, guest_ptr path, int flags, uint32_t mode)
 {
     flags = (flags & O_PATH) != 0 ? flags & PATH_FLAGS : (flags & KNOWN_FLAGS) | LARGE_FILE;
@@ -157,7 +146,7 @@ int64_t call_openat(struct thread *thread, int base, guest_ptr path, int flags, 
         return pipe_open(thread, NULL, flags);
     if (!flags_are_valid(flags))
         return -EINVAL;
-    if (!has_free_descriptor(thread->process))
+    if (descriptors_exhausted(thread->process)) /* before anything is created or truncated */
         return -EMFILE;
     int error = (creates ? path_read : path_existing)(thread, base, path, how, &place);
     if (error != 0)

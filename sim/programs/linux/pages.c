@@ -72,13 +72,18 @@ void pages_guard(struct thread *thread)
     }
 }
 
-/* MAP_GROWSDOWN is accepted, because most programs that give it never grow the map. */
-static bool would_grow(const struct address_space *space, uint64_t address)
+/* Returns what Linux would grow at a fault, or NULL. MAP_GROWSDOWN and a higher RLIMIT_STACK are
+ * accepted, because most programs that give them never need the space. */
+static const char *would_grow(const struct process *process, uint64_t address)
 {
     const struct map *const above =
-        maps_next(space, (struct span){address, address + GROWTH_BYTES}, NULL);
+        maps_next(process->space, (struct span){address, address + GROWTH_BYTES}, NULL);
 
-    return above != NULL && above->start > address && above->grows_down;
+    if (above == NULL || above->start <= address)
+        return NULL;
+    if (above->kind == KIND_STACK && process->limits[RLIMIT_STACK].rlim_cur > TRACER_STACK_BYTES)
+        return "its first thread's stack beyond 8 MiB";
+    return above->grows_down ? "a map with MAP_GROWSDOWN" : NULL;
 }
 
 bool pages_fault(struct thread *thread, siginfo_t *info)
@@ -88,8 +93,9 @@ bool pages_fault(struct thread *thread, siginfo_t *info)
 
     if (info->si_signo != SIGSEGV || info->si_code == SI_KERNEL)
         return true;
-    if (would_grow(thread->process->space, address)) {
-        (void)model_undecided(thread, "grows a map with MAP_GROWSDOWN, which is not simulated");
+    const char *const grown = would_grow(thread->process, address);
+    if (grown != NULL) {
+        (void)model_undecided(thread, "grows %s, which is not simulated", grown);
         return false;
     }
     const bool fetches = address - thread->call.address < INSTRUCTION_BYTES_MAX;

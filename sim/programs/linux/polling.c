@@ -28,7 +28,9 @@ static int64_t readiness_wait(struct thread *thread, enum wait wait, uint64_t ns
 /* ---- epoll ----------------------------------------------------------------------------------- */
 
 struct watch {
-    struct watch *next;
+    struct watch *next, **link; /* in its set */
+    struct watch *next_of_file;
+    struct epoll *set;
     struct file *file; /* without a reference */
     uint32_t descriptor;
     struct epoll_event event;
@@ -38,8 +40,7 @@ struct watch {
 
 struct epoll {
     struct file file;
-    struct epoll *next; /* of its computer */
-    struct watch *watches;
+    struct watch *watches, **end;
 };
 
 static const struct file_kind epoll_kind;
@@ -76,26 +77,37 @@ static uint32_t epoll_ready(struct file *file, const struct thread *thread)
     return epoll_is_ready(file, thread) ? POLLIN : 0;
 }
 
-static void watch_remove(struct watch **link)
+static void watch_append(struct watch *watch)
 {
-    struct watch *const watch = *link;
+    watch->next = NULL;
+    watch->link = watch->set->end;
+    *watch->link = watch;
+    watch->set->end = &watch->next;
+}
 
-    *link = watch->next;
-    octo_assert(watch->file->watchers > 0);
-    watch->file->watchers--;
+static void watch_unlink(struct watch *watch)
+{
+    *watch->link = watch->next;
+    *(watch->next != NULL ? &watch->next->link : &watch->set->end) = watch->link;
+}
+
+static void watch_remove(struct watch *watch)
+{
+    struct watch **link = &watch->file->watches;
+
+    while (*link != watch)
+        link = &(*link)->next_of_file;
+    *link = watch->next_of_file;
+    watch_unlink(watch);
     model_free(watch->file->computer->model, watch);
 }
 
 static void epoll_release(struct file *file)
 {
-    struct epoll *const epoll = (struct epoll *)file;
-    struct epoll **link = &file->computer->epolls;
+    const struct epoll *const epoll = (struct epoll *)file;
 
     while (epoll->watches != NULL)
-        watch_remove(&epoll->watches);
-    while (*link != epoll)
-        link = &(*link)->next;
-    *link = epoll->next;
+        watch_remove(epoll->watches);
 }
 
 static const struct file_kind epoll_kind = {
@@ -103,15 +115,8 @@ static const struct file_kind epoll_kind = {
 
 void epoll_forget(struct file *file)
 {
-    for (struct epoll *epoll = file->computer->epolls; epoll != NULL && file->watchers > 0;
-         epoll = epoll->next) {
-        for (struct watch **link = &epoll->watches; *link != NULL;) {
-            if ((*link)->file == file)
-                watch_remove(link);
-            else
-                link = &(*link)->next;
-        }
-    }
+    while (file->watches != NULL)
+        watch_remove(file->watches);
 }
 
 int64_t call_epoll_create1(struct thread *thread, int flags)
@@ -119,8 +124,7 @@ int64_t call_epoll_create1(struct thread *thread, int flags)
     if ((flags & ~EPOLL_CLOEXEC) != 0)
         return -EINVAL;
     struct epoll *const epoll = file_create(thread->computer, &epoll_kind, sizeof *epoll, O_RDWR);
-    epoll->next = thread->computer->epolls;
-    thread->computer->epolls = epoll;
+    epoll->end = &epoll->watches;
     return descriptor_add(thread->process, &epoll->file, flags);
 }
 
@@ -170,29 +174,31 @@ int64_t call_epoll_ctl(struct thread *thread, uint32_t epoll, int operation, uin
     const int error = watch_check(set, file, operation, event.events);
     if (error != 0)
         return error;
-    struct watch **link = &((struct epoll *)set)->watches;
-    while (*link != NULL && ((*link)->file != file || (*link)->descriptor != descriptor))
-        link = &(*link)->next;
-    if (*link != NULL && operation == EPOLL_CTL_ADD)
+    struct watch *watch = file->watches;
+    while (watch != NULL && (&watch->set->file != set || watch->descriptor != descriptor))
+        watch = watch->next_of_file;
+    if (watch != NULL && operation == EPOLL_CTL_ADD)
         return -EEXIST;
-    if (*link == NULL && operation != EPOLL_CTL_ADD)
+    if (watch == NULL && operation != EPOLL_CTL_ADD)
         return -ENOENT;
     if (operation == EPOLL_CTL_DEL) {
-        watch_remove(link);
+        watch_remove(watch);
         return 0;
     }
-    if (*link == NULL) {
-        *link = model_alloc(model_of(thread), sizeof **link);
-        file->watchers++;
-    } else if (((*link)->event.events & EPOLLEXCLUSIVE) != 0) {
+    if (watch == NULL) {
+        watch = model_alloc(model_of(thread), sizeof *watch);
+        *watch = (struct watch){.next_of_file = file->watches,
+                                .set = (struct epoll *)set,
+                                .file = file,
+                                .descriptor = descriptor};
+        watch_append(file->watches = watch);
+    } else if ((watch->event.events & EPOLLEXCLUSIVE) != 0) {
         return -EINVAL;
     }
-    **link = (struct watch){.next = (*link)->next,
-                            .file = file,
-                            .descriptor = descriptor,
-                            .event = event,
-                            .fresh = true};
-    if (watch_events(*link, thread) != 0)
+    watch->event = event;
+    watch->disabled = false;
+    watch->fresh = true;
+    if (watch_events(watch, thread) != 0)
         computer_wake(thread->computer, file);
     return 0;
 }
@@ -201,27 +207,24 @@ int64_t call_epoll_ctl(struct thread *thread, uint32_t epoll, int operation, uin
 static int epoll_collect(struct epoll *epoll, const struct thread *thread,
                          struct epoll_event *events, int most)
 {
-    struct watch *reported = NULL, **tail = &reported, **link = &epoll->watches;
+    const struct watch *first_reported = NULL;
     int count = 0;
 
-    while (*link != NULL) {
-        struct watch *const watch = *link;
-        const uint32_t ready = count < most ? watch_events(watch, thread) : 0;
-        if (ready == 0) {
-            link = &watch->next;
+    for (struct watch *watch = epoll->watches, *next;
+         watch != NULL && watch != first_reported && count < most; watch = next) {
+        const uint32_t ready = watch_events(watch, thread);
+        next = watch->next;
+        if (ready == 0)
             continue;
-        }
+        first_reported = count == 0 ? watch : first_reported;
         events[count++] = (struct epoll_event){ready, watch->event.data};
         watch->disabled = (watch->event.events & EPOLLONESHOT) != 0;
         watch->fresh = false;
         watch->edges_in = watch->file->edges_in;
         watch->edges_out = watch->file->edges_out;
-        *link = watch->next;
-        watch->next = NULL;
-        *tail = watch;
-        tail = &watch->next;
+        watch_unlink(watch);
+        watch_append(watch);
     }
-    *link = reported;
     return count;
 }
 

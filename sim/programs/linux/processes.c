@@ -1,6 +1,7 @@
-/* The life of processes and threads: clone, exit and wait. */
+/* The life of processes and threads: clone and exit. */
 #include "sim/programs/linux/calls.h"
 
+#include <linux/sched.h>
 #include <sched.h>
 #include <sys/wait.h>
 
@@ -8,9 +9,7 @@
 #define NAMESPACES                                                                                \
     (CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER | CLONE_NEWPID | \
      CLONE_NEWNET)
-#define WAIT_OPTIONS     (uint32_t)(WNOHANG | WSTOPPED | WCONTINUED | __WNOTHREAD | __WCLONE | __WALL)
 #define CONTINUED_STATUS 0xffff
-#define BY_PIDFD         3 /* as P_PID, in waitid */
 
 struct process *process_find(const struct thread *caller, int id)
 {
@@ -133,8 +132,10 @@ static int64_t clone_check(const struct thread *thread, uint32_t flags)
         return -EINVAL;
     if ((flags & NAMESPACES) != 0)
         return model_refuse(thread, EPERM, "clone with namespaces");
-    if ((flags & CLONE_PIDFD) != 0)
-        return model_refuse(thread, EINVAL, "CLONE_PIDFD");
+    if ((flags & CLONE_PIDFD) != 0 && (flags & CLONE_THREAD) != 0)
+        return -EINVAL;
+    if ((flags & CLONE_PIDFD) != 0 && descriptors_exhausted(thread->process))
+        return -EMFILE;
     if ((flags & CLONE_PARENT) != 0)
         return model_refuse(thread, EINVAL, "CLONE_PARENT");
     if (shared != THREAD_SHARES && (shared & ~(uint32_t)CLONE_VM) != 0)
@@ -184,29 +185,67 @@ static int64_t vfork_wait(struct thread *thread)
                : (int64_t)thread->progress;
 }
 
-int64_t call_clone(struct thread *thread, uint32_t flags, guest_ptr stack, guest_ptr parent_id,
-                   guest_ptr child_id, guest_ptr tls)
+/* The flags have the exit signal, as those of clone do. `stack` is the child's stack pointer. */
+static int64_t child_start(struct thread *thread, const struct clone_args *wanted)
 {
-    if (thread->retry)
-        return vfork_wait(thread);
+    const uint32_t flags = (uint32_t)wanted->flags;
     const int64_t error = clone_check(thread, flags);
     if (error != 0)
         return error;
-    struct tracee *const tracee = tracer_clone(thread->tracee, flags, stack, tls);
+    struct tracee *const tracee = tracer_clone(thread->tracee, flags, wanted->stack, wanted->tls);
     if (tracee == NULL)
         return model_undecided(thread,
                                "starts a thread or process, for which the host has no resources");
     struct thread *const child = child_add(thread, tracee, flags);
-    child->clear_id_at = (flags & CLONE_CHILD_CLEARTID) != 0 ? child_id : 0;
+    child->clear_id_at = (flags & CLONE_CHILD_CLEARTID) != 0 ? wanted->child_tid : 0;
+    if ((flags & CLONE_PIDFD) != 0)
+        (void)guest_write(thread, wanted->pidfd, &(int){pidfd_add(thread->process, child->id, 0)},
+                          sizeof(int));
     if ((flags & CLONE_PARENT_SETTID) != 0)
-        (void)guest_write(thread, parent_id, &child->id, sizeof child->id);
+        (void)guest_write(thread, wanted->parent_tid, &child->id, sizeof child->id);
     if ((flags & CLONE_CHILD_SETTID) != 0)
-        (void)guest_write(child, child_id, &child->id, sizeof child->id);
+        (void)guest_write(child, wanted->child_tid, &child->id, sizeof child->id);
     if ((flags & (CLONE_THREAD | CLONE_VFORK)) != CLONE_VFORK)
         return child->id;
     child->process->vfork_parent = thread;
     thread->progress = (uint64_t)child->id;
     return vfork_wait(thread);
+}
+
+int64_t call_clone(struct thread *thread, uint32_t flags, guest_ptr stack, guest_ptr parent_id,
+                   guest_ptr child_id, guest_ptr tls)
+{
+    if (thread->retry)
+        return vfork_wait(thread);
+    if ((flags & CLONE_PIDFD) != 0 && (flags & CLONE_PARENT_SETTID) != 0)
+        return -EINVAL;
+    return child_start(thread, &(struct clone_args){.flags = flags,
+                                                    .pidfd = parent_id,
+                                                    .child_tid = child_id,
+                                                    .parent_tid = parent_id,
+                                                    .stack = stack,
+                                                    .tls = tls});
+}
+
+int64_t call_clone3(struct thread *thread, guest_ptr arguments, size_t size)
+{
+    struct clone_args wanted = {0};
+
+    if (thread->retry)
+        return vfork_wait(thread);
+    if (size < CLONE_ARGS_SIZE_VER0 || size > PAGE_BYTES)
+        return size > PAGE_BYTES ? -E2BIG : -EINVAL;
+    if (guest_read(thread, arguments, &wanted, octo_min_u64(size, sizeof wanted)) != 0)
+        return -EFAULT;
+    /* With ENOSYS, the C library and Go fall back to clone or report a lack of support. */
+    if (wanted.flags > UINT32_MAX || (wanted.flags & CSIGNAL) != 0 || wanted.set_tid_size != 0)
+        return model_refuse(thread, ENOSYS, "clone3 with options that clone lacks");
+    if (wanted.exit_signal > SIGNALS || (wanted.stack == 0) != (wanted.stack_size == 0) ||
+        ((wanted.flags & CLONE_THREAD) != 0 && wanted.exit_signal != 0))
+        return -EINVAL;
+    wanted.flags |= wanted.exit_signal;
+    wanted.stack += wanted.stack_size;
+    return child_start(thread, &wanted);
 }
 
 int64_t call_fork(struct thread *thread)
@@ -253,6 +292,7 @@ static void thread_remove(struct thread *thread)
     timers_forget(thread);
     signals_drop(thread->computer, &thread->pending);
     map_syncs_drop(thread);
+    semaphores_forget(thread);
     thread->process = NULL;
     thread->file = NULL;
     if (file != NULL)
@@ -290,7 +330,7 @@ void thread_end(struct thread *thread)
     signals_reassign(process);
 }
 
-static void zombie_reap(struct process *process)
+void zombie_reap(struct process *process)
 {
     struct computer *const computer = process->computer;
     struct process **link = &computer->processes;
@@ -306,7 +346,7 @@ static void zombie_reap(struct process *process)
     model_free(computer->model, process);
 }
 
-static siginfo_t child_info(const struct process *child, int signal)
+siginfo_t child_info(const struct process *child, int signal)
 {
     const int status = child->status;
     siginfo_t info = signal_info(signal, CLD_EXITED, child->id);
@@ -393,6 +433,8 @@ void process_exit(struct process *process, int status, bool reported)
     descriptors_close(process, false);
     timers_drop(process, false);
     space_release(process);
+    semaphores_undo(process);
+    pidfds_notify(process);
     signals_drop(computer, &process->pending);
     process_release_parent(process);
     children_orphan(process);
@@ -416,110 +458,4 @@ int64_t call_exit(struct thread *thread, uint8_t status)
         return call_exit_group(thread, status);
     thread_end(thread);
     return CALL_SETTLED;
-}
-
-/* ---- Waiting for children -------------------------------------------------------------------- */
-
-/* `id` is as for wait4. */
-static bool is_awaited(const struct thread *thread, const struct process *child, int id,
-                       uint32_t options)
-{
-    if (child->parent != thread->process ||
-        ((options & __WNOTHREAD) != 0 && child->parent_thread != thread))
-        return false;
-    if ((options & __WALL) == 0 && (child->exit_signal != SIGCHLD) != ((options & __WCLONE) != 0))
-        return false;
-    if (id > 0)
-        return child->id == id;
-    return id == -1 || child->group == (id == 0 ? thread->process->group : -id);
-}
-
-/* Returns the option that asks for what a child has to report, or 0. */
-static uint32_t change_of(const struct process *child)
-{
-    if (child->threads == NULL)
-        return WEXITED;
-    if (child->status == 0)
-        return 0;
-    return child->stopped ? WSTOPPED : WCONTINUED;
-}
-
-/* Returns 0 and a child that has changed or NULL, or the result of the call. */
-static int64_t child_await(struct thread *thread, int id, uint32_t options, struct process **found)
-{
-    bool any = false;
-
-    for (*found = thread->computer->processes; *found != NULL; *found = (*found)->next) {
-        if (!is_awaited(thread, *found, id, options))
-            continue;
-        if ((options & change_of(*found)) != 0)
-            return 0;
-        any |= (*found)->threads != NULL;
-    }
-    if (!any)
-        return -ECHILD;
-    return (options & WNOHANG) != 0 ? 0
-                                    : thread_wait(thread, WAIT_COMPUTER, INTERRUPT_MAY_RESTART, 0);
-}
-
-static uint64_t family_cpu_ns(const struct process *process)
-{
-    return process->cpu_ns + process->children_cpu_ns;
-}
-
-/* Each change is reported once. */
-static void change_take(struct process *child)
-{
-    child->status = 0;
-    if (child->threads != NULL)
-        return;
-    child->parent->children_cpu_ns += family_cpu_ns(child);
-    zombie_reap(child);
-}
-
-int64_t call_wait4(struct thread *thread, int id, guest_ptr status, uint32_t options,
-                   guest_ptr usage)
-{
-    struct process *found;
-
-    if ((options & ~WAIT_OPTIONS) != 0)
-        return -EINVAL;
-    if (id == INT32_MIN)
-        return -ESRCH;
-    const int64_t result = child_await(thread, id, options | WEXITED, &found);
-    if (result != 0 || found == NULL)
-        return result;
-    const int change = found->status;
-    change_take(found);
-    if (guest_write_if(thread, status, &change, sizeof change) != 0 ||
-        guest_write_usage(thread, usage, family_cpu_ns(found)) != 0)
-        return -EFAULT;
-    return found->id;
-}
-
-int64_t call_waitid(struct thread *thread, uint32_t type, int id, guest_ptr about, uint32_t options,
-                    guest_ptr usage)
-{
-    struct process *found;
-
-    if ((options & ~(WAIT_OPTIONS | WEXITED | WNOWAIT)) != 0 ||
-        (options & (WEXITED | WSTOPPED | WCONTINUED)) == 0)
-        return -EINVAL;
-    if (type == BY_PIDFD)
-        return model_refuse(thread, EINVAL, "P_PIDFD");
-    if (type > P_PGID || (type == P_PID && id <= 0) || (type == P_PGID && id < 0))
-        return -EINVAL;
-    if (type == P_PGID && id == INIT_ID)
-        return -ECHILD;
-    if (type != P_PID)
-        id = type == P_ALL ? -1 : -id;
-    const int64_t result = child_await(thread, id, options, &found);
-    if (result != 0)
-        return result;
-    const siginfo_t info = found != NULL ? child_info(found, SIGCHLD) : signal_info(0, 0, 0);
-    if (found != NULL && (options & WNOWAIT) == 0)
-        change_take(found);
-    if (found != NULL && guest_write_usage(thread, usage, family_cpu_ns(found)) != 0)
-        return -EFAULT;
-    return guest_write_if(thread, about, &info, sizeof info);
 }

@@ -75,7 +75,7 @@ int inode_punch(struct thread *thread, struct inode *inode, uint64_t offset, uin
 static uint64_t transfer_offset(const struct file *file, const struct transfer *transfer,
                                 bool writes)
 {
-    if (writes && (file->flags & O_APPEND) != 0)
+    if (writes && ((file->flags | transfer->open_flags) & O_APPEND) != 0)
         return file->inode->size;
     return transfer->position == POSITION_CURRENT ? file->position : transfer->position;
 }
@@ -92,11 +92,11 @@ bool regular_is_aligned(const struct file *file, const struct transfer *transfer
 /* A write with O_SYNC or O_DSYNC is durable at once, and its thread then waits for the disk. */
 static int write_sync(struct file *file, const struct transfer *transfer, uint64_t at)
 {
-    const struct sync sync = {file->inode, file, (file->flags & O_SYNC) != O_SYNC, at,
-                              transfer->size};
+    const int wanted = (file->flags | transfer->open_flags) & O_SYNC;
+    const struct sync sync = {file->inode, file, wanted != O_SYNC, at, transfer->size};
     uint64_t horizon = 0;
 
-    if ((file->flags & O_SYNC) == 0 || file->computer->disk == NULL)
+    if (wanted == 0 || file->computer->disk == NULL)
         return 0;
     thread_sleep(transfer->thread, disk_latency(transfer->thread));
     const int error = disk_sync_begin(file->computer, &sync, &horizon);
@@ -166,6 +166,7 @@ static size_t regular_unread(const struct file *file)
 
 static void regular_release(struct file *file)
 {
+    file->inode->writers -= file_allows(file, true);
     inode_close(file->computer->model, file->inode);
 }
 

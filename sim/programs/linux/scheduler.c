@@ -61,7 +61,7 @@ void computer_wake(struct computer *computer, const struct file *file)
             if (thread->wait == WAIT_COMPUTER ||
                 (thread->wait == WAIT_FILE && file != NULL &&
                  (thread->file == file ||
-                  (file->watchers > 0 && epoll_is_ready(thread->file, thread)))))
+                  (file->watches != NULL && epoll_is_ready(thread->file, thread)))))
                 thread_wake(thread);
         }
     }

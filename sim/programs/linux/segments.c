@@ -1,5 +1,6 @@
 /* System V shared memory. A segment is an inode without a name. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/ipc.h"
 #include "sim/programs/linux/maps.h"
 
 #include <sys/shm.h>
@@ -64,18 +65,7 @@ static struct segment *segment_find(struct computer *computer, int id)
     return segment;
 }
 
-/* `wanted` has the owner's permission bits. */
-static bool segment_permits(const struct segment *segment, uint32_t wanted)
-{
-    return (wanted & ~segment->facts.shm_perm.mode) == 0;
-}
-
-static time_t seconds_now(const struct thread *thread)
-{
-    return (time_t)(computer_wall(thread->computer) / OCTO_SECOND);
-}
-
-static int64_t segment_add(struct thread *thread, key_t key, size_t size, uint32_t mode)
+static int64_t segment_add(struct thread *thread, key_t key, size_t size, uint32_t flags)
 {
     struct computer *const computer = thread->computer;
     struct inode *inode;
@@ -85,15 +75,12 @@ static int64_t segment_add(struct thread *thread, key_t key, size_t size, uint32
         return error;
     struct segment *const segment = model_alloc(computer->model, sizeof *segment);
     segment->next = computer->segments;
-    segment->id = ++computer->last_segment;
+    segment->id = ++computer->last_ipc_id;
     segment->inode = inode;
-    segment->facts.shm_perm.__key = key;
-    segment->facts.shm_perm.uid = segment->facts.shm_perm.cuid = TRACER_USER;
-    segment->facts.shm_perm.gid = segment->facts.shm_perm.cgid = TRACER_USER;
-    segment->facts.shm_perm.mode = mode;
+    ipc_rights_init(&segment->facts.shm_perm, key, flags);
     segment->facts.shm_segsz = size;
     segment->facts.shm_cpid = thread->process->id;
-    segment->facts.shm_ctime = seconds_now(thread);
+    segment->facts.shm_ctime = ipc_now(thread);
     computer->segments = segment;
     return segment->id;
 }
@@ -103,24 +90,20 @@ int64_t call_shmget(struct thread *thread, key_t key, size_t size, uint32_t flag
     uint32_t count = 0;
 
     segments_collect(thread->computer);
-    for (const struct segment *segment = thread->computer->segments; segment != NULL;
-         segment = segment->next, count++) {
-        if (key == IPC_PRIVATE || segment->facts.shm_perm.__key != key)
-            continue;
-        if ((flags & IPC_CREAT) != 0 && (flags & IPC_EXCL) != 0)
-            return -EEXIST;
-        if (size > segment->facts.shm_segsz)
-            return -EINVAL;
-        return segment_permits(segment, (flags | flags << 3 | flags << 6) & S_IRWXU) ? segment->id
-                                                                                     : -EACCES;
-    }
-    if (key != IPC_PRIVATE && (flags & IPC_CREAT) == 0)
-        return -ENOENT;
+    const struct segment *segment = thread->computer->segments;
+    for (; segment != NULL && (key == IPC_PRIVATE || segment->facts.shm_perm.__key != key);
+         segment = segment->next)
+        count++;
+    const int error = ipc_get_check(segment != NULL ? &segment->facts.shm_perm : NULL, key, flags);
+    if (error != 0)
+        return error;
+    if (segment != NULL)
+        return size > segment->facts.shm_segsz ? -EINVAL : segment->id;
     if (size == 0 || size > MEMORY_BYTES)
         return -EINVAL;
     if ((flags & SHM_HUGETLB) != 0)
         return -ENOMEM;
-    return count < SEGMENTS_MAX ? segment_add(thread, key, size, flags & 0777) : -ENOSPC;
+    return count < SEGMENTS_MAX ? segment_add(thread, key, size, flags) : -ENOSPC;
 }
 
 int64_t call_shmat(struct thread *thread, int id, guest_ptr address, uint32_t flags)
@@ -134,7 +117,8 @@ int64_t call_shmat(struct thread *thread, int id, guest_ptr address, uint32_t fl
     if (segment == NULL || !span_of(address, segment->facts.shm_segsz, &span) ||
         (address == 0 && fixed == MAP_FIXED))
         return -EINVAL;
-    if (!segment_permits(segment, S_IRUSR | (writes ? S_IWUSR : 0u) | (executes ? S_IXUSR : 0u)))
+    if (!ipc_permits(&segment->facts.shm_perm,
+                     S_IRUSR | (writes ? S_IWUSR : 0u) | (executes ? S_IXUSR : 0u)))
         return -EACCES;
     const struct map added = {.kind = KIND_SEGMENT,
                               .protection = PROT_READ | (writes ? PROT_WRITE : 0u) |
@@ -145,7 +129,7 @@ int64_t call_shmat(struct thread *thread, int id, guest_ptr address, uint32_t fl
     const int64_t result = memory_map(thread, added, span, address != 0 ? fixed : 0);
     if (result < 0)
         return result == -EEXIST ? -EINVAL : result;
-    segment->facts.shm_atime = seconds_now(thread);
+    segment->facts.shm_atime = ipc_now(thread);
     segment->facts.shm_lpid = thread->process->id;
     return result;
 }
@@ -171,7 +155,7 @@ int64_t call_shmdt(struct thread *thread, guest_ptr address)
         return -EINVAL;
     while (segment->inode != map->inode)
         segment = segment->next;
-    segment->facts.shm_dtime = seconds_now(thread);
+    segment->facts.shm_dtime = ipc_now(thread);
     segment->facts.shm_lpid = thread->process->id;
     for (; map != NULL; map = attachment_find(thread->process->space, address, segment->inode)) {
         const int64_t error = memory_unmap(thread, (struct span){map->start, map->end});
@@ -182,38 +166,23 @@ int64_t call_shmdt(struct thread *thread, guest_ptr address)
     return 0;
 }
 
-static int64_t segment_set(struct thread *thread, struct segment *segment, guest_ptr facts)
-{
-    struct ipc_perm *const rights = &segment->facts.shm_perm;
-    struct shmid_ds wanted;
-
-    if (guest_read(thread, facts, &wanted, sizeof wanted) != 0)
-        return -EFAULT;
-    rights->uid = wanted.shm_perm.uid;
-    rights->gid = wanted.shm_perm.gid;
-    rights->mode = (rights->mode & ~0777u) | (wanted.shm_perm.mode & 0777);
-    segment->facts.shm_ctime = seconds_now(thread);
-    return 0;
-}
-
 int64_t call_shmctl(struct thread *thread, int id, int command, guest_ptr facts)
 {
     struct segment *const segment = segment_find(thread->computer, id);
 
     if (command != IPC_RMID && command != IPC_STAT && command != IPC_SET)
-        return model_undecided(thread, "calls shmctl with the command %d, which is not simulated",
-                               command);
+        return ipc_refuse(thread, "shmctl command", command);
     if (segment == NULL)
         return -EINVAL;
     if (command == IPC_SET)
-        return segment_set(thread, segment, facts);
+        return ipc_rights_set(thread, &segment->facts.shm_perm, facts, &segment->facts.shm_ctime);
     if (command == IPC_RMID) {
         segment->facts.shm_perm.mode |= SHM_DEST;
         segment->facts.shm_perm.__key = IPC_PRIVATE;
         segments_collect(thread->computer);
         return 0;
     }
-    if (!segment_permits(segment, S_IRUSR))
+    if (!ipc_permits(&segment->facts.shm_perm, S_IRUSR))
         return -EACCES;
     segment->facts.shm_nattch = attachments(thread->computer, segment);
     return guest_write(thread, facts, &segment->facts, sizeof segment->facts);

@@ -1,14 +1,13 @@
-/* Signals. The model has the dispositions, the masks and what is pending. The real kernel only
+/* Signals. The model has the dispositions, the masks and what is pending. The tracer
  * builds the frames of handlers. */
 #include "sim/programs/linux/calls.h"
 
 #include <sys/signalfd.h>
 
-#define BIT(signal)  (1ull << ((signal)-1))
-#define UNBLOCKABLE  (BIT(SIGKILL) | BIT(SIGSTOP))
-#define HARMLESS     (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
-#define STOPPING     (BIT(SIGSTOP) | BIT(SIGTSTP) | BIT(SIGTTIN) | BIT(SIGTTOU))
-#define FIRST_QUEUED 32 /* Lower signals are pending at most once. */
+#define BIT(signal) (1ull << ((signal)-1))
+#define UNBLOCKABLE (BIT(SIGKILL) | BIT(SIGSTOP))
+#define HARMLESS    (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
+#define STOPPING    (BIT(SIGSTOP) | BIT(SIGTSTP) | BIT(SIGTTIN) | BIT(SIGTTOU))
 #define ACTION_FLAGS                                                                   \
     (SA_NOCLDSTOP | SA_NOCLDWAIT | SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER | \
      SA_RESETHAND | HAS_RESTORER)
@@ -51,17 +50,20 @@ siginfo_t *signal_of_timer(struct pending_signal *pending, int id)
     return pending != NULL ? &pending->info : NULL;
 }
 
-static bool queue_is_full(const struct process *process)
+bool signals_exhausted(const struct process *process)
 {
-    return process->computer->queued_signals >= process->limits[RLIMIT_SIGPENDING].rlim_cur;
+    const struct computer *const computer = process->computer;
+
+    return computer->queued_signals + computer->posix_timers >=
+           process->limits[RLIMIT_SIGPENDING].rlim_cur;
 }
 
 /* Each timer has a place of its own. Without space, other signals are pending at most once. */
 static void pending_add(struct process *process, struct pending_signal **link,
                         const siginfo_t *info)
 {
-    const bool once =
-        info->si_code != SI_TIMER && (info->si_signo < FIRST_QUEUED || queue_is_full(process));
+    const bool once = info->si_code != SI_TIMER &&
+                      (info->si_signo < SIGNAL_FIRST_QUEUED || signals_exhausted(process));
 
     if (once && (set_of(*link) & BIT(info->si_signo)) != 0)
         return;
@@ -205,28 +207,48 @@ void signals_reassign(const struct process *process)
 
 /* ---- Delivery -------------------------------------------------------------------------------- */
 
-static void handler_enter(struct thread *thread, const siginfo_t *info)
+/* `trapped` says that an instruction has caused the signal. False: the frame cannot be written. */
+static bool handler_enter(struct thread *thread, const siginfo_t *info, bool trapped)
 {
-    struct signal_action *const action = &thread->process->actions[info->si_signo];
+    struct signal_action *const stored = &thread->process->actions[info->si_signo];
+    const struct signal_action action = *stored;
 
     model_hash(model_of(thread), &info->si_signo, sizeof info->si_signo);
-    if (!tracer_handle(thread->tracee, info, action,
-                       thread->restores_mask ? thread->saved_mask : thread->mask)) {
-        process_exit(thread->process, SIGSEGV, true);
-        return;
-    }
+    if ((action.flags & SA_RESETHAND) != 0)
+        stored->handler = DEFAULT;
+    if (!tracer_handle(thread->tracee, info, trapped, &action,
+                       thread->restores_mask ? thread->saved_mask : thread->mask))
+        return false;
     thread->restores_mask = false;
-    thread->mask |= (action->mask | ((action->flags & SA_NODEFER) != 0 ? 0 : BIT(info->si_signo))) &
-                    ~UNBLOCKABLE;
-    if ((action->flags & SA_RESETHAND) != 0)
-        action->handler = DEFAULT;
+    thread->mask |=
+        (action.mask | ((action.flags & SA_NODEFER) != 0 ? 0 : BIT(info->si_signo))) & ~UNBLOCKABLE;
+    return true;
+}
+
+static bool is_handled(const struct thread *thread, int signal)
+{
+    return thread->process->actions[signal].handler > IGNORE && (thread->mask & BIT(signal)) == 0;
+}
+
+/* A bad frame gives SIGSEGV, whose handler may still run on the alternate stack. */
+static void frame_fault(struct thread *thread)
+{
+    const siginfo_t info = signal_info(SIGSEGV, SI_KERNEL, 0);
+
+    if (!is_handled(thread, SIGSEGV) || !handler_enter(thread, &info, false))
+        process_exit(thread->process, SIGSEGV, true);
+}
+
+static void signal_handle(struct thread *thread, const siginfo_t *info, bool trapped)
+{
+    if (!handler_enter(thread, info, trapped))
+        frame_fault(thread);
 }
 
 void signal_fault(struct thread *thread, const siginfo_t *info)
 {
-    if (thread->process->actions[info->si_signo].handler > IGNORE &&
-        (thread->mask & BIT(info->si_signo)) == 0)
-        handler_enter(thread, info);
+    if (is_handled(thread, info->si_signo))
+        signal_handle(thread, info, true);
     else
         process_exit(thread->process, info->si_signo, true);
 }
@@ -236,7 +258,7 @@ void signals_deliver(struct thread *thread)
     for (siginfo_t info; thread->process != NULL && !thread->process->stopped &&
                          pending_take(thread, ~thread->mask, &info);) {
         if (thread->process->actions[info.si_signo].handler > IGNORE)
-            handler_enter(thread, &info);
+            signal_handle(thread, &info, false);
         else if (!is_ignored(thread->process, info.si_signo))
             act_by_default(thread->process, info.si_signo);
     }
@@ -257,7 +279,11 @@ const struct signal_action *signal_interrupting(const struct thread *thread)
 
 int64_t call_rt_sigreturn(struct thread *thread)
 {
-    thread->mask = tracer_leave_handler(thread->tracee) & ~UNBLOCKABLE;
+    const bool left = tracer_leave_handler(thread->tracee, &thread->mask);
+
+    thread->mask &= ~UNBLOCKABLE;
+    if (!left)
+        frame_fault(thread);
     return CALL_SETTLED;
 }
 
@@ -454,102 +480,4 @@ int64_t call_signalfd4(struct thread *thread, int descriptor, guest_ptr signals,
 int64_t call_signalfd(struct thread *thread, int descriptor, guest_ptr signals, size_t set_size)
 {
     return call_signalfd4(thread, descriptor, signals, set_size, 0);
-}
-
-/* ---- Calls that send ------------------------------------------------------------------------- */
-
-/* Sends a program's signal to a process that exists, or to one of its threads. */
-static int user_send(struct process *process, struct thread *thread, const siginfo_t *info)
-{
-    if (info->si_signo < 0 || info->si_signo > SIGNALS)
-        return -EINVAL;
-    if (info->si_signo >= FIRST_QUEUED && info->si_code != SI_USER && queue_is_full(process))
-        return -EAGAIN;
-    if (info->si_signo != 0)
-        send_to(process, thread, info);
-    return 0;
-}
-
-/* The ID of any thread names its process. */
-static int process_send(struct thread *caller, int id, const siginfo_t *info)
-{
-    const struct thread *const named = thread_find(caller->computer, id);
-    struct process *const process = named != NULL ? named->process : process_find(caller, id);
-
-    if (id == INIT_ID)
-        return -EPERM;
-    return id > 0 && process != NULL ? user_send(process, NULL, info) : -ESRCH;
-}
-
-/* A process ID of 0 matches any process. */
-static int thread_send(struct thread *caller, int process_id, int id, const siginfo_t *info)
-{
-    struct thread *const target = thread_find(caller->computer, id);
-
-    if (id <= 0)
-        return -EINVAL;
-    if (target == NULL || (process_id != 0 && target->process->id != process_id))
-        return -ESRCH;
-    return user_send(target->process, target, info);
-}
-
-/* The caller comes last, because the signal may end it. */
-int64_t call_kill(struct thread *thread, int id, int signal)
-{
-    struct process *const caller = thread->process;
-    const siginfo_t info = signal_info(signal, SI_USER, caller->id);
-    int result = -ESRCH;
-
-    if (id > 0 || id == INT32_MIN)
-        return process_send(thread, id, &info);
-    const int group = id == 0 ? caller->group : -id;
-    for (struct process *process = thread->computer->processes; process != NULL;
-         process = process->next) {
-        if (process != caller && (id == -1 || process->group == group))
-            result = user_send(process, NULL, &info);
-    }
-    return id != -1 && caller->group == group ? user_send(caller, NULL, &info) : result;
-}
-
-int64_t call_tkill(struct thread *thread, int id, int signal)
-{
-    const siginfo_t info = signal_info(signal, SI_TKILL, thread->process->id);
-
-    return thread_send(thread, 0, id, &info);
-}
-
-int64_t call_tgkill(struct thread *thread, int process_id, int id, int signal)
-{
-    const siginfo_t info = signal_info(signal, SI_TKILL, thread->process->id);
-
-    return process_id > 0 ? thread_send(thread, process_id, id, &info) : -EINVAL;
-}
-
-/* Only to itself may a thread pretend that a signal is from the kernel or from kill. */
-static int info_read(const struct thread *thread, guest_ptr about, int target, siginfo_t *info)
-{
-    if (guest_read(thread, about, info, sizeof *info) != 0)
-        return -EFAULT;
-    return (info->si_code >= 0 || info->si_code == SI_TKILL) && target != thread->id ? -EPERM : 0;
-}
-
-int64_t call_rt_sigqueueinfo(struct thread *thread, int id, int signal, guest_ptr about)
-{
-    siginfo_t info;
-    const int error = info_read(thread, about, id, &info);
-
-    info.si_signo = signal;
-    return error != 0 ? error : process_send(thread, id, &info);
-}
-
-int64_t call_rt_tgsigqueueinfo(struct thread *thread, int process_id, int id, int signal,
-                               guest_ptr about)
-{
-    siginfo_t info;
-
-    if (process_id <= 0)
-        return -EINVAL;
-    const int error = info_read(thread, about, id, &info);
-    info.si_signo = signal;
-    return error != 0 ? error : thread_send(thread, process_id, id, &info);
 }

@@ -151,6 +151,7 @@ static void timer_remove(struct computer *computer, struct timer *timer)
         link = &(*link)->next;
     }
     *link = timer->next;
+    computer->posix_timers -= timer->process != NULL && timer->id >= 0;
     timer->due = OCTO_NEVER;
     model_free(computer->model, timer);
 }
@@ -320,13 +321,14 @@ int64_t call_timer_create(struct thread *thread, int clock, guest_ptr event, gue
         return -EFAULT;
     if (!clock_find(thread, clock, &source) || !event_is_valid(thread, &notice))
         return -EINVAL;
-    int error = clock_check_timers(clock);
+    int error = signals_exhausted(thread->process) ? -EAGAIN : clock_check_timers(clock);
     if (error != 0 || (error = guest_write(thread, id, &number, sizeof number)) != 0)
         return error;
     struct timer *const timer = timer_add(thread->computer, &source);
     timer->process = thread->process;
     timer->id = thread->process->next_timer++;
     timer->event = notice;
+    thread->computer->posix_timers++;
     return 0;
 }
 

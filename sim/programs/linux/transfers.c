@@ -4,8 +4,7 @@
 
 #include <sys/uio.h>
 
-#define VECTOR_MAX   1024u
-#define TRANSFER_MAX 0x7ffff000u
+#define VECTOR_MAX 1024u
 
 struct span {
     uint64_t address, size;
@@ -51,6 +50,19 @@ static int spans_copy(const struct transfer *transfer, const struct spans *spans
     return 0;
 }
 
+void transfer_wrote(const struct file *file, const struct transfer *transfer, int64_t result)
+{
+    struct thread *const thread = transfer->thread;
+
+    if (result > 0) {
+        model_hash(model_of(thread), transfer->bytes, (size_t)result);
+        disk_acknowledge(file);
+    } else if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0) {
+        const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);
+        signal_thread(thread, &info);
+    }
+}
+
 /* Moves one piece, and returns its size. */
 static int64_t piece_move(struct file *file, struct transfer *transfer, const struct spans *spans,
                           bool writes)
@@ -63,15 +75,13 @@ static int64_t piece_move(struct file *file, struct transfer *transfer, const st
         return -EFAULT;
     const int64_t moved =
         writes ? file->kind->write(file, transfer) : file->kind->read(file, transfer);
+    if (writes)
+        transfer_wrote(file, transfer, moved);
     if (moved <= 0)
         return moved;
     transfer->size = (size_t)moved;
-    if (writes) {
-        model_hash(model_of(transfer->thread), transfer->bytes, transfer->size);
-        disk_acknowledge(file);
-    } else if (spans_copy(transfer, spans, done, false) != 0) {
+    if (!writes && spans_copy(transfer, spans, done, false) != 0)
         return -EFAULT;
-    }
     if (transfer->position != POSITION_CURRENT)
         transfer->position += (uint64_t)moved;
     return moved;
@@ -97,22 +107,30 @@ static int transfer_check(const struct file *file, const struct transfer *transf
     return spans->size == 0 || regular_is_aligned(file, transfer, writes, bits) ? 0 : -EINVAL;
 }
 
-/* A write that a peer can no longer read gets SIGPIPE too. */
-static void pipe_signal(struct thread *thread)
+/* Says whether a call goes on after a piece of `size` bytes. A short read tells an edge-triggered
+ * reader that nothing is left, so the size of the scratch space must not cause one. */
+static bool transfer_continues(const struct file *file, const struct transfer *transfer,
+                               bool writes, int64_t size)
 {
-    const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);
+    if (file->kind->ready == NULL) /* A disk's short write ends the call. */
+        return size == SCRATCH_BYTES;
+    if (writes || (transfer->flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL)
+        return size > 0;
+    return size == SCRATCH_BYTES && (transfer->flags & MSG_PEEK) == 0 && transfer->rights == NULL &&
+           file->kind->unread != NULL && file->kind->unread(file) > 0;
+}
 
-    signal_thread(thread, &info);
+int64_t transfer_result(const struct thread *thread, int64_t last)
+{
+    if (last == CALL_WAITS || last == CALL_SETTLED || thread->progress == 0)
+        return last;
+    return (int64_t)thread->progress;
 }
 
 static int64_t transfer_spans(struct file *file, struct transfer *transfer,
                               const struct spans *spans, bool writes)
 {
     struct thread *const thread = transfer->thread;
-    const bool regular = file->kind == &regular_kind;
-    const bool whole =
-        writes || regular || (transfer->flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
-    const int64_t least = regular ? SCRATCH_BYTES : 1; /* A disk's short write ends the call. */
     const uint64_t timeout = writes ? file->send_timeout_ns : file->receive_timeout_ns;
     int64_t result = transfer_check(file, transfer, spans, writes);
 
@@ -121,23 +139,20 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
     do {
         result = piece_move(file, transfer, spans, writes);
         thread->progress += result > 0 ? (uint64_t)result : 0;
-    } while (result >= least && whole && thread->progress < spans->size &&
+    } while (transfer_continues(file, transfer, writes, result) && thread->progress < spans->size &&
              !model_of(thread)->world->over && !thread->computer->powerless);
     if (result == -EAGAIN && (file->flags & O_NONBLOCK) == 0 &&
         (transfer->flags & MSG_DONTWAIT) == 0) {
         thread_timeout(thread, timeout != 0 ? timeout : OCTO_NEVER);
         result = thread_wait(thread, WAIT_FILE, INTERRUPT_MAY_RESTART, -EAGAIN);
     }
-    if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0)
-        pipe_signal(thread);
-    if (result == CALL_WAITS || result == CALL_SETTLED)
-        return result;
-    if (thread->process != NULL) {
+    if (result != CALL_WAITS && result != CALL_SETTLED && thread->process != NULL) {
         thread->process->io.calls[writes]++;
         thread->process->io.bytes[writes] += thread->progress;
-        thread->process->io.stored_bytes += writes && regular ? thread->progress : 0;
+        thread->process->io.stored_bytes +=
+            writes && file->kind == &regular_kind ? thread->progress : 0;
     }
-    return thread->progress == 0 ? result : (int64_t)thread->progress;
+    return transfer_result(thread, result);
 }
 
 int64_t transfer_buffer(struct file *file, struct transfer *transfer, bool writes, uint64_t address,
@@ -243,43 +258,39 @@ int64_t call_pwritev(struct thread *thread, int descriptor, guest_ptr vector, ui
     return vector_call(thread, descriptor, true, (struct span){vector, count}, (uint64_t)offset);
 }
 
-/* It sends one piece; callers have to expect less than they ask for. */
-int64_t call_sendfile(struct thread *thread, int output, int input, guest_ptr offset, size_t count)
+/* The offset -1 is the file's position. Every page is in the cache, so no read needs RWF_NOWAIT. */
+static int64_t flagged_call(struct thread *thread, int descriptor, bool writes, struct span vector,
+                            int64_t offset, uint32_t flags)
 {
-    struct file *const to = call_file(thread, (uint32_t)output);
-    struct file *const from = descriptor_file(thread->process, (uint32_t)input);
+    struct file *const file = call_file(thread, (uint32_t)descriptor);
+    const bool hurries = (flags & RWF_NOWAIT) != 0;
     struct transfer transfer = {.thread = thread,
-                                .bytes = model_of(thread)->scratch,
-                                .size = octo_min_u64(count, SCRATCH_BYTES)};
+                                .position = (uint64_t)offset,
+                                .flags = hurries ? MSG_DONTWAIT : 0,
+                                .open_flags = ((flags & RWF_APPEND) != 0 ? O_APPEND : 0) |
+                                              ((flags & RWF_DSYNC) != 0 ? O_DSYNC : 0) |
+                                              ((flags & RWF_SYNC) != 0 ? O_SYNC : 0)};
 
-    if (to == NULL || from == NULL || !file_allows(to, true) || !file_allows(from, false))
+    if (offset < -1)
+        return -EINVAL;
+    if (file == NULL)
         return -EBADF;
-    uint64_t position = from->position;
-    if (offset != 0 && guest_read(thread, offset, &position, sizeof position) != 0)
-        return -EFAULT;
-    if (from->kind != &regular_kind || to->kind->write == NULL || position > INT64_MAX ||
-        (to->kind == &regular_kind && (to->flags & O_APPEND) != 0))
-        return -EINVAL;
-    transfer.position = position;
-    if (!regular_is_aligned(from, &transfer, false, transfer.size))
-        return -EINVAL;
-    int64_t size = from->kind->read(from, &transfer);
-    if (size <= 0)
-        return size;
-    transfer.size = (size_t)size;
-    transfer.position = POSITION_CURRENT;
-    if (!regular_is_aligned(to, &transfer, true, transfer.size))
-        return -EINVAL;
-    size = to->kind->write(to, &transfer);
-    if (size == -EPIPE)
-        pipe_signal(thread);
-    if (size == -EAGAIN && (to->flags & O_NONBLOCK) == 0)
-        return thread_wait(thread, WAIT_FILE, INTERRUPT_MAY_RESTART, 0);
-    if (size < 0)
-        return size;
-    disk_acknowledge(to);
-    position += (uint64_t)size;
-    if (offset == 0)
-        from->position = position;
-    return guest_write_if(thread, offset, &position, sizeof position) != 0 ? -EFAULT : size;
+    if ((flags & ~(uint32_t)(RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)) != 0 ||
+        (hurries && writes && file->kind == &regular_kind && (file->flags & O_DIRECT) == 0))
+        return -EOPNOTSUPP;
+    return transfer_vector(file, &transfer, writes, vector.address, vector.size);
+}
+
+int64_t call_preadv2(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count,
+                     int64_t offset, uint64_t unused, uint32_t flags)
+{
+    (void)unused;
+    return flagged_call(thread, descriptor, false, (struct span){vector, count}, offset, flags);
+}
+
+int64_t call_pwritev2(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count,
+                      int64_t offset, uint64_t unused, uint32_t flags)
+{
+    (void)unused;
+    return flagged_call(thread, descriptor, true, (struct span){vector, count}, offset, flags);
 }

@@ -198,14 +198,6 @@ int tracer_stack_set(struct tracee *tracee, const struct alternate_stack *stack)
     X(RSP, rsp) X(RIP, rip)
 /* clang-format on */
 
-static bool is_fault(const siginfo_t *signal)
-{
-    const int number = signal->si_signo;
-
-    return signal->si_code > 0 && (number == SIGSEGV || number == SIGBUS || number == SIGFPE ||
-                                   number == SIGILL || number == SIGTRAP);
-}
-
 /* The real kernel tells the number and the error code of a thread's last trap only in a frame. So
  * this has it build one in the scratch space, for a handler that never runs. */
 static void trap_describe(struct tracee *tracee, const siginfo_t *signal, uint64_t *registers)
@@ -243,7 +235,7 @@ static void trap_describe(struct tracee *tracee, const siginfo_t *signal, uint64
     registers[REG_CR2] = (uintptr_t)signal->si_addr;
 }
 
-static void context_fill(struct tracee *tracee, const siginfo_t *signal, struct context *context)
+static void context_fill(const struct tracee *tracee, struct context *context)
 {
     const struct user_regs_struct *const registers = &tracee->registers;
 
@@ -256,11 +248,9 @@ static void context_fill(struct tracee *tracee, const siginfo_t *signal, struct 
     context->registers[REG_EFL] = registers->eflags & ~(uint64_t)RESUME_FLAG;
     context->registers[REG_CSGSFS] = registers->cs | registers->ss << 48;
     context->registers[REG_OLDMASK] = context->mask;
-    if (is_fault(signal))
-        trap_describe(tracee, signal, context->registers);
 }
 
-bool tracer_handle(struct tracee *tracee, const siginfo_t *signal,
+bool tracer_handle(struct tracee *tracee, const siginfo_t *signal, bool trapped,
                    const struct signal_action *action, uint64_t mask)
 {
     struct user_regs_struct *const registers = &tracee->registers;
@@ -279,7 +269,9 @@ bool tracer_handle(struct tracee *tracee, const siginfo_t *signal,
     if ((action->flags & RESTORER_GIVEN) == 0 ||
         ((nested || switches) && !stack_holds(&tracee->stack, address)))
         return false;
-    context_fill(tracee, signal, &frame.context);
+    context_fill(tracee, &frame.context);
+    if (trapped)
+        trap_describe(tracee, signal, frame.context.registers);
     if (!tracer_write(tracee, frame.context.vectors, vectors.bytes, size) ||
         !tracer_write(tracee, address, &frame, sizeof frame) ||
         !vectors_store(tracee, &tracee->process->tracer->first_vectors))
@@ -296,7 +288,7 @@ bool tracer_handle(struct tracee *tracee, const siginfo_t *signal,
     return true;
 }
 
-uint64_t tracer_leave_handler(struct tracee *tracee)
+bool tracer_leave_handler(struct tracee *tracee, uint64_t *mask)
 {
     struct user_regs_struct *const registers = &tracee->registers;
     struct context context;
@@ -304,13 +296,14 @@ uint64_t tracer_leave_handler(struct tracee *tracee)
     tracee->changed = true;
     if (!tracer_read(tracee, registers->rsp, &context, sizeof context) ||
         !vectors_restore(tracee, context.vectors)) {
-        registers->rip = 0; /* Linux sends SIGSEGV for a bad frame. */
-        return 0;
+        tracer_return(tracee, 0);
+        return tracee->lost;
     }
 #define RESTORE(NAME, name) registers->name = context.registers[REG_##NAME];
     REGISTERS(RESTORE)
     registers->eflags = (registers->eflags & ~(uint64_t)RESTORED_FLAGS) |
                         (context.registers[REG_EFL] & RESTORED_FLAGS);
     (void)tracer_stack_set(tracee, &context.stack);
-    return context.mask;
+    *mask = context.mask;
+    return true;
 }

@@ -186,12 +186,12 @@ struct signal_action {
     uint64_t handler, flags, restorer, mask;
 };
 
-/* tracer_handle makes a thread enter a handler, whose frame holds `mask`. False: the stack has no
- * space for the frame. */
-bool tracer_handle(struct tracee *tracee, const siginfo_t *signal,
+/* tracer_handle makes a thread enter a handler, whose frame holds `mask`. `trapped` says that the
+ * signal is that of its last STOP_FAULT. False: the frame cannot be written. */
+bool tracer_handle(struct tracee *tracee, const siginfo_t *signal, bool trapped,
                    const struct signal_action *action, uint64_t mask);
-/* tracer_leave_handler performs rt_sigreturn, and returns the mask in the frame. */
-uint64_t tracer_leave_handler(struct tracee *tracee);
+/* tracer_leave_handler performs rt_sigreturn, and gives the mask in the frame. False: it is bad. */
+bool tracer_leave_handler(struct tracee *tracee, uint64_t *mask);
 
 /* ---- Inspection (inspect.c) ---- */
 

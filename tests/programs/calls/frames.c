@@ -147,6 +147,42 @@ static void faults(void)
     SHOW(result);
 }
 
+static void on_bad_frame(int signal, siginfo_t *info, void *data)
+{
+    (void)data;
+    SHOW(signal);
+    SHOW(info->si_code);
+    SHOW(stack_flags());
+    _exit(3);
+}
+
+/* The child makes a call with its stack pointer in memory that has these rights. */
+static int without_stack(long call, int rights, int flags)
+{
+    const pid_t child = fork();
+
+    if (child != 0)
+        return ended(child);
+    char *const bad = mmap(NULL, 65536, rights, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    stack_set(0, sizeof other_stack);
+    handle(SIGUSR1, on_bad_frame, 0);
+    handle(SIGSEGV, on_bad_frame, flags);
+    __asm__ volatile("mov %%rdx, %%rsp; syscall; mov $60, %%eax; xor %%edi, %%edi; syscall"
+                     :
+                     : "a"(call), "D"(getpid()), "S"(SIGUSR1), "d"(bad + 60000)
+                     : "rcx", "r11", "memory");
+    __builtin_unreachable();
+}
+
+static void bad_frames(void)
+{
+    SHOW(without_stack(SYS_kill, PROT_NONE, SA_ONSTACK));
+    SHOW(without_stack(SYS_kill, PROT_READ, SA_ONSTACK));
+    /* On a node, such a death would end the run as a crash. */
+    SHOW(getenv("OCTO_NODE") != NULL || without_stack(SYS_kill, PROT_NONE, 0) == SIGSEGV);
+    SHOW(without_stack(SYS_rt_sigreturn, PROT_NONE, SA_ONSTACK));
+}
+
 /* Linux makes a stack grow for a frame, and for the result of a call. */
 static void depth(void)
 {
@@ -158,6 +194,7 @@ static void depth(void)
 void test_frames(void)
 {
     depth();
+    bad_frames();
     vectors();
     faults();
     stacks();

@@ -102,3 +102,84 @@ void test_resources(void)
     priorities();
     bad_arguments();
 }
+
+static void *nothing(void *unused)
+{
+    return unused;
+}
+
+/* The user may have other processes, so only the limits 0 and 1 are certain to be reached. */
+static void process_limit(void)
+{
+    struct rlimit limit;
+    pthread_t thread;
+    pid_t child;
+
+    getrlimit(RLIMIT_NPROC, &limit);
+    SHOW(setrlimit(RLIMIT_NPROC, &(struct rlimit){1, limit.rlim_max}));
+    if ((child = fork()) == 0)
+        _exit(0);
+    SHOW(child);
+    SHOW(pthread_create(&thread, NULL, nothing, NULL));
+    SHOW(setrlimit(RLIMIT_NPROC, &limit));
+    if ((child = fork()) == 0)
+        _exit(0);
+    SHOW(ended(child));
+}
+
+static void signal_limit(void)
+{
+    const struct timespec at_once = {0, 0};
+    const union sigval value = {7};
+    sigset_t set;
+    timer_t timer;
+
+    sigfillset(&set);
+    sigdelset(&set, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    SHOW(sigqueue(getpid(), SIGRTMIN, value));
+    SHOW(setrlimit(RLIMIT_SIGPENDING, &(struct rlimit){1, 1}));
+    SHOW(sigqueue(getpid(), SIGRTMIN, value));
+    SHOW(raise(SIGRTMIN));
+    SHOW(timer_create(CLOCK_MONOTONIC, NULL, &timer));
+    SHOW(sigqueue(getpid(), SIGUSR1, value));
+    SHOW(kill(getpid(), SIGRTMIN + 1) + kill(getpid(), SIGRTMIN + 1));
+    while (SHOW(sigtimedwait(&set, NULL, &at_once)) > 0) {
+    }
+}
+
+/* The owner of a file, or of its directory, may remove it. */
+static void sticky_bit(void)
+{
+    struct stat status;
+
+    SHOW(mkdir("sticky", 01755) + close(creat("sticky/a", 0)) + stat("sticky", &status));
+    SHOW(status.st_mode);
+    SHOW(rename("sticky/a", "sticky/b") + unlink("sticky/b"));
+    SHOW(chmod("sticky", 0755) + stat("sticky", &status));
+    SHOW(status.st_mode);
+}
+
+/* A program that is being written cannot run. */
+static void busy_program(void)
+{
+    const int file = creat("script", 0755);
+    pid_t child;
+
+    SHOW(write(file, "#!/bin/sh\nexit 7\n", 17));
+    SHOW(execl("script", "script", (char *)NULL));
+    close(file);
+    if ((child = fork()) == 0)
+        _exit(execl("script", "script", (char *)NULL));
+    SHOW(ended(child));
+}
+
+void test_quotas(void)
+{
+    busy_program();
+    if (geteuid() == 0 && (chmod(".", 0777) != 0 || setuid(65534) != 0))
+        exit(1);
+    process_limit();
+    signal_limit();
+    sticky_bit();
+}

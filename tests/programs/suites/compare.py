@@ -65,7 +65,8 @@ def python_suite(module):
     source = PYTHON_TESTS / f"test_{module.replace('.', '/')}.py"
     if not source.exists():
         raise Missing("libpython3.11-testsuite is not installed")
-    start = f"exec {PYTHON} $OCTO_FILES/cpython.py test_{module}"
+    # Some tests open as many descriptors as the hard limit allows.
+    start = f"ulimit -n 4096 && exec {PYTHON} $OCTO_FILES/cpython.py test_{module}"
     return Suite(f"python/{module}", HERE / "cpython.py", source, f"{start} list", f"{start} $OCTO_FILES/names")
 
 
