@@ -9,8 +9,8 @@ faults:
   partition-clients: on
 programs:
   node: >-
-    ACTIVEMQ_BASE=$PWD ACTIVEMQ_USER=octo ACTIVEMQ_OPTS='-Xmx128m -XX:TieredStopAtLevel=1'
-    exec activemq console 'broker:(stomp://0.0.0.0:61613)?useJmx=false'
+    ACTIVEMQ_BASE=$PWD ACTIVEMQ_USER=octo ACTIVEMQ_PIDFILE=/tmp/pid
+    exec activemq console broker:stomp://0.0.0.0:61613
   workload: queue
   duplicates: on
   invoke: python3 $OCTO_FILES/client.py
