@@ -11,7 +11,7 @@ etcd: {host: "$OCTO_ADDRESS:2379"}
 restapi: {listen: "$OCTO_ADDRESS:8008"}
 bootstrap:
   dcs: {ttl: 6, loop_wait: 1, retry_timeout: 2, synchronous_mode: true, synchronous_mode_strict: true}
-  initdb: [no-sync, no-locale, data-checksums, wal-segsize: 1]
+  initdb: [no-sync, no-locale, data-checksums, wal-segsize: "1"]
 postgresql:
   listen: $OCTO_ADDRESS:5432
   bin_dir: $(echo /usr/lib/postgresql/*/bin)
