@@ -12,6 +12,7 @@ fuzzers = {
   'plan': files('fuzz_plan.c', 'replay.c'),
   'resp': files('fuzz_resp.c', 'replay.c'),
   'rpc': files('fuzz_rpc.c', 'replay.c'),
+  'sdk': files('fuzz_sdk.c', 'replay.c', '../sim/programs/sdk_lines.c'),
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
   'ship': files('fuzz_ship.c', 'replay.c'),
   'snapshot': files('fuzz_snapshot.c', 'replay.c'),
@@ -19,7 +20,7 @@ fuzzers = {
   'transport': files('fuzz_transport.c', 'replay.c'),
   'vote': files('fuzz_vote.c', 'replay.c') + wal_host,
 }
-fuzz_needs = [server, history, view, sim]
+fuzz_needs = [server, history, view, sim, dependency('jansson')]
 if shim_sources.length() > 0
   fuzzers += {'settings': files('fuzz_settings.c', 'replay.c', '../tools/octod/settings.c'),
     'backup': files('fuzz_backup.c', 'replay.c')}
@@ -35,9 +36,9 @@ fuzz_replays = {}
 foreach name, sources : fuzzers
   needs = name == 'quic' ? [quic_network] : fuzz_needs
   fuzz_replays += {name: executable('fuzz-@0@-replay'.format(name), sources, dependencies: needs, kwargs: plain,
-    c_args: ['-DOCTO_FUZZ_REPLAY'])}
+    c_args: ['-D_GNU_SOURCE', '-DOCTO_FUZZ_REPLAY'])}
   if get_option('fuzzers').enabled()
     executable('fuzz-' + name, sources, dependencies: needs,
-      c_args: ['-fsanitize=fuzzer'], link_args: ['-fsanitize=fuzzer'])
+      c_args: ['-D_GNU_SOURCE', '-fsanitize=fuzzer'], link_args: ['-fsanitize=fuzzer'])
   endif
 endforeach

@@ -69,6 +69,7 @@ sim_sources = files(
   'main/run/interruption.c',
   'main/run/outcome.c',
   'main/report/observations.c',
+  'main/report/variation.c',
   'main/report/pairs.c',
   'main/run/own_process.c',
   'main/run/replay.c',
@@ -217,6 +218,7 @@ sim_sources = files(
   'workload/generated/operation.c',
   'workload/kinds.c',
   'workload/malformed.c',
+  'workload/assertions.c',
   'workload/observations.c',
   'workload/user_commands.c',
   'world/attempts.c',
@@ -265,6 +267,7 @@ min_sources = files(
   'min/settings.c',
   'min/shrink.c',
   'min/story.c',
+  'min/variables.c',
   'min/waiting.c',
   'min/workload.c',
 )

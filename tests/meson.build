@@ -336,6 +336,8 @@ test('programs-sanitizers', python, args: [runner, files('programs/test_sanitize
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
 test('programs-vary', python, args: [runner, files('programs/test_vary.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-assertions', python, args: [runner, files('programs/test_assertions.py'), meson.project_build_root(),
+  'Lines', 'Searches', 'Setup'], depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

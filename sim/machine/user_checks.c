@@ -6,7 +6,9 @@
 
 #include <stdio.h>
 
-#define SHOWN_BYTES  16u
+#define SHOWN_BYTES 16u
+#include "sim/workload/assertions.h"
+
 #define MARK_BYTES   40u
 #define MARK_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -47,11 +49,11 @@ const char *octo_own_mark_text(uint32_t mark)
 
 uint32_t own_probe_add(const char *name)
 {
-    static char names[OCTO_OWN_MARKS_MAX][MARK_BYTES + 1];
+    static char names[OCTO_OWN_MARKS_MAX][OWN_PROBE_BYTES];
     const size_t size = strlen(name);
     uint32_t mark = 0;
 
-    if (size == 0 || size > MARK_BYTES || strspn(name, MARK_LETTERS) != size)
+    if (size == 0 || size >= OWN_PROBE_BYTES)
         return OCTO_OWN_MARKS_MAX;
     while (mark < OCTO_OWN_MARKS_MAX && used.marks[mark] != NULL &&
            strcmp(used.marks[mark], name) != 0)

@@ -261,6 +261,8 @@ static int search_run(struct program *program, struct min_search *search, uint64
         runs_shrink(program, search, &other);
     }
     octo_plan_free(&other.best);
+    stop_after(program, SHRINK_PERCENT);
+    min_variables(search);
     stop_after(program, LOSSES_PERCENT);
     if (user_engine() != NULL)
         min_fewer_losses(search);

@@ -8,6 +8,7 @@
  * - perturb.c removes the last few, by changing times and settings at random.
  * - crashes.c removes crashes that later lines count, and losses.c the lost changes of files.
  * - programs.c is the search for unmodified programs, and workload.c for their operations.
+ * - variables.c finds the values of `vary` that their failure needs.
  * - readable.c replaces bits by named values.
  * - no_return.c finds the time from which the failure was nearly certain.
  * - story.c and picture.c describe the minimized run, in words or as a page.
@@ -26,6 +27,7 @@
 #include <stdio.h>
 
 #include "sim/plan/values.h"
+#include "sim/scenario/vary.h"
 #include "sim/sim.h"
 
 struct min_cost {
@@ -105,6 +107,9 @@ bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, u
 
 /* ---- Shrinking ------------------------------------------------------------------------------- */
 
+/* What the best plan does with another value of a variable of `vary`. */
+enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES };
+
 struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
@@ -115,6 +120,7 @@ struct min_search {
     bool moved;            /* best comes from another run than the given one */
     struct octo_plan best; /* arranged: see min_plan_arrange */
     struct min_cost cost;  /* of best */
+    uint8_t values[VARY_VARIABLES_MAX][VARY_VALUES_MAX]; /* Each is an enum min_value. */
     void (*progress)(void *context, const struct min_search *search, const char *phase);
     void *context;
 };
@@ -217,6 +223,11 @@ void min_programs(struct min_search *search);
 octo_time_ns min_workload_guess(struct min_search *search);
 void min_workload_sooner(struct min_search *search, octo_time_ns serves_ns);
 void min_workload_shrink(struct min_search *search);
+
+/* min_variables fills search->values, and leaves best alone. min_variables_write prints them, with
+ * `before` in front of each line. */
+void min_variables(struct min_search *search);
+void min_variables_write(const struct min_search *search, const char *before, FILE *out);
 
 /* min_fewer_commands removes commands if a state machine fails on a single node, without any
  * fault. */

@@ -112,7 +112,8 @@ static void story_write(const char *story, const char *before, FILE *out)
     }
 }
 
-/* For an engine, this names the faults and actions that are left in the plan. */
+/* For an engine, this names the faults and actions that are left in the plan. For programs, it
+ * names the values of `vary`. */
 static void needs_write(const struct min_search *search, const char *before, FILE *out)
 {
     struct octo_sim_result result;
@@ -121,6 +122,7 @@ static void needs_write(const struct min_search *search, const char *before, FIL
     if (user_engine() != NULL && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
         fprintf(out, "\n%sFaults that it needs: %s\n", before,
                 user_causes_text(result.engine_causes, causes));
+    min_variables_write(search, before, out);
 }
 
 int min_result_write(const struct arguments *arguments, struct min_output *output,

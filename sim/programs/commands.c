@@ -71,7 +71,7 @@ static const char *setup_name(const struct octo_world *world)
 
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
-static void clients_start(struct octo_world *world)
+void clients_start(struct octo_world *world)
 {
     for (uint32_t i = 0; i < run_of(world)->clients && has(world, PROGRAMS_CLIENT) && !world->over;
          i++)

@@ -94,7 +94,7 @@ static bool check_end(struct octo_world *world, bool rests)
         if (world->hosts[id].held)
             (world->hosts[id].up ? case_judged : case_exempted)(world, CHECK_RECOVERY);
     }
-    if (!operations_judge(world))
+    if (!operations_judge(world) || !assertions_judge(world))
         return false;
     if (world->clients->acked == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
@@ -174,8 +174,9 @@ static void shown_choose(struct programs_run *run)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,      command_exited, input,           node_power_fails,
-        service_received, file_is_output, service_refused, service_unwatched};
+        output_line,      command_exited,    input,
+        node_power_fails, service_received,  file_is_output,
+        service_refused,  service_unwatched, assertions_line};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,
@@ -186,8 +187,10 @@ static bool create(struct octo_world *world)
                                       .hashes_memory = programs_inspection.memory};
 
     settings.keeps_output = run->programs->texts[PROGRAMS_CHECK_NODE] != NULL;
+    settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
+    settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
     for (uint32_t i = 0; i < run->programs->vary.count; i++)
-        settings.environment[i] = vary_setting(&world->options, i);
+        settings.environment[2 + i] = vary_setting(&world->options, i);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};
@@ -219,6 +222,7 @@ static void destroy(struct octo_world *world)
     }
     output_keep(world);
     operations_end(world);
+    assertions_end(world);
     driver_destroy(world);
     linux_destroy(run->model);
     run->model = NULL;

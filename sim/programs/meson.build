@@ -23,6 +23,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',
     'linux/proc_process.c', 'linux/proc_system.c',
     'start.c', 'linux/copies.c',
+    'assertions.c', 'sdk_lines.c', 'linux/sdk_file.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])
@@ -30,6 +31,6 @@ else
   programs_sources = files('unsupported.c')
 endif
 programs_lib = static_library('octo-programs', programs_sources, include_directories: root,
-  c_args: strict + ['-D_GNU_SOURCE'])
+  dependencies: dependency('jansson'), c_args: strict + ['-D_GNU_SOURCE'])
 programs_engine = declare_dependency(link_with: programs_lib,
   dependencies: [history, sim, cc.find_library('rt', required: false)])

@@ -19,6 +19,14 @@ static void faults_between(struct octo_world *world, octo_time_ns from, octo_tim
     world_faults_update(world);
 }
 
+/* The scenario has `ready: antithesis_setup`, which is no command. */
+static bool awaits_setup(const struct programs_run *run)
+{
+    const char *const ready = run->programs->texts[PROGRAMS_READY];
+
+    return ready != NULL && strcmp(ready, PROGRAMS_SDK_SETUP) == 0;
+}
+
 bool serving_awaited(const struct octo_world *world)
 {
     return generates(world) || run_of(world)->programs->texts[PROGRAMS_READY] != NULL;
@@ -43,7 +51,8 @@ void serving_configure(struct octo_world *world)
     if (!serving_awaited(world))
         return;
     if (world->options.faults != OCTO_SIM_FAULTS_NONE && !programs_disks_fail(&world->options) &&
-        !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && early_faults_drawn(world))
+        !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && !awaits_setup(run) &&
+        early_faults_drawn(world))
         run->early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);
     /* A window has to begin among the faults, wherever they come to lie. */
     swarm->window_ns = octo_min_u64(swarm->window_ns, swarm->faults_to_ns - swarm->faults_from_ns);
@@ -58,10 +67,12 @@ void serving_await(struct octo_world *world)
     phase_begin(world, PHASE_STARTING);
     faults_between(world, run->early_ns != 0 ? world->now : FAR_NS,
                    run->early_ns != 0 ? world->now + run->early_ns : FAR_NS);
-    if (run->programs->texts[PROGRAMS_READY] != NULL)
-        command_start(world, FIRST_CLIENT, PROGRAMS_READY);
-    else
+    if (run->programs->texts[PROGRAMS_READY] == NULL)
         driver_wake(world);
+    else if (!awaits_setup(run))
+        command_start(world, FIRST_CLIENT, PROGRAMS_READY);
+    else if (!generates(world)) /* Often it is a client that finds the system ready. */
+        clients_start(world);
 }
 
 void serving_begin(struct octo_world *world)
@@ -93,14 +104,20 @@ void serving_ready_exited(struct octo_world *world, const struct linux_exit *exi
 void serving_look(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
-    const bool asks = run->programs->texts[PROGRAMS_READY] != NULL;
+    const bool asks = run->programs->texts[PROGRAMS_READY] != NULL && !awaits_setup(run);
     const octo_time_ns lasted = world->now - run->phase_since;
     const octo_time_ns limit = octo_max_u64(START_NS, programs_value(world, PROGRAMS_RECOVERY));
     char why[OCTO_WHY_BYTES], complaint[COMPLAINT_BYTES];
 
-    if (lasted >= run->early_ns + limit) {
+    if (run->sdk.set_up && !asks) {
+        serving_begin(world);
+        if (generates(world))
+            driver_wake(world);
+    } else if (lasted >= run->early_ns + limit) {
         (void)snprintf(why, sizeof why, "the cluster does not serve; %s within %" PRIu64 " s",
-                       asks ? "the command 'ready' has not passed" : "no operation has succeeded",
+                       asks                ? "the command 'ready' has not passed"
+                       : awaits_setup(run) ? "no program has written " PROGRAMS_SDK_SETUP
+                                           : "no operation has succeeded",
                        lasted / (uint64_t)OCTO_SECOND);
         if ((world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0)
             commands_stalled(world, why);

@@ -22,6 +22,7 @@ struct header {
     uint64_t owner; /* the combination that has claimed the region; 0: none */
     bool written;
     struct octo_verdict verdict;
+    struct assertion_sets assertions;
     uint64_t inputs_size; /* The lines of programs->inputs follow. */
 };
 
@@ -98,8 +99,10 @@ static void images_make(const struct octo_world *asker)
     if (world == NULL)
         return;
     octo_world_run(world, UINT64_MAX);
+    (void)assertions_judge(world);
     octo_world_destroy(world);
     const struct header header = {combination_of(asker), true, run_of(world)->verdict,
+                                  run_of(world)->reached.assertions,
                                   programs->inputs != NULL ? strlen(programs->inputs) : 0};
     const uint64_t at = offset_of(world, 0);
     if (storage_write(programs->images, at + sizeof header, programs->inputs, header.inputs_size) ==
@@ -169,7 +172,10 @@ void setup_begin(struct octo_world *world)
     }
     if (!header_read(world, &header) || !inputs_take(world, &header)) {
         host_lacks(world);
-    } else if (header.verdict.property != OCTO_PROPERTY_NONE || header.verdict.undecided) {
+        return;
+    }
+    run_of(world)->reached.assertions = header.assertions;
+    if (header.verdict.property != OCTO_PROPERTY_NONE || header.verdict.undecided) {
         header.verdict.event = 0;
         run_of(world)->verdict = header.verdict;
         world->over = true;

@@ -88,6 +88,17 @@ struct printed_history {
     bool counted;                   /* Its stale reads are among the probes. */
 };
 
+/* What programs have written for Antithesis, besides their assertions. */
+struct sdk_state {
+    bool set_up;                     /* They have written antithesis_setup. */
+    char unreadable[OCTO_WHY_BYTES]; /* why the run cannot pass, or "" */
+    struct sdk_piece {
+        char *text; /* an unfinished line, on the heap */
+        size_t size;
+        uint32_t incarnation; /* of the computer */
+    } pieces[LINUX_COMPUTERS];
+};
+
 struct programs_run {
     struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
@@ -114,6 +125,7 @@ struct programs_run {
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct computer_state computers[LINUX_COMPUTERS];
     struct printed_history history;
+    struct sdk_state sdk;
     struct driver driver;                   /* with `workload` */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
 };
@@ -159,6 +171,7 @@ void programs_client_printed(struct octo_world *world, uint32_t computer, bool a
 /* ---- commands.c: the commands of a scenario, from their start to their end ------------------- */
 
 void commands_begin(struct octo_world *world);
+void clients_start(struct octo_world *world);
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command);
 void node_start(struct octo_world *world, octo_node_id id);
 void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
@@ -231,6 +244,15 @@ __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world 
  * logs. */
 void output_keep(struct octo_world *world);
 void inspection_fail(const char *path, int error);
+
+/* ---- assertions.c ---------------------------------------------------------------------------- */
+
+/* assertions_line is the observer's `sdk_line`. assertions_judge is called at the end of a run, and
+ * returns false if it has made it undecided. assertions_end frees their memory. */
+void assertions_line(struct octo_world *world, uint32_t computer, const char *text, size_t size,
+                     bool ended);
+bool assertions_judge(struct octo_world *world);
+void assertions_end(struct octo_world *world);
 
 /* ---- operations.c ---------------------------------------------------------------------------- */
 

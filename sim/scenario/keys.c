@@ -479,18 +479,17 @@ static bool refuse_unknown(const struct apply *apply)
                           near ? best : manual_page(), near ? "'?" : " lists the keys");
 }
 
-/* The probes of programs have the names that their scenario requires. */
+/* The probes of programs have the names that their scenario requires. An assertion is one, too. */
 static bool require_probe(const struct apply *apply)
 {
-    const uint32_t probe = own_probe_add(apply->entry->key);
+    const uint32_t probe = own_probe_add(entry_name(apply->entry));
 
     if (probe < OCTO_OWN_MARKS_MAX)
         return require_read(apply->entries, apply->entry,
                             OCTO_FAULT_COUNT + OCTO_MARK_COUNT + probe, apply->scenario);
-    return entries_refuse(
-        apply->entries, apply->entry->line,
-        "there may be %u probes, each named by up to 40 small letters, digits and '-'",
-        OCTO_OWN_MARKS_MAX);
+    return entries_refuse(apply->entries, apply->entry->line,
+                          "'require' may name %u probes and assertions, and no name is empty",
+                          OCTO_OWN_MARKS_MAX);
 }
 
 static bool apply_setting(const struct apply *apply)

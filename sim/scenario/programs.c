@@ -121,7 +121,8 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
                               "simulator with code of your own");
     struct programs **const longer = realloc(sections, (section_count + 1) * sizeof *sections);
     sections = longer != NULL ? longer : sections;
-    if (longer == NULL || (sections[section_count] = calloc(1, sizeof **sections)) == NULL)
+    if (longer == NULL || !assertions_prepare() ||
+        (sections[section_count] = calloc(1, sizeof **sections)) == NULL)
         return entries_refuse(entries, 0, "no memory for a scenario");
     programs_locate(sections[section_count], entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;

@@ -16,6 +16,8 @@
 /* These tell Antithesis's SDKs where to write. */
 #define PROGRAMS_SDK_FILE_VARIABLE   "ANTITHESIS_SDK_LOCAL_OUTPUT"
 #define PROGRAMS_SDK_FOLDER_VARIABLE "ANTITHESIS_OUTPUT_DIR"
+/* As the value of `ready`, this waits for their signal of that name. */
+#define PROGRAMS_SDK_SETUP           "antithesis_setup"
 
 /* Seeds 1 to 16 form start group 0, and so on. The seeds of a group share their start. Seed 0 has
  * the last group. */
@@ -123,7 +125,8 @@ bool programs_fit(const struct octo_sim_options *options,
     C(COMMAND, "the final check", "the command 'check'") \
     C(NODE, "the check of each restart", "the command 'check-node'") \
     C(AVAILABILITY, "availability", "the key 'availability'") \
-    C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read")
+    C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read") \
+    C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis")
 /* clang-format on */
 enum programs_check {
 #define PROGRAMS_CHECK_ENUM(name, text, how) PROGRAMS_CHECKED_##name,

@@ -81,4 +81,5 @@ void observations_merge(struct observations *all, const struct observations *mor
 {
     for (uint32_t i = 0; i < more->count; i++)
         observations_add(all, more->items[i].kind, more->items[i].name, more->items[i].count);
+    assertions_merge(&all->assertions, &more->assertions);
 }

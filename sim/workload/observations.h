@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_WORKLOAD_OBSERVATIONS_H
 #define OCTO_SIM_WORKLOAD_OBSERVATIONS_H
 
-#include <stdint.h>
+#include "sim/workload/assertions.h"
 
 #define OBSERVATION_NAME_BYTES 64u
 #define OBSERVED_NAMES_MAX     128u       /* of each kind */
@@ -20,7 +20,8 @@
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
     K(ISOLATED_NODE, "isolated_nodes", "nodes that exchanged no data with another computer") \
     K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred") \
-    K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor")
+    K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor") \
+    K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them")
 /* clang-format on */
 
 enum observation_kind {
@@ -44,6 +45,7 @@ struct observation {
 struct observations {
     uint32_t count;
     struct observation items[OBSERVATIONS_MAX];
+    struct assertion_sets assertions;
 };
 
 /* observations_add adds to the count of a name, which is cut to fit. */

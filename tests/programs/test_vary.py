@@ -4,6 +4,7 @@
 Usage: test_vary.py BUILD [TEST...]
 """
 import json
+import sqlite3
 import unittest
 
 from scenario import Case
@@ -72,6 +73,75 @@ class Values(Case):
         (self.folder / "test.yaml").write_text("name: a\nsummary: b\nvary:\n  A: [1]\n")
         self.assertIn("test.yaml:4: the section 'vary' needs 'host: programs'",
                       self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
+
+
+class Reports(Case):
+    """The failure `big` needs the hostile value of SIZE, and `late` needs MODE=c."""
+    HOSTILE = "<b>'); DROP TABLE run; --```"
+    NEEDS = "failed only with SIZE='<b>'\\''); DROP TABLE run; --```'"
+
+    def setUp(self):
+        super().setUp()
+        self.scenario(more=f"vary:\n  SIZE: [1, {json.dumps(self.HOSTILE)}]\n  MODE: [a, b, c]\n", time="100ms",
+                      check='test "$SIZE" = 1 || echo octo: violated big; test $MODE != c || echo octo: violated late')
+
+    def test_groups_take_all_values_early_and_all_combinations_in_the_end(self):
+        sizes = {"A": 2, "B": 2, "C": 3}
+        self.scenario(more="vary:\n" + "".join(f"  {name}: {list(range(size))}\n" for name, size in sizes.items()),
+                      check="true", time="100ms")
+        groups = [self.run_seed("--until", 1, seed=16 * group + 1 + group)["vary"] for group in range(12)]
+        for name, size in sizes.items():
+            self.assertEqual([values[name] for values in groups[:size]], [str(n) for n in range(size)])
+        self.assertEqual(len({tuple(values.values()) for values in groups}), 12)
+
+    def test_a_search(self):
+        words = "octo-sim", "--scenario", "test.yaml", "--keep-going", "--seeds"
+        text = self.tool(*words, "15..17", status=1).stdout
+        self.assertRegex(text, r"seed 17: broken.*\n  vary      SIZE='<b>.* MODE=b\n")
+        self.assertRegex(text, r"always: big\n +SIZE=1: 0 of 2 runs failed\n.*: 1 of 1 runs failed\n")
+        self.assertIn("MODE=c: not run\n", text)
+        self.assertIn(self.NEEDS + ", and with MODE=b\n", text)
+        *runs, sums = map(json.loads, self.tool(*words, "32..33", "--json", status=1).stdout.splitlines())
+        self.assertEqual([run["vary"] for run in runs], [{"SIZE": self.HOSTILE, "MODE": "b"}, {"SIZE": "1", "MODE": "c"}])
+        self.assertEqual(sums["vary"]["MODE"]["c"], {"runs": 1, "failed": 1})
+        self.assertEqual(sums["groups"]["always: big"]["vary"]["MODE"]["c"], {"runs": 1, "failed": 0})
+
+    def test_a_farm(self):
+        for shard in 0, 1:
+            self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "15..34", "--shard", f"{shard + 1}/2", "--db",
+                      f"{shard}.db", "--jobs", 1, status=1)
+        self.tool("octo-farm", "merge", "all.db", "0.db", "1.db", status=0)
+        text = self.tool("octo-farm", "report", "--html", "a.html", "--junit", "a.xml", "--markdown", "a.md",
+                         "--ndjson", "a.json", "all.db", status=1).stdout
+        self.assertRegex(text, r"(?s)2 x always: late\n.*MODE=c: 2 of 2 runs failed\n.*failed only with MODE=c, and")
+        self.assertIn("SIZE=1: 2 of 4 runs failed\n", text)
+        *runs, sums = map(json.loads, (self.folder / "a.json").read_text().splitlines())
+        self.assertEqual(runs[2]["vary"], {"SIZE": self.HOSTILE, "MODE": "b"})
+        self.assertEqual(sums["groups"]["always: big"]["vary"]["SIZE"],
+                         {"1": {"runs": 4, "failed": 0}, self.HOSTILE: {"runs": 16, "failed": 16}})
+        self.assertRegex((self.folder / "a.md").read_text(), r"````text\nMODE=a: 0 of 2 runs failed\n")
+        for name in "a.html", "a.xml":
+            page = (self.folder / name).read_text()
+            self.assertIn("SIZE=&#39;&lt;b&gt;", page)
+            self.assertNotIn("<b>'", page)
+
+    def test_a_database_of_an_earlier_release(self):
+        self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "17..17", "--db", "old.db", status=1)
+        database = sqlite3.connect(self.folder / "old.db")
+        database.executescript("DROP TABLE vary; DROP TABLE variable; DROP TABLE assertion")
+        database.close()
+        self.tool("octo-farm", "merge", "new.db", "old.db", status=0)
+        for name in "old.db", "new.db":
+            done = self.tool("octo-farm", "report", "--ndjson", "a.json", "--html", "a.html", name, status=1)
+            self.assertIn("1 x always: big", done.stdout)
+            self.assertNotIn("vary", done.stdout)
+
+    def test_the_minimizer_names_the_values_that_matter(self):
+        self.run_seed("--record", "plan", seed=17)
+        text = self.tool("octo-min", "plan", "--jobs", 1, "--for", 600, "-o", "short", status=0).stdout
+        self.assertRegex(text, r"Values that it needs: SIZE='<b>.*'\nIt also fails with: MODE=a, MODE=c\n"
+                               r"It does not fail with: SIZE=1\n")
+        self.tool("octo-sim", "--replay", "short", status=1)
 
 
 if __name__ == "__main__":

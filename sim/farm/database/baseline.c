@@ -132,6 +132,7 @@ bool farm_baseline_retire(struct farm_store *store, const char *machine)
                               "DELETE FROM run; DELETE FROM scenario; DELETE FROM kind;"
                               "DELETE FROM run_features; DELETE FROM pair; DELETE FROM observation;"
                               "DELETE FROM pending; DELETE FROM warning; DELETE FROM former;"
+                              "DELETE FROM assertion; DELETE FROM variable; DELETE FROM vary;"
                               "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
 }
 

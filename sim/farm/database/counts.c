@@ -5,6 +5,12 @@
 /* ---- Names ------------------------------------------------------------------------------------
  */
 
+void farm_name_swap(char *name)
+{
+    for (; *name != '\0'; name++)
+        *name = (char)(*name == ' ' ? '\t' : *name == '\t' ? ' ' : *name);
+}
+
 /* Writes the names, separated by spaces. */
 static void names_text(char *out, size_t capacity, size_t count, const char *(*name)(size_t))
 {
@@ -13,6 +19,7 @@ static void names_text(char *out, size_t capacity, size_t count, const char *(*n
     for (size_t i = 0; i < count; i++) {
         const int size = snprintf(out + used, capacity - used, "%s%s", i == 0 ? "" : " ", name(i));
         octo_assert(size > 0 && (size_t)size < capacity - used);
+        farm_name_swap(out + used + (i > 0));
         used += (size_t)size;
     }
 }

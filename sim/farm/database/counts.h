@@ -15,4 +15,8 @@ bool farm_counts_agree(struct farm_store *store,
  * older readers stop. */
 void farm_counts_bind(sqlite3_stmt *put, int column, const struct sim_outcome *outcome);
 
+/* The table meta separates names by spaces, so the name of an assertion has tabs there instead.
+ * farm_name_swap turns either form into the other. */
+void farm_name_swap(char *name);
+
 #endif

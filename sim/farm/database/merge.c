@@ -2,11 +2,13 @@
  * the key 'merged I/N' with the value 'yes' if that shard ran to its end, and 'no' otherwise. */
 #include "sim/farm/database/merge.h"
 
+#include "sim/farm/database/assertions.h"
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
 #include "sim/farm/database/signatures.h"
+#include "sim/farm/database/variation.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -61,7 +63,8 @@ static bool join(struct farm_store *store, const char *from)
     }
     return farm_store_execute(store, add_runs) && farm_store_execute(store, add_shards) &&
            farm_pairs_merge(store) && farm_baseline_merge(store) && farm_kinds_merge(store) &&
-           farm_observations_merge(store) && farm_signatures_merge(store);
+           farm_observations_merge(store) && farm_assertions_merge(store) &&
+           farm_variation_merge(store) && farm_signatures_merge(store);
 }
 
 static bool join_file(struct farm_store *store, const char *from)

@@ -1,5 +1,6 @@
 #include "sim/farm/database/observations.h"
 
+#include "sim/farm/database/assertions.h"
 #include "sim/main/report/observations.h"
 
 void farm_observations_put(struct farm_store *store, const char *scenario,
@@ -22,6 +23,7 @@ void farm_observations_put(struct farm_store *store, const char *scenario,
         (void)sqlite3_reset(put);
     }
     (void)sqlite3_finalize(put);
+    farm_assertions_put(store, scenario, &all->assertions);
 }
 
 bool farm_observations_merge(struct farm_store *store)
@@ -55,6 +57,7 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
     static struct observations one;
     char *const warnings = summary->never.warnings;
 
+    farm_assertions_read(store, &summary->observations.assertions);
     if (!farm_store_has_table(store, "main", "observation"))
         return;
     FILE *const out = fmemopen(warnings, sizeof summary->never.warnings - 1, "a");

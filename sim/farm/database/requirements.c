@@ -3,9 +3,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "sim/farm/database/counts.h"
 #include "sim/farm/database/summary.h"
 
-#define TEXT_BYTES 4096u
+#define TEXT_BYTES (OCTO_SCENARIO_SUMS_MAX * (OWN_PROBE_BYTES + 64))
+_Static_assert(OWN_PROBE_BYTES == 160, "the format of sscanf has this size");
 
 static void key_of(const char *scenario, char *key, size_t bytes)
 {
@@ -20,8 +22,11 @@ bool farm_sums_keep(struct farm_store *store, const struct octo_scenario *scenar
 
     for (uint32_t i = 0; i < scenario->sum_count; i++) {
         const struct octo_scenario_sum *sum = &scenario->sums[i];
+        char name[OWN_PROBE_BYTES];
+        (void)snprintf(name, sizeof name, "%s", octo_scenario_sum_text(sum));
+        farm_name_swap(name);
         used += (size_t)snprintf(text + used, sizeof text - used, "%s %" PRIu64 " %" PRIu64 " %u ",
-                                 octo_scenario_sum_text(sum), sum->least, sum->most, sum->seeds);
+                                 name, sum->least, sum->most, sum->seeds);
         octo_assert(used < sizeof text);
     }
     key_of(scenario->name, key, sizeof key);
@@ -49,13 +54,14 @@ static void judge(struct farm_summary *summary, struct farm_scenario *scenario,
     const struct farm_tally *tally = &scenario->tally;
     const uint64_t runs = tally->ok + tally->broken + tally->undecided;
     struct octo_scenario_sum sum = {0};
-    char name[64];
+    char name[OWN_PROBE_BYTES];
     int size = 0;
 
-    for (; sscanf(text, "%63s %" SCNu64 " %" SCNu64 " %u %n", name, &sum.least, &sum.most,
+    for (; sscanf(text, "%159[^ ] %" SCNu64 " %" SCNu64 " %u %n", name, &sum.least, &sum.most,
                   &sum.seeds, &size) == 4;
          text += size) {
         uint64_t count = 0;
+        farm_name_swap(name);
         scenario->sums = true;
         scenario->sums_unjudged = scenario->sums_unjudged || runs < sum.seeds;
         if (!count_of(summary, counts, name, &count)) {

@@ -1,5 +1,6 @@
 #include "sim/farm/database/store.h"
 
+#include "sim/farm/database/assertions.h"
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/counts.h"
 #include "sim/farm/database/coverage_gaps.h"
@@ -7,6 +8,7 @@
 #include "sim/farm/database/pairs.h"
 #include "sim/farm/database/signatures.h"
 #include "sim/farm/database/summary.h"
+#include "sim/farm/database/variation.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -42,8 +44,8 @@ static const char schema[] =
     " faults TEXT, marks TEXT, excuses TEXT,"
     " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
     " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;" FARM_PAIRS_SCHEMA
-        FARM_BASELINE_SCHEMA FARM_KINDS_SCHEMA FARM_OBSERVATIONS_SCHEMA
-    "CREATE TABLE IF NOT EXISTS " FARM_FORMER_TABLE;
+        FARM_BASELINE_SCHEMA FARM_KINDS_SCHEMA FARM_OBSERVATIONS_SCHEMA FARM_ASSERTIONS_SCHEMA
+            FARM_VARIATION_SCHEMA("") "CREATE TABLE IF NOT EXISTS " FARM_FORMER_TABLE;
 
 /* Tables that last for one invocation and are not part of the file. */
 static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA
@@ -293,7 +295,8 @@ static bool agree_all(struct farm_store *store, const struct farm_arguments *arg
     good = good && farm_counts_agree(store, arguments);
     for (uint32_t i = 0; i < arguments->scenario_count; i++)
         good = good && agree_scenario(store, arguments, i, machine) &&
-               farm_sums_keep(store, &arguments->scenarios[i]);
+               farm_sums_keep(store, &arguments->scenarios[i]) &&
+               farm_variables_keep(store, &arguments->scenarios[i]);
     return good;
 }
 
@@ -539,6 +542,9 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         farm_kinds_put(store, result);
     if (result->ending <= FARM_UNDECIDED && !store->failed)
         farm_observations_put(store, arguments->scenarios[result->task.scenario].name, result);
+    if (!store->failed)
+        farm_variation_put(store, arguments->scenarios[result->task.scenario].name,
+                           &result->outcome.options);
     if (!store->failed)
         farm_signatures_put(store, result);
 }

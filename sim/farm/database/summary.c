@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "sim/farm/database/baseline.h"
+#include "sim/farm/database/counts.h"
 #include "sim/farm/database/rows.h"
 
 const enum farm_kind farm_kind_order[FARM_KIND_COUNT] = {FARM_OWN_PROBES, FARM_FAULTS, FARM_PROBES,
@@ -148,8 +149,10 @@ static void read_names(struct farm_names *names, struct farm_store *store, const
     }
     farm_store_says(store, key, names->text, capacity);
     for (char *word = strtok_r(names->text, " ", &save);
-         word != NULL && names->count < FARM_NAMES_MAX; word = strtok_r(NULL, " ", &save))
+         word != NULL && names->count < FARM_NAMES_MAX; word = strtok_r(NULL, " ", &save)) {
+        farm_name_swap(word);
         names->name[names->count++] = word;
+    }
 }
 
 /* Octo's own state machine, probes and features mean nothing to programs. Databases of earlier

@@ -63,9 +63,10 @@ struct farm_summary {
      * that only this farm has. */
     uint64_t seeds_earlier, seeds_new;
     struct farm_never {
-        char probes[OCTO_OWN_MARKS_MAX * 48]; /* the user's own that no run hit: "a, b" */
-        char commands[KINDS_MAX * 48];        /* the kinds that never succeeded */
-        char warnings[4096];                  /* of the runs of an engine or of programs */
+        char probes[OCTO_OWN_MARKS_MAX *
+                    (OWN_PROBE_BYTES + 2)]; /* the user's own that no run hit: "a, b" */
+        char commands[KINDS_MAX * 48];      /* the kinds that never succeeded */
+        char warnings[4096];                /* of the runs of an engine or of programs */
     } never;
     struct observations observations; /* of all scenarios */
     const char *known_path;           /* NULL: there is no --known */

@@ -9,6 +9,7 @@
 #include "sim/farm/report/markup.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/rows.h"
+#include "sim/farm/database/variation.h"
 
 /* If a scenario has more runs than this, its passing runs are merged into one test per BLOCK seeds,
  * because CI systems cannot handle files of hundreds of megabytes. */
@@ -21,6 +22,7 @@ struct suite {
     char *text;
     size_t size;
     const struct farm_scenario *scenario;
+    struct farm_store *store; /* of a suite that has runs */
     uint64_t tests, failures, errors, skipped;
     uint64_t block, block_runs, block_ns; /* passing runs that are not yet written */
 };
@@ -83,8 +85,9 @@ static void put_good_run(struct suite *suite, const struct farm_run *run)
 
 /* Returns the text of a test that did not pass, or NULL if memory is exhausted. Free it with
  * sqlite3_free. */
-static char *describe(const struct farm_run *run, const char *why)
+static char *describe(struct farm_store *store, const struct farm_run *run, const char *why)
 {
+    char *const values = run->signature != NULL ? farm_variation_text(store, run->signature) : NULL;
     sqlite3_str *text = sqlite3_str_new(NULL);
     sqlite3_str_appendf(text, "%s\n\nsignature: %s\n", why,
                         run->signature == NULL ? "none" : run->signature);
@@ -96,6 +99,9 @@ static char *describe(const struct farm_run *run, const char *why)
         sqlite3_str_appendf(text, "regression test of its group: %s\n", run->notes.kept);
     if (run->notes.picture != NULL)
         sqlite3_str_appendf(text, "picture of its group: %s\n", run->notes.picture);
+    if (values != NULL)
+        sqlite3_str_appendf(text, "its group by the values of vary:\n%s", values);
+    free(values);
     sqlite3_str_appendf(text, "host: %s\n", run->host);
     sqlite3_str_appendf(text, "repeat it:\n%s\n", run->replay);
     return sqlite3_str_finish(text);
@@ -109,7 +115,7 @@ static void put_run(struct suite *suite, const struct farm_run *run)
         put_good_run(suite, run);
         return;
     }
-    char *const body = describe(run, why);
+    char *const body = describe(suite->store, run, why);
     (void)snprintf(name, sizeof name, "seed %" PRIu64, run->seed);
     begin_test(suite, name, run->wall_ns);
     if (run->notes.known) { /* as other tools report an expected failure */
@@ -323,6 +329,9 @@ static bool write_notices(FILE *out, struct suite *sum, const struct farm_summar
     put_notice(&suite, FARM_NEVER_PROBES, summary->never.probes);
     put_notice(&suite, FARM_NEVER_COMMANDS, summary->never.commands);
     put_notice(&suite, "warning", summary->never.warnings);
+    const struct assertion_list *const list = assertions_list(&summary->observations.assertions);
+    for (uint32_t i = 0; i < list->unheld; i++)
+        put_notice(&suite, list->names[i], "this assertion never held");
     for (struct sim_known_entry entry = {0}; sim_known_next_unused(&summary->known, &entry);) {
         (void)snprintf(name, sizeof name, "unused known failure in line %u", entry.line);
         put_notice(&suite, name, entry.text);
@@ -377,7 +386,7 @@ static bool write_suites(FILE *out, struct suite *sum, const struct farm_summary
     if (!farm_rows_next(&rows, &run))
         run.scenario = NULL;
     for (uint32_t i = 0; i < summary->scenario_count && good; i++) {
-        struct suite suite = {.scenario = &summary->scenarios[i]};
+        struct suite suite = {.scenario = &summary->scenarios[i], .store = store};
         good = write_suite(out, &suite, summary, &rows, &run);
         sum->tests += suite.tests;
         sum->failures += suite.failures;

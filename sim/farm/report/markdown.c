@@ -10,12 +10,14 @@
 #include "sim/farm/run/plans.h"
 #include "sim/farm/report/report.h"
 #include "sim/farm/database/rows.h"
+#include "sim/farm/database/variation.h"
 
 /* These keep a summary below 1 MiB, which is the most that GitHub shows. */
 #define GROUPS_TOLD 10u   /* most groups that are shown with their stories */
 #define LINES_SHOWN 50u   /* of each list */
 #define BLOCK_BYTES 8192u /* of a code block */
 #define SPAN_BYTES  512u
+#define NAMES_SHOWN 500u /* of assertions */
 
 /* ---- Text ------------------------------------------------------------------------------------ */
 
@@ -116,7 +118,19 @@ static void put_plan(FILE *out, const struct farm_notes *notes,
     }
 }
 
-static void put_failure(FILE *out, const struct farm_group *group,
+static void put_variation(FILE *out, struct farm_store *store, const char *signature,
+                          const char *heading)
+{
+    char *const text = farm_variation_text(store, signature);
+
+    if (text != NULL) {
+        fputs(heading, out);
+        put_block(out, text);
+    }
+    free(text);
+}
+
+static void put_failure(FILE *out, struct farm_store *store, const struct farm_group *group,
                         const struct farm_arguments *arguments)
 {
     put_span(out, "#### ", group->signature, "\n\n");
@@ -124,6 +138,7 @@ static void put_failure(FILE *out, const struct farm_group *group,
             group->runs == 1 ? "" : "s", group->seed);
     put_span(out, " of ", group->scenario, ":\n\n");
     put_block(out, group->why);
+    put_variation(out, store, group->signature, "By the values of `vary`:\n\n");
     if (group->notes.text != NULL)
         put_story(out, group->notes.text);
     if (group->notes.no_plan != NULL)
@@ -174,7 +189,7 @@ static void put_section(FILE *out, struct farm_store *store, enum section sectio
         if (count++ == 0)
             fprintf(out, "### %s\n\n", headings[section]);
         if (section != KNOWN && count <= GROUPS_TOLD) {
-            put_failure(out, &group, arguments);
+            put_failure(out, store, &group, arguments);
         } else if (listed++ < LINES_SHOWN) {
             put_span(out, "- ", group.signature, "");
             fprintf(out, " in %" PRIu64 " run%s", group.runs, group.runs == 1 ? "" : "s");
@@ -217,6 +232,21 @@ static void put_unused(FILE *out, const struct farm_summary *summary)
         put_span(out, ": ", entry.text, "\n");
     }
     put_rest(out, count);
+}
+
+static void put_assertions(FILE *out, const struct farm_summary *summary)
+{
+    const struct assertion_list *const list = assertions_list(&summary->observations.assertions);
+
+    if (list->count == 0)
+        return;
+    fprintf(out, "### Assertions\n\n%u of %u never held.\n\n", list->unheld, list->count);
+    for (uint32_t i = 0; i < list->unheld && i < NAMES_SHOWN; i++)
+        put_span(out, "- ", list->names[i], "\n");
+    if (list->unheld > NAMES_SHOWN)
+        fprintf(out, "- and %u more\n", list->unheld - NAMES_SHOWN);
+    if (list->unheld > 0)
+        fputc('\n', out);
 }
 
 /* ---- The whole ------------------------------------------------------------------------------- */
@@ -286,6 +316,8 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
     put_unused(out, summary);
     put_former(out, store);
     put_table(out, "Scenarios", summary, farm_report_scenarios);
+    put_variation(out, store, NULL, "### Values of `vary`\n\n");
+    put_assertions(out, summary);
     if (farm_report_has(summary, OBSERVED_PROBE))
         put_table(out, "Probes", summary, farm_report_probes);
     if (farm_report_has(summary, OBSERVED_REFUSAL))

@@ -4,6 +4,7 @@
 
 #include "common/json/json.h"
 #include "sim/farm/database/rows.h"
+#include "sim/farm/database/variation.h"
 #include "sim/main/report/observations.h"
 
 static void put_counts(struct octo_json *object, const struct farm_summary *summary,
@@ -68,7 +69,8 @@ static void put_run_cases(struct octo_json *object, const struct farm_cases *all
     octo_json_number(object, "failover_permille", cases.failover_permille);
 }
 
-static void put_run(FILE *out, const struct farm_summary *summary, const struct farm_run *run)
+static void put_run(FILE *out, const struct farm_summary *summary, struct farm_store *store,
+                    const struct farm_run *run)
 {
     struct octo_json object = octo_json_to(out);
     octo_json_number(&object, "seed", run->seed);
@@ -79,6 +81,8 @@ static void put_run(FILE *out, const struct farm_summary *summary, const struct 
     octo_json_number(&object, "ops", run->ops);
     octo_json_text(&object, "machine", summary->machine);
     octo_json_text(&object, "build", run->build);
+    if (strcmp(run->host, octo_sim_host_text(OCTO_SIM_HOST_PROGRAMS)) == 0)
+        farm_vary_json(&object, store, run->scenario, run->seed);
     octo_json_text(&object, "verdict", run->verdict);
     octo_json_text(&object, "property", run->property);
     put_number(&object, "event", run->broke, run->event);
@@ -116,6 +120,7 @@ static void put_groups(struct octo_json *object, struct farm_store *store)
         octo_json_text(&member, "plan", group.notes.plan);
         octo_json_text(&member, "picture", group.notes.picture);
         octo_json_text(&member, "regression_test", group.notes.kept);
+        sim_variation_json(&member, farm_variation_of(store, group.signature));
         octo_json_close(&member);
     }
     for (farm_former_groups_open(&rows, store); farm_former_groups_next(&rows, &former);) {
@@ -204,8 +209,10 @@ static void put_summary(FILE *out, const struct farm_summary *summary, struct fa
     for (uint32_t i = 0; i < summary->scenario_count; i++)
         octo_json_number(&runs, summary->scenarios[i].name, summary->scenarios[i].tally.runs);
     octo_json_close(&runs);
-    if (summary->programs || summary->observations.count > 0)
+    if (summary->programs || summary->observations.count > 0 ||
+        assertions_list(&summary->observations.assertions)->count > 0)
         sim_observations_json(&object, &summary->observations);
+    sim_variation_json(&object, farm_variation_of(store, NULL));
     put_checks(&object, &summary->cases);
     put_failover(&object, &summary->cases);
     put_groups(&object, store);
@@ -219,6 +226,6 @@ void farm_ndjson_write(FILE *out, const struct farm_summary *summary, struct far
     struct farm_run run;
     farm_rows_open(&rows, store, FARM_IN_ORDER);
     while (farm_rows_next(&rows, &run))
-        put_run(out, summary, &run);
+        put_run(out, summary, store, &run);
     put_summary(out, summary, store);
 }

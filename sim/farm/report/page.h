@@ -42,4 +42,7 @@ void farm_page_count(FILE *out, uint64_t count);
 void farm_page_time(FILE *out, uint64_t ms);
 void farm_page_replay(FILE *out, const char *replay);
 
+/* farm_page_lines writes a text with its line breaks, which it overwrites. */
+void farm_page_lines(FILE *out, char *text);
+
 #endif

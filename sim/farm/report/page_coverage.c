@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "sim/farm/database/variation.h"
 #include "sim/farm/report/markup.h"
 
 #define CELL 16u
@@ -167,6 +168,46 @@ static void put_counts(const struct farm_page *page, enum observation_kind kind,
     fputs("</dl>\n</section>\n", page->out);
 }
 
+void farm_page_lines(FILE *out, char *text)
+{
+    for (const char *line; (line = strsep(&text, "\n")) != NULL && *line != '\0';) {
+        farm_markup(out, line);
+        fputs("<br>\n", out);
+    }
+}
+
+static void put_variation(const struct farm_page *page)
+{
+    char *const text = farm_variation_text(page->store, NULL);
+
+    if (text == NULL)
+        return;
+    farm_page_section(page, "vary", "Values of vary", "How many runs have failed with each value.");
+    fputs("<p>", page->out);
+    farm_page_lines(page->out, text);
+    fputs("</p>\n</section>\n", page->out);
+    free(text);
+}
+
+static void put_assertions(const struct farm_page *page)
+{
+    const struct assertion_list *const list =
+        assertions_list(&page->summary->observations.assertions);
+    char text[64];
+
+    if (list->count == 0)
+        return;
+    (void)snprintf(text, sizeof text, "%u of %u never held.", list->unheld, list->count);
+    farm_page_section(page, "assertions", "Assertions", text);
+    fputs("<ul>\n", page->out);
+    for (uint32_t i = 0; i < list->unheld; i++) {
+        fputs("<li>", page->out);
+        farm_markup(page->out, list->names[i]);
+        fputs("</li>\n", page->out);
+    }
+    fputs("</ul>\n</section>\n", page->out);
+}
+
 void farm_page_coverage(const struct farm_page *page)
 {
     struct farm_coverage *coverage = farm_coverage_read(page->summary, page->store);
@@ -181,6 +222,8 @@ void farm_page_coverage(const struct farm_page *page)
         if (kind != FARM_EXCUSES && map.count > 0)
             put_map(&map);
     }
+    put_variation(page);
+    put_assertions(page);
     put_counts(page, OBSERVED_PROBE, "Probes", "How often the programs have reached each probe.");
     put_counts(page, OBSERVED_REFUSAL, "Refused calls",
                "How often each program got the error of a Linux without a call or option.");

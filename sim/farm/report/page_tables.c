@@ -2,7 +2,9 @@
 #include "sim/farm/report/page.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
+#include "sim/farm/database/variation.h"
 #include "sim/farm/report/markup.h"
 #include "sim/farm/run/minimize.h"
 
@@ -210,6 +212,12 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
         fprintf(out, "; in %" PRIu64 " scenarios", group->scenarios);
     fputs("</dd>\n<dt>why</dt><dd>", out);
     farm_markup(out, group->why);
+    char *const values = farm_variation_text(page->store, group->signature);
+    if (values != NULL) {
+        fputs("</dd>\n<dt>vary</dt><dd>", out);
+        farm_page_lines(out, values);
+    }
+    free(values);
     fputs("</dd>\n<dt>repeat it</dt><dd>", out);
     farm_page_replay(out, group->replay);
     if (group->notes.plan != NULL) {

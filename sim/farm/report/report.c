@@ -7,6 +7,7 @@
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
+#include "sim/farm/database/variation.h"
 #include "sim/main/report/observations.h"
 
 #define NS_PER_SECOND ((uint64_t)1000000000)
@@ -103,6 +104,7 @@ static void print_failures(FILE *out, struct farm_store *store)
             fprintf(out, " [%s]", group.notes.status);
         fprintf(out, "\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.scenario, group.seed,
                 group.why, group.replay);
+        sim_variation_print(out, farm_variation_of(store, group.signature), 4);
         if (group.notes.plan != NULL)
             fprintf(out, "    minimized plan: %s\n", group.notes.plan);
         if (group.notes.kept != NULL)
@@ -179,8 +181,13 @@ static void print_text(FILE *out, const struct farm_summary *summary,
             continue;
         fputc('\n', out);
         sim_observations_table(out, &summary->observations, kind, 0);
-        farm_report_refusals(out, summary);
     }
+    if (assertions_list(&summary->observations.assertions)->count > 0)
+        fputc('\n', out);
+    sim_assertions_print(out, &summary->observations, 0);
+    if (farm_variation_of(store, NULL)->count > 0)
+        fputs("\nvary\n", out);
+    sim_variation_print(out, farm_variation_of(store, NULL), 2);
     for (size_t i = 0; i < FARM_KIND_COUNT; i++)
         print_counts(out, summary, farm_kind_order[i], &counts[farm_kind_order[i]]);
     if (summary->cases.count != 0) {
@@ -219,6 +226,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         farm_cases_judge(&summary, store);
         farm_never_read(&summary, coverage, store);
         farm_observations_read(&summary, store);
+        farm_variation_count(store);
     }
     if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
         summary.status = SIM_EXIT_HARNESS;

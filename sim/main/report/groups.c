@@ -32,10 +32,12 @@ enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outc
         group->known |= added.known;
         groups->known_runs += group->known;
         group->runs++;
+        sim_vary_count(&group->vary, &outcome->options);
         group->causes &= added.causes;
         return group->known ? SIM_FAILURE_KNOWN : SIM_FAILURE_REPEATED;
     }
     groups->known_runs += added.known;
+    sim_vary_count(&added.vary, &outcome->options);
     if (groups->count < SIM_GROUPS_MAX) /* Further failures are reported one by one. */
         groups->groups[groups->count++] = added;
     return added.known ? SIM_FAILURE_KNOWN : SIM_FAILURE_NEW;
@@ -48,7 +50,8 @@ bool sim_groups_wanted(const struct sim_program *program)
             program->arguments.keep_going);
 }
 
-void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups)
+void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups,
+                       const struct sim_vary_tally *runs)
 {
     const char *heading = "failures by signature\n      runs  first seed\n";
     char causes[CAUSES_TEXT_BYTES];
@@ -62,6 +65,10 @@ void sim_groups_report(const struct sim_program *program, const struct sim_group
         if (user_engine() != NULL)
             fprintf(program->out, "%24sfaults in all of these: %s\n", "",
                     user_causes_text(group->causes, causes));
+        if (runs != NULL)
+            sim_variation_print(program->out,
+                                sim_variation_of(&program->arguments.options, runs, &group->vary),
+                                26);
         heading = "";
     }
 }

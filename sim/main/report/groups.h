@@ -4,6 +4,7 @@
 #define OCTO_SIM_MAIN_REPORT_GROUPS_H
 
 #include "sim/main/report/known.h"
+#include "sim/main/report/variation.h"
 #include "sim/main/run/outcome.h"
 
 #define SIM_GROUPS_MAX 256u
@@ -15,6 +16,7 @@ struct sim_groups {
         uint64_t runs, seed; /* The seed is that of the first run. */
         uint32_t causes;     /* All of its runs had these engine_causes. */
         bool known;
+        struct sim_vary_tally vary;
     } groups[SIM_GROUPS_MAX];
     uint32_t count;
     uint64_t known_runs;
@@ -32,7 +34,9 @@ enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outc
 
 /* sim_groups_wanted says whether the report shows groups in place of repeated failures. */
 bool sim_groups_wanted(const struct sim_program *program);
-void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups);
+/* `runs` counts all runs of the search. With NULL, the values of `vary` are left out. */
+void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups,
+                       const struct sim_vary_tally *runs);
 
 /* sim_groups_report_unused names the entries of --known that no run has matched. */
 void sim_groups_report_unused(const struct sim_program *program, const struct sim_groups *groups);

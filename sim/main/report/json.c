@@ -155,6 +155,7 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
 
     octo_json_number(&object, "seed", outcome->options.seed);
     put_cluster(&object, program, &outcome->options);
+    sim_vary_json(&object, &outcome->options);
     put_verdict(&object, program, outcome);
     octo_json_hash(&object, "hash", result->hash);
     octo_json_number(&object, "events", result->events);
@@ -183,7 +184,26 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
     octo_json_line(&object);
 }
 
-void sim_json_sums(const struct sim_program *program, const struct sim_sums *sums)
+/* Only a scenario with `vary` has these members. */
+static void put_variation(struct octo_json *object, const struct octo_sim_options *options,
+                          const struct sim_sums *sums, const struct sim_groups *groups)
+{
+    if (vary_of(options)->count == 0)
+        return;
+    sim_variation_json(object, sim_variation_of(options, &sums->vary_runs, &sums->vary_broken));
+    struct octo_json map = octo_json_open(object, "groups");
+    for (const struct sim_group *group = groups->groups; group < groups->groups + groups->count;
+         group++) {
+        struct octo_json member = octo_json_open(&map, group->signature);
+        octo_json_number(&member, "runs", group->runs);
+        sim_variation_json(&member, sim_variation_of(options, &sums->vary_runs, &group->vary));
+        octo_json_close(&member);
+    }
+    octo_json_close(&map);
+}
+
+void sim_json_sums(const struct sim_program *program, const struct sim_sums *sums,
+                   const struct sim_groups *groups)
 {
     const struct sim_arguments *arguments = &program->arguments;
     struct octo_json object = octo_json_to(program->out);
@@ -221,6 +241,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     put_commands(&object, &sums->kinds);
     if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
         sim_observations_json(&object, &sums->observations);
+    put_variation(&object, &arguments->options, sums, groups);
     put_availability(&object, &sums->availability);
     put_cases(&object, &sums->cases);
     octo_json_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);

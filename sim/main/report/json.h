@@ -3,6 +3,7 @@
 #define OCTO_SIM_MAIN_REPORT_JSON_H
 
 #include "sim/main/run/determinism.h"
+#include "sim/main/report/groups.h"
 #include "sim/main/run/seed_range.h"
 #include "sim/main/run/outcome.h"
 
@@ -11,7 +12,8 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
                   const struct sim_difference *difference);
 
 /* sim_json_sums prints the object that ends the output of --seeds ("summary": true). */
-void sim_json_sums(const struct sim_program *program, const struct sim_sums *sums);
+void sim_json_sums(const struct sim_program *program, const struct sim_sums *sums,
+                   const struct sim_groups *groups);
 
 /* sim_json_scenario prints one line about a scenario. */
 void sim_json_scenario(const struct sim_program *program, const struct octo_scenario *scenario);

@@ -44,10 +44,22 @@ void sim_observations_table(FILE *out, const struct observations *all, enum obse
                 items[i].count);
 }
 
+void sim_assertions_print(FILE *out, const struct observations *all, int indent)
+{
+    const struct assertion_list *const list = assertions_list(&all->assertions);
+
+    if (list->count > 0)
+        fprintf(out, "%*sassertions that never held: %u of %u\n", indent, "", list->unheld,
+                list->count);
+    for (uint32_t i = 0; i < list->unheld; i++)
+        fprintf(out, "%*s%s\n", indent + 2, "", list->names[i]);
+}
+
 void sim_observations_tables(FILE *out, const struct observations *all, int indent)
 {
     for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_WARNING; kind++)
         sim_observations_table(out, all, kind, indent);
+    sim_assertions_print(out, all, indent);
 }
 
 void sim_observations_json(struct octo_json *object, const struct observations *all)
@@ -60,4 +72,10 @@ void sim_observations_json(struct octo_json *object, const struct observations *
             octo_json_number(&map, items[i].name, items[i].count);
         octo_json_close(&map);
     }
+    const struct assertion_list *const list = assertions_list(&all->assertions);
+    octo_json_number(object, "assertions", list->count);
+    struct octo_json names = octo_json_open_list(object, "never_held");
+    for (uint32_t i = 0; i < list->unheld; i++)
+        octo_json_text(&names, NULL, list->names[i]);
+    octo_json_close(&names);
 }

@@ -16,7 +16,11 @@ void sim_observations_table(FILE *out, const struct observations *all, enum obse
                             int indent);
 void sim_observations_tables(FILE *out, const struct observations *all, int indent);
 
-/* sim_observations_json adds a map from names to counts for each kind. */
+/* sim_assertions_print counts the assertions, and lists those that never held, unless there are
+ * none at all. */
+void sim_assertions_print(FILE *out, const struct observations *all, int indent);
+
+/* sim_observations_json adds a map from names to counts for each kind, and the assertions. */
 void sim_observations_json(struct octo_json *object, const struct observations *all);
 
 #endif

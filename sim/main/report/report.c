@@ -233,6 +233,7 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
     verdict_line(program, outcome);
     if (outcome->stale[0] != '\0')
         fprintf(program->out, "  stale     %s\n", outcome->stale);
+    sim_vary_print(program->out, &outcome->options);
     failure_lines(program, outcome);
     user_notices_print(result->engine_checks, program->out);
     if (sim_outcome_exit(outcome) == SIM_EXIT_OK)
@@ -425,6 +426,11 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     }
     sum_own_probes(program, sums);
     sim_observations_tables(program->out, &sums->observations, 2);
+    if (vary_of(&arguments->options)->count > 0)
+        fputs("  vary\n", program->out);
+    sim_variation_print(program->out,
+                        sim_variation_of(&arguments->options, &sums->vary_runs, &sums->vary_broken),
+                        4);
     case_rows(program, &sums->cases);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);

@@ -93,6 +93,9 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     add_all(sums->probes, result->marks, OCTO_MARK_COUNT);
     add_all(sums->own_probes, result->own_marks, OCTO_OWN_MARKS_MAX);
     observations_merge(&sums->observations, &outcome->observations);
+    sim_vary_count(&sums->vary_runs, &outcome->options);
+    if (status == SIM_EXIT_BROKEN)
+        sim_vary_count(&sums->vary_broken, &outcome->options);
     add_all(sums->excuses, outcome->excuses, OCTO_EXCUSE_COUNT);
     add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
     add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);
@@ -185,11 +188,11 @@ static void sums_report(const struct sim_program *program, struct many *many)
 {
     many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
     if (program->arguments.json)
-        sim_json_sums(program, &many->sums);
+        sim_json_sums(program, &many->sums, &many->groups);
     else if (!program->arguments.quiet && many->sums.runs > 0)
         sim_report_sums(program, &many->sums);
     if (!program->arguments.json && sim_groups_wanted(program))
-        sim_groups_report(program, &many->groups);
+        sim_groups_report(program, &many->groups, &many->sums.vary_runs);
 }
 
 static void interruption_report(const struct sim_program *program, void *context)

@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_MAIN_RUN_SEED_RANGE_H
 #define OCTO_SIM_MAIN_RUN_SEED_RANGE_H
 
+#include "sim/main/report/variation.h"
 #include "sim/main/run/outcome.h"
 #include "sim/workload/kinds.h"
 
@@ -22,6 +23,7 @@ struct sim_sums {
     uint64_t own_probes[OCTO_OWN_MARKS_MAX];
     struct command_kinds kinds;
     struct observations observations;
+    struct sim_vary_tally vary_runs, vary_broken;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */

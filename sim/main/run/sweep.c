@@ -154,7 +154,7 @@ static void sums_print(const struct sim_program *program, const struct sweep *sw
                 sweep->swept, sweep->runs, sweep->broken, sweep->undecided,
                 json && interrupted ? ",\"interrupted\":true" : "");
     if (!json && sim_groups_wanted(program))
-        sim_groups_report(program, &sweep->groups);
+        sim_groups_report(program, &sweep->groups, NULL);
     if (!json && interrupted)
         fprintf(program->out, "interrupted in the sweep of seed %" PRIu64 "\n",
                 sweep->plan.options.seed);

@@ -70,6 +70,18 @@ static void line_grow(struct linux_model *model, struct byte_string *line)
     line->bytes = bytes;
 }
 
+bool line_append(struct thread *thread, struct byte_string *line, char byte)
+{
+    if (line->size == (size_t)LINUX_LINE_MIB << 20) {
+        (void)model_undecided(thread, "exceeds the limit of %u MiB in a line", LINUX_LINE_MIB);
+        return false;
+    }
+    if (line->size == line->capacity)
+        line_grow(model_of(thread), line);
+    line->bytes[line->size++] = byte;
+    return true;
+}
+
 /* Each process has its own unfinished line, so the lines of two processes do not mix. */
 static int64_t terminal_write(struct file *file, struct transfer *transfer)
 {
@@ -79,18 +91,10 @@ static int64_t terminal_write(struct file *file, struct transfer *transfer)
     if (line->bytes == NULL)
         line_grow(file->computer->model, line);
     for (size_t i = 0; i < transfer->size; i++) {
-        if (transfer->bytes[i] == '\n') {
+        if (transfer->bytes[i] == '\n')
             line_end(process, file->errors);
-            continue;
-        }
-        if (line->size == (size_t)LINUX_LINE_MIB << 20) {
-            (void)model_undecided(transfer->thread, "exceeds the limit of %u MiB in a line",
-                                  LINUX_LINE_MIB);
+        else if (!line_append(transfer->thread, line, (char)transfer->bytes[i]))
             break;
-        }
-        if (line->size == line->capacity)
-            line_grow(file->computer->model, line);
-        line->bytes[line->size++] = (char)transfer->bytes[i];
     }
     return (int64_t)transfer->size;
 }

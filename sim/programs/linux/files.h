@@ -94,6 +94,8 @@ struct file {
     struct listing *listing;     /* of a directory that is being read */
     struct byte_string contents; /* of a file of /proc or /sys that is being read */
     bool errors;                 /* This terminal is a standard error of its own. */
+    bool reports;                /* It is LINUX_SDK_FILE, */
+    struct byte_string line;     /* and this line has been begun. */
 };
 
 /* ---- descriptors.c ---- */
@@ -188,6 +190,12 @@ void epoll_forget(struct file *file);
 bool epoll_is_ready(struct file *file, const struct thread *thread);
 
 extern const struct file_kind null_kind, zero_kind, random_kind, terminal_kind, signal_kind;
+/* line_append adds a byte to a line, and keeps space for a NUL. False: it has ended the run. */
+bool line_append(struct thread *thread, struct byte_string *line, char byte);
+/* These follow what happens to any file that has an inode (sdk_file.c). */
+void sdk_file_open(struct file *file);
+void sdk_file_write(struct file *file, const struct transfer *transfer);
+void sdk_file_close(struct file *file);
 /* terminal_flush prints the line that a process has begun. terminal_control is ioctl. */
 void terminal_flush(struct process *process);
 int64_t terminal_control(struct thread *thread, uint32_t request, uint64_t address);

@@ -19,6 +19,10 @@
 #define LINUX_FILES         "/octo/files" /* Programs see the scenario's folder here. */
 #define LINUX_TOOLS         "/octo/bin" /* They see the folder of the simulator's own program here. */
 #define LINUX_OUTPUT        "/octo/output" /* A node finds the lines of linux_output_add here. */
+/* Each computer has this folder and file for Antithesis's SDKs. */
+#define LINUX_SDK_FOLDER    "/octo/antithesis"
+#define LINUX_SDK_NAME      "sdk.jsonl"
+#define LINUX_SDK_FILE      LINUX_SDK_FOLDER "/" LINUX_SDK_NAME
 /* Programs never see this name in a folder of the user's. Python would find its cache stale or not,
  * depending on what the user has run before. */
 #define LINUX_CACHE         "__pycache__"
@@ -60,6 +64,9 @@ struct linux_observer {
     void (*refused)(struct octo_world *world, const char *what, const char *program);
     /* A program has code in which cpuid would show the host's processor. */
     void (*unwatched)(struct octo_world *world, const char *program);
+    /* A line has been written to LINUX_SDK_FILE. Unless it has `ended`, the file was closed. */
+    void (*sdk_line)(struct octo_world *world, uint32_t computer, const char *text, size_t size,
+                     bool ended);
 };
 
 struct linux_settings {

@@ -71,6 +71,7 @@ enum draw {
 /* Each computer has its own of these. */
 enum mount {
     MOUNT_WORK,
+    MOUNT_SDK,
     MOUNT_TMP,
     MOUNT_VAR_TMP,
     MOUNT_SHM,

@@ -11,6 +11,8 @@ static const struct mount_row {
 } rows[DEVICES] = {
     [DEVICE_ROOT] = {"/dev/vda", "/", "ext4", "ro,relatime", EXT4_SUPER_MAGIC},
     [DEVICE_OWN + MOUNT_WORK] = {"/dev/vdb", "/octo/work", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [DEVICE_OWN +
+        MOUNT_SDK] = {"/dev/vde", LINUX_SDK_FOLDER, "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
     [DEVICE_OWN + MOUNT_TMP] = {"/dev/vdc", "/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
     [DEVICE_OWN +
         MOUNT_VAR_TMP] = {"/dev/vdd", "/var/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},

@@ -87,6 +87,7 @@ static int64_t descriptor_open(struct thread *thread, struct inode *inode, int f
     file->inode = inode;
     inode->writers += kind == &regular_kind && file_allows(file, true);
     disk_open(file);
+    sdk_file_open(file);
     if (kind != &path_kind)
         notify_use(thread->computer, inode, IN_OPEN);
     return descriptor_add(thread->process, file, flags);

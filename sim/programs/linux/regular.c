@@ -153,6 +153,7 @@ static int64_t regular_write(struct file *file, struct transfer *transfer)
                                "exceeds the limit of %llu GiB in all files, or the host's memory",
                                STORED_BYTES_MAX >> 30);
     contents_changed(file->computer, inode);
+    sdk_file_write(file, transfer);
     const int error = write_sync(file, transfer, at);
     if (error == 0 && transfer->position == POSITION_CURRENT)
         file->position = at + transfer->size;
@@ -167,6 +168,7 @@ static size_t regular_unread(const struct file *file)
 static void regular_release(struct file *file)
 {
     file->inode->writers -= file_allows(file, true);
+    sdk_file_close(file);
     inode_close(file->computer->model, file->inode);
 }
 

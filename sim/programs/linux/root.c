@@ -23,7 +23,8 @@ static const char *const links[][2] = {
 };
 
 static const char *const mount_paths[MOUNTS] = {
-    "octo/work", "tmp", "var/tmp", "dev/shm", "etc/hostname", "etc/hosts", &LINUX_OUTPUT[1]};
+    "octo/work", &LINUX_SDK_FOLDER[1], "tmp",       "var/tmp",
+    "dev/shm",   "etc/hostname",       "etc/hosts", &LINUX_OUTPUT[1]};
 
 /* Adds an inode. The directories above it are the host's if it has them, and otherwise new. */
 static struct inode *add(struct linux_model *model, const char *path, uint32_t mode)
