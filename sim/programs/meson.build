@@ -14,7 +14,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/inotify.c',
     'linux/open.c', 'linux/paths.c', 'own_files.c',
     'linux/splice.c', 'linux/ipc.c', 'linux/pidfds.c', 'linux/semaphores.c', 'linux/xattrs.c',
-    'linux/kill.c', 'linux/waits.c',
+    'linux/kill.c', 'linux/ptys.c', 'linux/waits.c',
     'linux/processor.c', 'tracer/decode.c', 'tracer/frames.c', 'tracer/functions.c', 'tracer/patches.c',
     'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c',
     'linux/ancillary.c', 'linux/multicast.c', 'linux/netlink.c', 'linux/ports.c', 'linux/unix.c',

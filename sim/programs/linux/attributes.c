@@ -46,6 +46,8 @@ static dev_t device_number(const struct file_kind *kind)
 {
     if (kind == &terminal_kind)
         return makedev(TERMINAL_MAJOR, 0);
+    if (kind == &pty_master_kind)
+        return makedev(5, 2);
     if (kind == &null_kind)
         return makedev(1, 3);
     return makedev(1, kind == &zero_kind ? 5 : 9);
@@ -66,7 +68,7 @@ static void place_status(const struct place *place, struct stat *status)
     status->st_nlink = links_count(inode);
     status->st_uid = status->st_gid = inode->owner;
     if (S_ISCHR(status->st_mode))
-        status->st_rdev = device_number(kind);
+        status->st_rdev = inode->device_number != 0 ? inode->device_number : device_number(kind);
     status->st_size = (off_t)(S_ISDIR(inode->mode) ? PAGE_BYTES : inode->size);
     status->st_blksize = PAGE_BYTES;
     status->st_blocks = (blkcnt_t)(octo_align_up((uint64_t)status->st_size, PAGE_BYTES) / 512);

@@ -191,6 +191,7 @@ int64_t call_clock_gettime(struct thread *thread, int clock, guest_ptr time)
         return -EINVAL;
     if (time == 0)
         return -EFAULT;
+    thread->found_nothing = source.kind == CLOCK_KIND_CPU;
     return guest_write_time(thread, time, 1,
                             source.kind == CLOCK_KIND_CPU ? clock_read(thread->computer, &source)
                                                           : reading(thread, source.kind));
@@ -274,6 +275,7 @@ int64_t call_times(struct thread *thread, guest_ptr times)
     const struct tms ticks = {.tms_utime = (clock_t)(thread->process->cpu_ns / TICK_NS),
                               .tms_cutime = (clock_t)(thread->process->children_cpu_ns / TICK_NS)};
 
+    thread->found_nothing = true;
     if (guest_write_if(thread, times, &ticks, sizeof ticks) != 0)
         return -EFAULT;
     return (int64_t)(reading(thread, CLOCK_KIND_MONOTONIC) / TICK_NS);
@@ -285,6 +287,7 @@ int64_t call_getrusage(struct thread *thread, int who, guest_ptr usage)
         return -EINVAL;
     if (usage == 0)
         return -EFAULT;
+    thread->found_nothing = true;
     if (who == RUSAGE_CHILDREN)
         return guest_write_usage(thread, usage, thread->process->children_cpu_ns);
     return guest_write_usage(thread, usage,

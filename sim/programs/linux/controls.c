@@ -221,6 +221,8 @@ static int64_t kind_request(struct thread *thread, struct file *file, uint32_t r
 
     if (file->kind->type == S_IFSOCK)
         return socket_request(thread, file, request, argument);
+    if (file_is_pty(file) && meant == FOR_TERMINALS)
+        return pty_control(thread, file, request, argument);
     if (file->kind == &terminal_kind && meant == FOR_TERMINALS) {
         const int64_t result = terminal_control(thread, request, argument);
         return result == -ENOTTY ? ioctl_refuse(thread, ENOTTY, request) : result;

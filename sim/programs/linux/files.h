@@ -205,6 +205,18 @@ int64_t terminal_control(struct thread *thread, uint32_t request, uint64_t addre
 int64_t locks_control(struct thread *thread, struct file *file, int command, guest_ptr address);
 void locks_drop(struct file *file, const void *owner);
 
+/* ---- ptys.c ---- */
+
+extern const struct file_kind pty_master_kind;
+/* pty_opens says whether an inode is a pseudo-terminal to a process, as /dev/tty may be. pty_open
+ * then returns a descriptor or a negative errno. pty_control is ioctl, if file_is_pty. */
+bool pty_opens(const struct process *process, const struct inode *inode);
+int pty_open(struct thread *thread, struct inode *inode, int flags);
+bool file_is_pty(const struct file *file);
+int64_t pty_control(struct thread *thread, struct file *file, uint32_t request, uint64_t argument);
+/* pty_detach follows the end of a process, which may have led a session with a terminal. */
+void pty_detach(const struct process *process);
+
 /* ---- pidfds.c ---- */
 
 /* pidfd_add gives `holder` a descriptor of the process `id`, and returns as descriptor_add does.
@@ -271,6 +283,7 @@ struct inode {
     struct byte_string xattrs; /* See xattrs.c. */
     bool mapped; /* It may hold stores through a shared map that its disk has not seen. */
     const struct file_kind *device;
+    dev_t device_number;
     struct pipe *pipe; /* of a named pipe that is open */
     struct lock *locks;
 };

@@ -38,7 +38,7 @@ int64_t call_getsid(struct thread *thread, int id)
     return process != NULL ? process->session : -ESRCH;
 }
 
-static const struct process *member_of(const struct computer *computer, int group)
+const struct process *process_of_group(const struct computer *computer, int group)
 {
     const struct process *process = computer->processes;
 
@@ -62,7 +62,7 @@ int64_t call_setpgid(struct thread *thread, int id, int group)
         return -EACCES;
     if (process->leads_session)
         return -EPERM;
-    const struct process *const member = member_of(thread->computer, group);
+    const struct process *const member = process_of_group(thread->computer, group);
     if (group != 0 && group != process->id &&
         (member == NULL || member->session != caller->session))
         return -EPERM;
@@ -75,7 +75,7 @@ int64_t call_setsid(struct thread *thread)
     struct process *const process = thread->process;
 
     if (process->leads_session ||
-        (!process->first && member_of(thread->computer, process->id) != NULL))
+        (!process->first && process_of_group(thread->computer, process->id) != NULL))
         return -EPERM;
     process->leads_session = true;
     return process->group = process->session = process->id;

@@ -130,6 +130,7 @@ struct computer {
     struct notifier *notifiers; /* instances of inotify */
     uint32_t renames;           /* the latest cookie of their events */
     struct pidfd *pidfds;
+    struct pty *ptys;
     octo_time_ns dns_faulty_until; /* Its queries fail or wait until then. */
     bool dns_fails;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
@@ -264,7 +265,7 @@ struct thread {
     /* The present call */
     struct stop call;
     bool retry;
-    bool found_nothing; /* It is a poll without a timeout, and nothing is ready. */
+    bool found_nothing; /* It polls in vain, or only reads a timer or its CPU time. */
     bool continued;     /* Its process has been stopped and continued during the call. */
     enum wait wait;
     uint64_t deadline; /* on its computer's clock, or OCTO_NEVER */
@@ -455,6 +456,8 @@ void thread_end(struct thread *thread);
 /* process_find returns the process with this ID, or NULL. 0 is the caller's. */
 struct process *process_find(const struct thread *caller, int id);
 struct thread *thread_find(const struct computer *computer, int id);
+/* process_of_group returns a process of a process group, or NULL. */
+const struct process *process_of_group(const struct computer *computer, int group);
 /* child_info describes the latest change of a child. zombie_reap frees one that has ended. */
 siginfo_t child_info(const struct process *child, int signal);
 void zombie_reap(struct process *process);

@@ -75,6 +75,8 @@ static int64_t descriptor_open(struct thread *thread, struct inode *inode, int f
     const struct file_kind *const kind = kind_of(inode, flags);
     int64_t error = 0;
 
+    if (kind != &path_kind && pty_opens(thread->process, inode))
+        return pty_open(thread, inode, flags);
     if (kind == &regular_kind && S_ISFIFO(inode->mode))
         return pipe_open(thread, inode, flags);
     if (kind == &regular_kind && (flags & O_TRUNC) != 0)

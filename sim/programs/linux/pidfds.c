@@ -1,5 +1,6 @@
 /* Descriptors of processes. Each holds an ID, which no other process gets before the next boot. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/proc.h"
 
 struct pidfd {
     struct file file;
@@ -63,7 +64,12 @@ int64_t call_pidfd_open(struct thread *thread, int id, int flags)
 int64_t call_pidfd_send_signal(struct thread *thread, int descriptor, int signal, guest_ptr about,
                                uint32_t flags)
 {
-    const int id = pidfd_process(descriptor_file(thread->process, (uint32_t)descriptor));
+    const struct file *const file = descriptor_usable(thread->process, descriptor);
+    const struct inode *const folder = file != NULL ? file->inode : NULL; /* may be /proc/PID */
+    const int id =
+        folder != NULL && folder->proc.entry == &proc_process_entry && folder->proc.thread == 0
+            ? folder->proc.process
+            : pidfd_process(file);
 
     if (flags != 0)
         return -EINVAL;

@@ -8,7 +8,6 @@
 #define MAY_BE_EXCLUSIVE \
     (EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET | EPOLLEXCLUSIVE)
 #define NESTING_MAX 4u
-#define EVENTS_MAX  1024
 
 static uint64_t milliseconds(int timeout)
 {
@@ -205,7 +204,7 @@ int64_t call_epoll_ctl(struct thread *thread, uint32_t epoll, int operation, uin
 
 /* Those that were reported move to the end, so that no watch starves. */
 static int epoll_collect(struct epoll *epoll, const struct thread *thread,
-                         struct epoll_event *events, int most)
+                         struct byte_string *events, int most)
 {
     const struct watch *first_reported = NULL;
     int count = 0;
@@ -217,7 +216,9 @@ static int epoll_collect(struct epoll *epoll, const struct thread *thread,
         if (ready == 0)
             continue;
         first_reported = count == 0 ? watch : first_reported;
-        events[count++] = (struct epoll_event){ready, watch->event.data};
+        string_append(model_of(thread), events, &(struct epoll_event){ready, watch->event.data},
+                      sizeof(struct epoll_event));
+        count++;
         watch->disabled = (watch->event.events & EPOLLONESHOT) != 0;
         watch->fresh = false;
         watch->edges_in = watch->file->edges_in;
@@ -232,20 +233,21 @@ static int epoll_collect(struct epoll *epoll, const struct thread *thread,
 static int64_t epoll_await(struct thread *thread, uint32_t epoll, guest_ptr events, int most,
                            uint64_t ns)
 {
-    struct epoll_event ready[EVENTS_MAX];
+    struct byte_string ready = {0};
     struct file *const set = call_file(thread, epoll);
 
     if (set == NULL)
         return -EBADF;
-    if (set->kind != &epoll_kind || most <= 0 || most > INT32_MAX / (int)sizeof *ready)
+    if (set->kind != &epoll_kind || most <= 0 || most > INT32_MAX / (int)sizeof(struct epoll_event))
         return -EINVAL;
     if (thread->continued)
         return -EINTR;
-    const int count =
-        epoll_collect((struct epoll *)set, thread, ready, most < EVENTS_MAX ? most : EVENTS_MAX);
+    const int count = epoll_collect((struct epoll *)set, thread, &ready, most);
     if (count == 0)
         return readiness_wait(thread, WAIT_FILE, ns);
-    return guest_write(thread, events, ready, (size_t)count * sizeof *ready) != 0 ? -EFAULT : count;
+    const int error = guest_write(thread, events, ready.bytes, ready.size);
+    model_free(model_of(thread), ready.bytes);
+    return error != 0 ? error : count;
 }
 
 int64_t call_epoll_wait(struct thread *thread, uint32_t epoll, guest_ptr events, int most,

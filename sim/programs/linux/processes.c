@@ -435,6 +435,8 @@ void process_exit(struct process *process, int status, bool reported)
     space_release(process);
     semaphores_undo(process);
     pidfds_notify(process);
+    if (reported)
+        pty_detach(process);
     signals_drop(computer, &process->pending);
     process_release_parent(process);
     children_orphan(process);

@@ -191,7 +191,7 @@ int64_t call_lseek(struct thread *thread, int descriptor, int64_t offset, uint32
         return -EBADF;
     if (whence > SEEK_HOLE)
         return -EINVAL;
-    if (file->kind->type == S_IFIFO || file->kind->type == S_IFSOCK || file->kind == &terminal_kind)
+    if (file->kind->type != 0 && file->kind->ready != NULL)
         return -ESPIPE;
     if (file->kind != &regular_kind && file->kind != &directory_kind && file->kind != &proc_kind)
         return 0;

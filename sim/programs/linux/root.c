@@ -7,8 +7,9 @@ _Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this addre
 _Static_assert(TRACER_USER == 1000, "the texts have this number");
 
 static const char *const texts[][2] = {
-    {"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nocto:x:1000:1000:octo:/octo/work:/bin/sh\n"},
-    {"etc/group", "root:x:0:\nocto:x:1000:\n"},
+    {"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nocto:x:1000:1000:octo:/octo/work:/bin/sh\n"
+                   "nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"},
+    {"etc/group", "root:x:0:\nocto:x:1000:\nnogroup:x:65534:\n"},
     {"etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"},
     {"etc/resolv.conf", "nameserver 10.0.2.53\n"},
     {"etc/host.conf", "multi on\n"},
@@ -73,6 +74,8 @@ static void specials_add(struct linux_model *model)
     add(model, "dev/random", S_IFCHR | 0666)->device = &random_kind;
     add(model, "dev/urandom", S_IFCHR | 0666)->device = &random_kind;
     add(model, "dev/tty", S_IFCHR | 0666)->device = &terminal_kind;
+    add(model, "dev/ptmx", S_IFCHR | 0666)->device = &pty_master_kind;
+    (void)add(model, "dev/pts", S_IFDIR | 0755);
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
         add(model, links[i][0], S_IFLNK | 0777)->target = model_string(model, links[i][1]);
     for (enum mount mount = 0; mount < (model->settings.keeps_output ? MOUNTS : MOUNT_OUTPUT);

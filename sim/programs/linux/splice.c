@@ -89,6 +89,8 @@ static int64_t piece_copy(struct copy *copy, bool *is_short)
         return -EINVAL;
     const int64_t size = to->kind->write(to, &output);
     transfer_wrote(to, &output, size);
+    if (thread->process == NULL) /* A signal has ended it. */
+        return CALL_SETTLED;
     if (size <= 0)
         return size;
     *is_short = size < seen;

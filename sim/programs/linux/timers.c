@@ -284,6 +284,7 @@ int64_t call_getitimer(struct thread *thread, uint32_t which, guest_ptr setting)
 {
     if (which > ITIMER_PROF)
         return -EINVAL;
+    thread->found_nothing = true;
     return timer_get(thread, interval_timer(thread, which), US, setting);
 }
 
@@ -352,6 +353,7 @@ int64_t call_timer_gettime(struct thread *thread, int id, guest_ptr setting)
 {
     const struct timer *const timer = posix_timer(thread, id);
 
+    thread->found_nothing = true;
     return timer == NULL ? -EINVAL : timer_get(thread, timer, 1, setting);
 }
 
@@ -471,5 +473,6 @@ int64_t call_timerfd_gettime(struct thread *thread, int descriptor, guest_ptr se
         return -EBADF;
     if (file->kind != &timer_kind)
         return -EINVAL;
+    thread->found_nothing = true;
     return timer_get(thread, timer_of(file), 1, setting);
 }

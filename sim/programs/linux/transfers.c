@@ -140,7 +140,8 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
         result = piece_move(file, transfer, spans, writes);
         thread->progress += result > 0 ? (uint64_t)result : 0;
     } while (transfer_continues(file, transfer, writes, result) && thread->progress < spans->size &&
-             !model_of(thread)->world->over && !thread->computer->powerless);
+             thread->process != NULL && !model_of(thread)->world->over &&
+             !thread->computer->powerless);
     if (result == -EAGAIN && (file->flags & O_NONBLOCK) == 0 &&
         (transfer->flags & MSG_DONTWAIT) == 0) {
         thread_timeout(thread, timeout != 0 ? timeout : OCTO_NEVER);

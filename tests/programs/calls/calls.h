@@ -43,6 +43,7 @@ void test_xattrs(void);
 void test_pidfds(void);
 void test_semaphores(void);
 void test_quotas(void);
+void test_ptys(void);
 void test_threads(void);
 void test_pipes(void);
 void test_polling(void);

@@ -56,6 +56,7 @@ int main(int count, char **words)
                     {"pidfds", test_pidfds},
                     {"semaphores", test_semaphores},
                     {"quotas", test_quotas},
+                    {"ptys", test_ptys},
                     {"threads", test_threads},
                     {"pipes", test_pipes},
                     {"polling", test_polling},

@@ -24,8 +24,10 @@ replace() {
     printf '%b' "$2" >"/run/$1"
     mount --bind "/run/$1" "/etc/$1"
 }
-replace passwd "root:x:0:0:root:/root:/bin/sh\nocto:x:$id:$id:octo:/run/work:/bin/sh\n"
-replace group "root:x:0:\nocto:x:$id:\n"
+replace passwd "root:x:0:0:root:/root:/bin/sh\nocto:x:$id:$id:octo:/run/work:/bin/sh
+nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"
+replace group "root:x:0:\nocto:x:$id:\nnogroup:x:65534:\n"
+replace nsswitch.conf 'passwd: files\ngroup: files\nhosts: files dns\n'
 replace hosts '127.0.0.1 localhost\n127.0.1.1 c1\n'
 replace resolv.conf 'nameserver 127.0.0.1\n'
 if [ -z "$4" ]; then
