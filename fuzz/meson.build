@@ -26,6 +26,9 @@ if shim_sources.length() > 0
     'backup': files('fuzz_backup.c', 'replay.c')}
   fuzz_needs += [shim, common]
 endif
+if host_machine.system() == 'linux'
+  fuzzers += {'diagnosis': files('fuzz_diagnosis.c', 'replay.c', '../sim/programs/linux/diagnosis_filter.c')}
+endif
 quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])
 if has_quic
   quic_network = declare_dependency(dependencies: quic_network, link_whole: static_library('quic-network',

@@ -303,13 +303,13 @@ file_protocols = executable('file-protocols', 'files/protocols.c', dependencies:
 test('file-protocols', python, args: [runner, files('files/test_protocols.py'), file_protocols], suite: ['cli', 'slow'],
   kwargs: usual)
 
-# Programs in the simulator have no sanitizers, whose runtimes need /proc.
+# Programs in the simulator have no sanitizers, whose runtimes make calls of their own.
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
     'linux-processor': ['programs/processor.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
-      'programs/calls/resources.c',
+      'programs/calls/resources.c', 'programs/calls/proc.c',
       'programs/calls/maps.c', 'programs/calls/futexes.c',
       'programs/calls/paths.c',
       'programs/calls/inotify.c',
@@ -332,6 +332,8 @@ test('programs-workloads', python, args: [runner, files('programs/test_workloads
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
+test('programs-proc', python, args: [runner, files('programs/test_proc.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-sanitizers', python, args: [runner, files('programs/test_sanitizers.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
 test('programs-vary', python, args: [runner, files('programs/test_vary.py'), meson.project_build_root()],

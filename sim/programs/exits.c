@@ -69,8 +69,9 @@ void exit_describe(const struct octo_world *world, const struct linux_exit *exit
     (void)snprintf(text, size, "%s %s%s%s", who, how, *line != '\0' ? ": " : "", line);
 }
 
-/* Writes what a computer has asked for in vain just now. False: no call was refused. Missing
- * files alone do not count, because many programs look for some that they do not need. */
+/* Writes what a computer has asked for in vain just now. False: that is no likely cause of an exit.
+ * Many programs look for files that they do not need, so those alone count only if the exit follows
+ * at once. */
 static bool lacks_describe(const struct octo_world *world, uint32_t computer,
                            char text[LACKS_BYTES])
 {
@@ -80,9 +81,12 @@ static bool lacks_describe(const struct octo_world *world, uint32_t computer,
     const bool refused = linux_lacked(model, computer, since, false, calls);
     const bool missed = linux_lacked(model, computer, since, true, files);
 
-    (void)snprintf(text, LACKS_BYTES, "was refused what is not simulated: %s%s%s", calls,
-                   missed ? "; and did not find " : "", files);
-    return refused;
+    if (refused)
+        (void)snprintf(text, LACKS_BYTES, "was refused what is not simulated: %s%s%s", calls,
+                       missed ? "; and did not find " : "", files);
+    else
+        (void)snprintf(text, LACKS_BYTES, "did not find what is not simulated: %s", files);
+    return refused || (missed && linux_just_missed(model, computer));
 }
 
 /* A program that needs what the model lacks fails at its first start, and that is no violation. */

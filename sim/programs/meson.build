@@ -21,7 +21,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
     'linux/loader.c',
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',
-    'linux/proc_process.c', 'linux/proc_system.c',
+    'linux/diagnosis_filter.c', 'linux/proc_process.c', 'linux/proc_system.c',
     'start.c', 'linux/copies.c',
     'assertions.c', 'sdk_lines.c', 'linux/sdk_file.c',
     'linux/dns.c', 'linux/dns_message.c',

@@ -9,7 +9,6 @@ import unittest
 from scenario import Case
 
 SOURCE = """#include <stdlib.h>
-const char *__asan_default_options(void) { return "detect_leaks=0"; }
 int peek(char *bytes) { return bytes[0]; }
 int main(int count, char **words)
 {
@@ -49,6 +48,15 @@ class Sanitizers(Case):
                 self.assertEqual(self.run_seed("--memory-hash")["verdict"], "ok")
                 self.scenario(check=f"$OCTO_FILES/{name} bad; true")
                 self.assertEqual(self.run_seed()["signature"], f"crash: {cause}")
+
+    def test_options_of_the_user_leave_the_leak_check_off(self):
+        self.needs("gcc")
+        (self.folder / "bad.c").write_text(SOURCE)
+        for name in "address", "thread":
+            subprocess.run(["gcc", "-w", f"-fsanitize={name}", "bad.c", "-o", name], cwd=self.folder, check=True)
+        self.scenario(node="ASAN_OPTIONS=abort_on_error=1 $OCTO_FILES/address && exec sleep 99",
+                      check="$OCTO_FILES/thread")
+        self.assertEqual(self.output("n1"), "")
 
     def test_either_order_of_a_race_has_one_signature(self):
         self.scenario(check="cat $OCTO_FILES/report")

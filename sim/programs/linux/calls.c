@@ -64,12 +64,11 @@ int64_t call_perform(struct thread *thread)
     const struct row *const row = row_of(thread);
 
     model_of(thread)->path[0] = '\0';
+    model_of(thread)->path_is_lacked = false;
     if (row->perform != NULL) {
         const int64_t result = row->perform(thread, thread->call.arguments);
-        const char *const path = model_of(thread)->path;
-        if (result == -ENOENT &&
-            (strncmp(path, "/proc/", 6) == 0 || strncmp(path, "/sys/", 5) == 0))
-            model_misses(thread, path);
+        if (result == -ENOENT && model_of(thread)->path_is_lacked)
+            model_misses(thread, model_of(thread)->path);
         return result;
     }
     if (row->known && row->result >= 0)

@@ -25,11 +25,9 @@ static struct computer *computer_of(const struct octo_world *world, const struct
     return model->computers[end->machine != 0 ? end->machine : client];
 }
 
-void traffic_trace(struct computer *here, const struct computer *there, bool arrives,
+void traffic_trace(const struct computer *here, const struct computer *there, bool arrives,
                    const char *what, size_t size)
 {
-    here->traffic[here != there][arrives].bytes += size;
-    here->traffic[here != there][arrives].packets++;
     if (here->node != 0)
         text_request(here->model->world, here->node, arrives ? "message" : "  send",
                      "%s %s size=%zu", there->name, what, size);

@@ -4,6 +4,8 @@
 #include <asm/termbits.h>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
+#include <linux/fsmap.h>
+#include <linux/nsfs.h>
 #include <linux/random.h>
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
@@ -29,7 +31,9 @@ static const struct named_number requests[] = {
     NAMED(FS_IOC_SETFLAGS), NAMED(FS_IOC_GETVERSION), NAMED(FS_IOC_SETVERSION),
     NAMED(FS_IOC_FSGETXATTR), NAMED(FS_IOC_FSSETXATTR), NAMED(FS_IOC_GETFSLABEL),
     NAMED(FS_IOC_SETFSLABEL), NAMED(RNDGETENTCNT), NAMED(RNDADDTOENTCNT), NAMED(RNDADDENTROPY),
-    NAMED(RNDZAPENTCNT), NAMED(RNDCLEARPOOL), NAMED(RNDRESEEDCRNG),
+    NAMED(RNDZAPENTCNT), NAMED(RNDCLEARPOOL), NAMED(RNDRESEEDCRNG), NAMED(RNDGETPOOL),
+    NAMED(FS_IOC_GETFSMAP), NAMED(NS_GET_USERNS), NAMED(NS_GET_PARENT), NAMED(NS_GET_NSTYPE),
+    NAMED(NS_GET_OWNER_UID),
     /* terminals */
     NAMED(TCGETA), NAMED(TCSETA), NAMED(TCSETAW), NAMED(TCSETAF), NAMED(TCSETS2), NAMED(TCSETSW2),
     NAMED(TCSETSF2), NAMED(TCXONC), NAMED(TCSBRKP), NAMED(TIOCEXCL), NAMED(TIOCNXCL),
@@ -40,20 +44,28 @@ static const struct named_number requests[] = {
     NAMED(TIOCGETD), NAMED(TIOCSBRK), NAMED(TIOCCBRK), NAMED(TIOCGPTN), NAMED(TIOCSPTLCK),
     NAMED(TIOCGPTLCK), NAMED(TIOCGPTPEER), NAMED(TIOCGDEV), NAMED(TIOCVHANGUP),
     NAMED(TIOCGLCKTRMIOS), NAMED(TIOCSLCKTRMIOS),
+    NAMED(TIOCGICOUNT), NAMED(TIOCMIWAIT), NAMED(TIOCGSERIAL), NAMED(TIOCSSERIAL),
+    NAMED(TIOCSERCONFIG), NAMED(TIOCSERGETLSR), NAMED(TIOCSIG),
     /* sockets and interfaces */
-    NAMED(FIOSETOWN), NAMED(FIOGETOWN), NAMED(SIOCSPGRP), NAMED(SIOCGPGRP), NAMED(SIOCATMARK),
-    {SIOCGSTAMP_OLD, "SIOCGSTAMP"}, {SIOCGSTAMPNS_OLD, "SIOCGSTAMPNS"}, NAMED(SIOCOUTQNSD),
-    NAMED(SIOCADDRT), NAMED(SIOCDELRT), NAMED(SIOCGIFNAME), NAMED(SIOCSIFNAME), NAMED(SIOCGIFCONF),
-    NAMED(SIOCGIFFLAGS), NAMED(SIOCSIFFLAGS), NAMED(SIOCGIFADDR), NAMED(SIOCSIFADDR),
-    NAMED(SIOCDIFADDR), NAMED(SIOCGIFDSTADDR), NAMED(SIOCSIFDSTADDR), NAMED(SIOCGIFBRDADDR),
-    NAMED(SIOCSIFBRDADDR), NAMED(SIOCGIFNETMASK), NAMED(SIOCSIFNETMASK), NAMED(SIOCGIFMETRIC),
-    NAMED(SIOCSIFMETRIC), NAMED(SIOCGIFMTU), NAMED(SIOCSIFMTU), NAMED(SIOCGIFHWADDR),
-    NAMED(SIOCSIFHWADDR), NAMED(SIOCSIFHWBROADCAST), NAMED(SIOCADDMULTI), NAMED(SIOCDELMULTI),
-    NAMED(SIOCGIFINDEX), NAMED(SIOCGIFPFLAGS), NAMED(SIOCSIFPFLAGS), NAMED(SIOCGIFCOUNT),
-    NAMED(SIOCGIFTXQLEN), NAMED(SIOCSIFTXQLEN), NAMED(SIOCGIFMAP), NAMED(SIOCSIFMAP),
-    NAMED(SIOCETHTOOL), NAMED(SIOCGMIIPHY), NAMED(SIOCGMIIREG), NAMED(SIOCGSKNS), NAMED(SIOCDARP),
-    NAMED(SIOCGARP), NAMED(SIOCSARP), NAMED(SIOCSHWTSTAMP), NAMED(SIOCGHWTSTAMP),
-    {0x8b01, "SIOCGIWNAME"}, {0, NULL}};
+    {SIOCGSTAMP_OLD, "SIOCGSTAMP"}, {SIOCGSTAMPNS_OLD, "SIOCGSTAMPNS"}, NAMED(SIOCGIFPFLAGS),
+    NAMED(SIOCGIFCOUNT), NAMED(SIOCGIFSLAVE), NAMED(SIOCGIFENCAP), NAMED(SIOCGIFMEM),
+    NAMED(SIOCGIFBR), NAMED(SIOCGIFVLAN), NAMED(SIOCGARP), NAMED(SIOCGRARP), NAMED(SIOCRTMSG),
+    NAMED(SIOCETHTOOL), NAMED(SIOCGMIIPHY), NAMED(SIOCGMIIREG), NAMED(SIOCGHWTSTAMP),
+    NAMED(SIOCBONDINFOQUERY), NAMED(SIOCBONDSLAVEINFOQUERY), NAMED(SIOCDEVPRIVATE),
+    NAMED(SIOCPROTOPRIVATE), NAMED(SIOCWANDEV), {0x8b01, "SIOCGIWNAME"}, {0, NULL}};
+
+/* These change the network, for which the user has no privilege. */
+static const struct named_number privileged_requests[] = {
+    NAMED(SIOCADDRT), NAMED(SIOCDELRT), NAMED(SIOCSIFNAME), NAMED(SIOCSIFFLAGS), NAMED(SIOCSIFADDR),
+    NAMED(SIOCDIFADDR), NAMED(SIOCSIFDSTADDR), NAMED(SIOCSIFBRDADDR), NAMED(SIOCSIFNETMASK),
+    NAMED(SIOCSIFMETRIC), NAMED(SIOCSIFMTU), NAMED(SIOCSIFHWADDR), NAMED(SIOCSIFHWBROADCAST),
+    NAMED(SIOCADDMULTI), NAMED(SIOCDELMULTI), NAMED(SIOCSIFPFLAGS), NAMED(SIOCSIFTXQLEN),
+    NAMED(SIOCSIFMAP), NAMED(SIOCSIFSLAVE), NAMED(SIOCSIFLINK), NAMED(SIOCSIFENCAP),
+    NAMED(SIOCSIFMEM), NAMED(SIOCSIFBR), NAMED(SIOCSIFVLAN), NAMED(SIOCSMIIREG), NAMED(SIOCGSKNS),
+    NAMED(SIOCDARP), NAMED(SIOCSARP), NAMED(SIOCDRARP), NAMED(SIOCSRARP), NAMED(SIOCSHWTSTAMP),
+    NAMED(SIOCBRADDBR), NAMED(SIOCBRDELBR), NAMED(SIOCBRADDIF), NAMED(SIOCBRDELIF),
+    NAMED(SIOCBONDENSLAVE), NAMED(SIOCBONDRELEASE), NAMED(SIOCBONDSETHWADDR),
+    NAMED(SIOCBONDCHANGEACTIVE), {0, NULL}};
 /* clang-format on */
 
 static int64_t int_write(const struct thread *thread, guest_ptr address, uint64_t value)
@@ -196,6 +208,8 @@ int64_t call_fcntl(struct thread *thread, int descriptor, int command, uint64_t 
 
 int64_t ioctl_refuse(const struct thread *thread, int error, uint32_t request)
 {
+    if (number_name(privileged_requests, request) != NULL)
+        return model_refuse(thread, EPERM, number_name(privileged_requests, request));
     return model_refuse_number(thread, error, requests, "ioctl request", request);
 }
 
@@ -213,19 +227,27 @@ static int64_t socket_request(struct thread *thread, struct file *file, uint32_t
     return owner_set_by_id(thread, file, id);
 }
 
+/* These fail on any terminal that does not control the process, and shells try them. */
+static bool is_job_control(uint32_t request)
+{
+    return request == TIOCGPGRP || request == TIOCSPGRP || request == TIOCGSID ||
+           request == TIOCNOTTY;
+}
+
 /* A request for another kind of file fails on any Linux, so it is no refusal. */
 static int64_t kind_request(struct thread *thread, struct file *file, uint32_t request,
                             guest_ptr argument)
 {
     const uint32_t meant = _IOC_TYPE(request);
 
-    if (file->kind->type == S_IFSOCK)
+    if (file->kind->type == S_IFSOCK && (meant != FOR_TERMINALS || request == SIOCOUTQ))
         return socket_request(thread, file, request, argument);
     if (file_is_pty(file) && meant == FOR_TERMINALS)
         return pty_control(thread, file, request, argument);
     if (file->kind == &terminal_kind && meant == FOR_TERMINALS) {
         const int64_t result = terminal_control(thread, request, argument);
-        return result == -ENOTTY ? ioctl_refuse(thread, ENOTTY, request) : result;
+        return result == -ENOTTY && !is_job_control(request) ? ioctl_refuse(thread, ENOTTY, request)
+                                                             : result;
     }
     if (meant == FOR_TERMINALS || meant == FOR_SOCKETS || meant == FOR_BLOCK_DEVICES)
         return -ENOTTY;

@@ -1,12 +1,10 @@
 /* NETLINK_SOCK_DIAG lists the sockets of a computer, as sock_diag(7) describes. `ss` uses it. */
 #include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/diagnosis_filter.h"
 
-#include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <linux/unix_diag.h>
 #include <netinet/tcp.h>
-
-#define STEP_BYTES sizeof(struct inet_diag_bc_op)
 
 bool binding_describe(const struct binding *binding, struct binding_facts *facts)
 {
@@ -48,99 +46,6 @@ size_t unix_name_size(const struct endpoint *socket)
     return path[0] != '\0' ? strlen((const char *)path) : socket->local.size - sizeof(sa_family_t);
 }
 
-/* ---- Filters --------------------------------------------------------------------------------- */
-
-struct bytes {
-    const uint8_t *bytes;
-    size_t size;
-};
-
-/* These return 1 or 0 for the result of a test, or -EINVAL. `test` begins at the step. */
-static int host_test(struct bytes test, const struct inet_diag_msg *shown, bool local)
-{
-    const uint32_t *words = local ? shown->id.idiag_src : shown->id.idiag_dst;
-    struct inet_diag_hostcond wanted;
-
-    if (test.size < STEP_BYTES + sizeof wanted)
-        return -EINVAL;
-    memcpy(&wanted, test.bytes + STEP_BYTES, sizeof wanted);
-    const uint8_t *const prefix = test.bytes + STEP_BYTES + sizeof wanted;
-    const size_t size = wanted.family == AF_INET6 ? 16 : wanted.family == AF_INET ? 4 : 0;
-    if (test.size < STEP_BYTES + sizeof wanted + size || wanted.prefix_len > 8 * size)
-        return -EINVAL;
-    if (wanted.port != -1 &&
-        wanted.port != ntohs(local ? shown->id.idiag_sport : shown->id.idiag_dport))
-        return 0;
-    if (wanted.family == AF_INET && shown->idiag_family == AF_INET6 && words[2] == htonl(0xffff))
-        words += 3;
-    else if (wanted.family != AF_UNSPEC && wanted.family != shown->idiag_family)
-        return 0;
-    for (uint32_t bit = 0; bit < wanted.prefix_len; bit++) {
-        if (((((const uint8_t *)words)[bit / 8] ^ prefix[bit / 8]) & 0x80 >> bit % 8) != 0)
-            return 0;
-    }
-    return 1;
-}
-
-static int step_test(struct bytes test, const struct inet_diag_msg *shown)
-{
-    const uint8_t code = test.bytes[0];
-    const bool local = code == INET_DIAG_BC_S_GE || code == INET_DIAG_BC_S_LE ||
-                       code == INET_DIAG_BC_S_EQ || code == INET_DIAG_BC_S_COND;
-    const uint16_t port = ntohs(local ? shown->id.idiag_sport : shown->id.idiag_dport);
-    struct inet_diag_bc_op operand;
-
-    if (code == INET_DIAG_BC_NOP || code == INET_DIAG_BC_JMP)
-        return code == INET_DIAG_BC_NOP;
-    if (code == INET_DIAG_BC_S_COND || code == INET_DIAG_BC_D_COND)
-        return host_test(test, shown, local);
-    if (test.size < 2 * STEP_BYTES)
-        return -EINVAL;
-    memcpy(&operand, test.bytes + STEP_BYTES, sizeof operand);
-    if (code == INET_DIAG_BC_S_GE || code == INET_DIAG_BC_D_GE)
-        return port >= operand.no;
-    if (code == INET_DIAG_BC_S_LE || code == INET_DIAG_BC_D_LE)
-        return port <= operand.no;
-    return code == INET_DIAG_BC_S_EQ || code == INET_DIAG_BC_D_EQ ? port == operand.no : -EINVAL;
-}
-
-/* A filter is a program of steps that only jump forward. It accepts by reaching its exact end. */
-static int filter_run(struct bytes filter, const struct inet_diag_msg *shown)
-{
-    while (filter.size > 0) {
-        struct inet_diag_bc_op step;
-        const int result = filter.size >= STEP_BYTES ? step_test(filter, shown) : -EINVAL;
-        if (result < 0)
-            return result;
-        memcpy(&step, filter.bytes, sizeof step);
-        const size_t jump = result == 1 ? step.yes : step.no;
-        if (jump < STEP_BYTES)
-            return -EINVAL;
-        if (jump > filter.size)
-            return 0;
-        filter = (struct bytes){filter.bytes + jump, filter.size - jump};
-    }
-    return 1;
-}
-
-/* Returns the contents of an attribute of a request for TCP or UDP. They are empty if it is absent.
- */
-static struct bytes attribute_find(const struct transfer *transfer, uint16_t type)
-{
-    struct nlattr attribute;
-
-    for (size_t at = sizeof(struct nlmsghdr) + sizeof(struct inet_diag_req_v2);
-         at + sizeof attribute <= transfer->size; at += octo_align_up(attribute.nla_len, 4)) {
-        memcpy(&attribute, transfer->bytes + at, sizeof attribute);
-        if (attribute.nla_len < sizeof attribute || attribute.nla_len > transfer->size - at)
-            break;
-        if (attribute.nla_type == type)
-            return (struct bytes){transfer->bytes + at + sizeof attribute,
-                                  attribute.nla_len - sizeof attribute};
-    }
-    return (struct bytes){NULL, 0};
-}
-
 /* ---- Lists ----------------------------------------------------------------------------------- */
 
 static struct inet_diag_msg inet_message(const struct binding *binding,
@@ -170,10 +75,12 @@ static int inet_list(struct endpoint *socket, const struct nlmsghdr *request,
     if (transfer->size < sizeof *request + sizeof asked)
         return -EINVAL;
     memcpy(&asked, transfer->bytes + sizeof *request, sizeof asked);
+    const size_t used = sizeof *request + sizeof asked;
+    const struct bytes attributes = {transfer->bytes + used, transfer->size - used};
     if ((asked.sdiag_protocol != IPPROTO_TCP && asked.sdiag_protocol != IPPROTO_UDP) ||
-        attribute_find(transfer, INET_DIAG_REQ_PROTOCOL).size > 0) /* for numbers above 255 */
+        attribute_find(attributes, INET_DIAG_REQ_PROTOCOL).size > 0) /* for numbers above 255 */
         return -ENOENT;
-    const struct bytes filter = attribute_find(transfer, INET_DIAG_REQ_BYTECODE);
+    const struct bytes filter = attribute_find(attributes, INET_DIAG_REQ_BYTECODE);
     for (const struct binding *at = NULL; (at = binding_next(socket->file.computer, at)) != NULL;) {
         if (at->domain != asked.sdiag_family ||
             (at->type == SOCK_STREAM) != (asked.sdiag_protocol == IPPROTO_TCP) ||

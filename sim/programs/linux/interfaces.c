@@ -7,8 +7,9 @@
 
 #include <linux/sockios.h>
 
-#define INTERFACES   2
-#define QUEUE_LENGTH 1000
+#define INTERFACES    2
+#define QUEUE_LENGTH  1000
+#define WIRELESS_TYPE 0x8b /* of ioctl requests */
 
 struct interface interface_of(const struct computer *computer, enum interface_index index)
 {
@@ -116,8 +117,7 @@ static int64_t interface_control(struct thread *thread, uint32_t request, guest_
         const struct interface interface = interface_of(thread->computer, index);
         memset(&answer, 0, sizeof answer);
         if (!request_answer(&interface, request, &answer))
-            return model_refuse(thread, EOPNOTSUPP,
-                                request == SIOCETHTOOL ? "SIOCETHTOOL" : "an ioctl of sockets");
+            return ioctl_refuse(thread, EOPNOTSUPP, request);
         if (guest_read(thread, address, &asked, sizeof asked) != 0)
             return -EFAULT;
         if (request == SIOCGIFNAME ? asked.ifr_ifindex == interface.index
@@ -148,7 +148,8 @@ int64_t socket_control(struct thread *thread, struct file *file, uint32_t reques
     case SIOCGIFCONF:
         return interfaces_list(thread, address);
     default:
-        return request >> 8 == SOCK_IOC_TYPE ? interface_control(thread, request, address)
-                                             : -ENOTTY;
+        if (_IOC_TYPE(request) == SOCK_IOC_TYPE || _IOC_TYPE(request) == WIRELESS_TYPE)
+            return interface_control(thread, request, address);
+        return ioctl_refuse(thread, ENOTTY, request);
     }
 }

@@ -147,6 +147,9 @@ const char *linux_name(const struct linux_model *model, uint32_t computer);
 #define LINUX_LACKED_BYTES 128u
 bool linux_lacked(const struct linux_model *model, uint32_t number, octo_time_ns since, bool files,
                   char text[LINUX_LACKED_BYTES]);
+/* linux_just_missed says whether a computer has done next to nothing since it missed such a file.
+ */
+bool linux_just_missed(const struct linux_model *model, uint32_t number);
 
 /* ---- Inspection (inspect.c) ------------------------------------------------------------------ */
 

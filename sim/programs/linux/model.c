@@ -9,8 +9,9 @@
 
 #define FIRST_ID       100
 #define FIRST_PORT     40000u
-#define NODE_NETWORK   0x0a000000u /* 10.0.0.N */
-#define CLIENT_NETWORK 0x0a000100u /* 10.0.1.C */
+#define NODE_NETWORK   0x0a000000u                   /* 10.0.0.N */
+#define CLIENT_NETWORK 0x0a000100u                   /* 10.0.1.C */
+#define NO_LEAK_CHECK  "LSAN_OPTIONS=detect_leaks=0" /* That check needs ptrace. */
 #define SHELL_SEARCHES "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" LINUX_TOOLS
 
 /* ---- Memory ---------------------------------------------------------------------------------- */
@@ -282,7 +283,7 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
     char own[32], address[32], count[32], clients[32],
         all[32 + 12 * OCTO_SIM_NODES_MAX] = "OCTO_ADDRESSES=";
     char *const argv[] = {"/bin/sh", "-c", (char *)command, NULL};
-    char *environment[16 + LINUX_VARIABLES_MAX] = {("PATH=" SHELL_SEARCHES),
+    char *environment[17 + LINUX_VARIABLES_MAX] = {("PATH=" SHELL_SEARCHES),
                                                    "HOME=/octo/work",
                                                    "USER=octo",
                                                    "LOGNAME=octo",
@@ -290,6 +291,7 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
                                                    "TZ=UTC",
                                                    "TERM=dumb",
                                                    "NO_COLOR=1",
+                                                   NO_LEAK_CHECK,
                                                    ("OCTO_FILES=" LINUX_FILES),
                                                    own,
                                                    address,
@@ -326,6 +328,7 @@ static void command_run(struct linux_model *model, uint32_t number, const char *
     computer->incarnation++;
     computer->draws = 0;
     computer->lack_count = 0;
+    computer->missed_until_ns = 0;
     computer->disk_failed = false;
     (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);

@@ -139,6 +139,7 @@ struct computer {
         datagrams[LINUX_COMPUTERS]; /* by target, in this incarnation */
     struct lack lacks[LACKS_KEPT];  /* the latest of this incarnation, as a ring */
     uint32_t lack_count;
+    uint64_t missed_until_ns; /* Until cpu_ns reaches this, it has only just missed a file. */
 };
 
 struct descriptor {
@@ -294,6 +295,7 @@ struct linux_model {
     uint64_t memory_hash;
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */
+    bool path_is_lacked;   /* It has a name that /proc or /sys may have on another Linux. */
     alignas(8) uint8_t scratch[SCRATCH_BYTES];
 };
 

@@ -13,9 +13,17 @@
 #define SEGMENT_BYTES_MIN 88
 #define ECN_BITS          3
 
-/* The C library's headers lack these two. */
+/* The headers of the C library lack these, or those of older systems do. */
 #define IPV6_FLOWINFO      11
+#define IPV6_FLOWLABEL_MGR 32
 #define IPV6_FLOWINFO_SEND 33
+#ifndef SO_PASSPIDFD
+#define SO_PASSPIDFD 76
+#define SO_PEERPIDFD 77
+#endif
+#ifndef IP_LOCAL_PORT_RANGE
+#define IP_LOCAL_PORT_RANGE 51
+#endif
 
 enum use { USE_FLAG, USE_NUMBER, USE_OWN, USE_PRIVILEGED, USE_LACKS };
 
@@ -252,6 +260,8 @@ static int socket_level_get(struct endpoint *socket, int name, union value *valu
         value->number = socket->netlink_family;
         if (endpoint_is_inet(socket))
             value->number = socket->type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
+        break;
+    case SO_INCOMING_NAPI_ID: /* No interface is polled. */
         break;
     case SO_ACCEPTCONN:
         value->number = socket->state == SOCKET_LISTENING;

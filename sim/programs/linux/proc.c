@@ -268,6 +268,8 @@ void proc_look(const struct thread *thread, struct place *place, bool follow)
     struct proc_view view;
 
     place->inode = name_find(computer, place->directory, place->name, &view);
+    computer->model->path_is_lacked |= place->inode == NULL && proc_number(place->name) < 0 &&
+                                       view_find(computer, &place->directory->proc, &view);
     const enum proc_kind kind = place->inode != NULL ? place->inode->proc.entry->kind : PROC_FILE;
     if (kind == PROC_DESCRIPTOR) {
         struct file *const file = descriptor_file(view.process, (uint32_t)view.descriptor);

@@ -241,6 +241,7 @@ const struct proc_entry proc_system_entries[] = {
     {"sys/block", .kind = PROC_DIRECTORY},
     {"sys/class/power_supply", .kind = PROC_DIRECTORY},
     {"sys/fs/selinux", .kind = PROC_DIRECTORY}, /* Nothing is mounted there. */
+    {"sys/kernel/mm/hugepages", .kind = PROC_DIRECTORY},
     {"sys/kernel/mm/transparent_hugepage/defrag",
      .text = "always defer defer+madvise madvise [never]\n"},
     {"sys/kernel/mm/transparent_hugepage/enabled", .text = "always madvise [never]\n"},

@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#define JUST_MISSED_NS (200 * US) /* of CPU time, which is as many system calls */
+
 /* A process that asks for one thing again and again is noted when it first does. */
 static void lack_note(const struct thread *thread, const char *what, bool file)
 {
@@ -51,6 +53,12 @@ int64_t model_refuse_number(const struct thread *thread, int error,
 void model_misses(const struct thread *thread, const char *path)
 {
     lack_note(thread, path, true);
+    thread->computer->missed_until_ns = thread->computer->cpu_ns + JUST_MISSED_NS;
+}
+
+bool linux_just_missed(const struct linux_model *model, uint32_t number)
+{
+    return model->computers[number]->cpu_ns < model->computers[number]->missed_until_ns;
 }
 
 static const struct lack *lack_aged(const struct computer *computer, uint32_t age)

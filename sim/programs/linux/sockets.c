@@ -152,11 +152,28 @@ void backlog_drop(struct endpoint *listener)
 
 /* ---- The kind of file ------------------------------------------------------------------------ */
 
+/* Counts the result of a transfer for its interface, and returns it. */
+static int64_t traffic_count(const struct endpoint *socket, const struct transfer *transfer,
+                             bool reads, int64_t result)
+{
+    struct computer *const computer = socket->file.computer;
+    const bool named = socket->type == SOCK_DGRAM && transfer->address.size > 0;
+
+    if (result <= 0 || !endpoint_is_inet(socket) || (transfer->flags & MSG_PEEK) != 0)
+        return result;
+    const uint64_t peer = inet_of(named ? &transfer->address : &socket->remote).host;
+    struct traffic *const traffic =
+        &computer->traffic[interface_toward(computer, peer) == INTERFACE_ETHERNET][reads];
+    traffic->bytes += (uint64_t)result;
+    traffic->packets++;
+    return result;
+}
+
 static int64_t endpoint_read(struct file *file, struct transfer *transfer)
 {
     struct endpoint *const socket = (struct endpoint *)file;
 
-    return socket->protocol->read(socket, transfer);
+    return traffic_count(socket, transfer, true, socket->protocol->read(socket, transfer));
 }
 
 static int64_t endpoint_write(struct file *file, struct transfer *transfer)
@@ -165,7 +182,7 @@ static int64_t endpoint_write(struct file *file, struct transfer *transfer)
 
     if (socket->type != SOCK_STREAM)
         transfer->flags |= MSG_NOSIGNAL;
-    return socket->protocol->write(socket, transfer);
+    return traffic_count(socket, transfer, false, socket->protocol->write(socket, transfer));
 }
 
 static uint32_t endpoint_ready(struct file *file, const struct thread *thread)

@@ -265,9 +265,8 @@ size_t connection_unsent(const struct endpoint *socket);
 int connection_state(const struct binding *binding);
 /* endpoint_tcp_state does so for a socket, which is TCP_CLOSE during TIME_WAIT. */
 int endpoint_tcp_state(const struct endpoint *socket);
-/* traffic_trace counts bytes that leave `here` for `there`, or arrive from there, and writes their
- * line. */
-void traffic_trace(struct computer *here, const struct computer *there, bool arrives,
+/* traffic_trace writes the line for bytes that leave `here` for `there`, or arrive from there. */
+void traffic_trace(const struct computer *here, const struct computer *there, bool arrives,
                    const char *what, size_t size);
 
 /* ---- datagrams.c, multicast.c ---- */

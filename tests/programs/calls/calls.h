@@ -37,6 +37,7 @@ void test_processes(void);
 void test_signals(void);
 void test_frames(void);
 void test_resources(void);
+void test_proc(void);
 void test_time(void);
 void test_copies(void);
 void test_xattrs(void);

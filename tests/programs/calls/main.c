@@ -50,6 +50,7 @@ int main(int count, char **words)
     } families[] = {{"processes", test_processes},
                     {"signals", test_signals},
                     {"frames", test_frames},
+                    {"proc", test_proc},
                     {"time", test_time},
                     {"copies", test_copies},
                     {"xattrs", test_xattrs},
