@@ -181,7 +181,7 @@ class Simulated(Peers, Case):
         inert = re.findall(r"^INERT_\w+\(\w+, (\w+)", (top / "sim/programs/linux/options.def").read_text(), re.M)
         section = (top / "docs/programs-network.md").read_text().split("### Options without effect")[1].split("\n#")[0]
         self.assertGreater(len(inert), 10)
-        self.assertEqual(sorted(re.findall(r"`((?:SO|IP|IPV6|TCP)_\w+)`", section)), sorted(inert))
+        self.assertEqual(sorted(re.findall(r"`((?:SO|IP|IPV6|TCP|NETLINK)_\w+)`", section)), sorted(inert))
 
 
 if __name__ == "__main__":
