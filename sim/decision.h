@@ -74,7 +74,10 @@ OCTO_C_BEGIN
     D(FILE_LOST, "file-lost")                 /* an unsynced change is lost at a power loss */   \
     D(FILE_FAULT, "file-fault")               /* what a file system makes of a disk error */     \
     D(SETTING, "setting")                     /* a size or tunable; only a plan decides it */    \
-    D(BRANCH, "branch")                       /* the time from which another seed decides */
+    D(BRANCH, "branch")                       /* the time from which another seed decides */     \
+    D(ACTION, "action")                       /* a window's action of an operator of programs */ \
+    D(RELEASE, "release")                     /* a window's upgrade or rollback of programs */   \
+    D(CLIENT_FAULT, "client-fault")           /* a window's fault of a client that is a program */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

@@ -32,6 +32,7 @@ struct reader {
     size_t texts_used;
     struct entry next; /* the entry whose key has been read */
     char section[ENTRY_KEY_BYTES];
+    char group[ENTRY_KEY_BYTES];
     char list_key[ENTRY_KEY_BYTES]; /* of an open list within a section; otherwise "" */
     uint32_t depth;                 /* mappings that are open */
     bool has_key, in_list, done;
@@ -77,7 +78,7 @@ static bool entry_add(struct reader *reader, bool is_section)
     for (uint32_t i = 0; i < entries->count && !next->is_item; i++) {
         const struct entry *item = &entries->items[i];
         if (strcmp(entry_name(item), entry_name(next)) == 0 &&
-            strcmp(item->section, next->section) == 0)
+            strcmp(item->section, next->section) == 0 && strcmp(item->group, next->group) == 0)
             return entries_refuse(entries, next->line, "'%s' is given twice, first in line %u",
                                   next->key, item->line);
     }
@@ -113,6 +114,24 @@ static bool is_in(const struct reader *reader, const char *section)
            strcmp(reader->section, section) == 0;
 }
 
+/* The name ends at the end of `text`, or at a colon. */
+static bool has_groups(const struct entries *entries, const char *text, size_t size)
+{
+    for (size_t i = 0; entries->lists && i < 2 && entries->group_sections[i] != NULL; i++) {
+        const size_t length = strlen(entries->group_sections[i]);
+        if (length <= size && memcmp(text, entries->group_sections[i], length) == 0 &&
+            (length == size || text[length] == ':'))
+            return true;
+    }
+    return false;
+}
+
+static bool is_in_groups(const struct reader *reader)
+{
+    return strchr(reader->section, ':') == NULL &&
+           has_groups(reader->entries, reader->section, strlen(reader->section));
+}
+
 static bool take_name(struct reader *reader, const yaml_event_t *event)
 {
     char *const name = reader->entries->texts + reader->texts_used;
@@ -138,6 +157,7 @@ static bool take_scalar(struct reader *reader, const yaml_event_t *event)
     if (!reader->has_key) {
         reader->next = (struct entry){.line = line_of(event), .is_item = reader->in_list};
         memcpy(reader->next.section, reader->section, sizeof reader->section);
+        memcpy(reader->next.group, reader->group, sizeof reader->group);
         memcpy(reader->next.key, reader->list_key, sizeof reader->list_key);
         if (reader->in_list)
             return scalar_copy(reader, event, reader->next.value, sizeof reader->next.value,
@@ -150,7 +170,8 @@ static bool take_scalar(struct reader *reader, const yaml_event_t *event)
         return scalar_copy(reader, event, reader->next.key, sizeof reader->next.key, "key");
     }
     const char *const long_section = reader->entries->lists ? reader->entries->long_section : NULL;
-    if (long_section != NULL && strcmp(reader->section, long_section) == 0)
+    if (is_in_groups(reader) ||
+        (long_section != NULL && strcmp(reader->section, long_section) == 0))
         return take_text(reader, event);
     return scalar_copy(reader, event, reader->next.value, sizeof reader->next.value, "value") &&
            entry_add(reader, false);
@@ -167,10 +188,11 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
     if (is_in(reader, reader->entries->list_section))
         return entries_refuse(reader->entries, line, "'%s' holds lists of values, not sections",
                               reader->section);
-    if (reader->depth == 2 || (reader->depth == 1 && !reader->has_key))
+    if (reader->depth > (is_in_groups(reader) ? 2 : 1) || (reader->depth > 0 && !reader->has_key))
         return entries_refuse(reader->entries, line, "sections hold settings, not more sections");
-    if (reader->depth == 1) {
-        memcpy(reader->section, reader->next.key, sizeof reader->section);
+    if (reader->depth > 0) {
+        memcpy(reader->depth == 1 ? reader->section : reader->group, reader->next.key,
+               ENTRY_KEY_BYTES);
         if (!entry_add(reader, true))
             return false;
     }
@@ -238,8 +260,7 @@ static bool take_event(struct reader *reader, const yaml_event_t *event)
     case YAML_MAPPING_START_EVENT:
         return take_mapping(reader, event);
     case YAML_MAPPING_END_EVENT:
-        reader->depth--;
-        reader->section[0] = '\0';
+        (reader->depth-- == 3 ? reader->group : reader->section)[0] = '\0';
         return true;
     }
     return true;
@@ -313,14 +334,15 @@ static bool block_begins(const char *line, size_t size)
 }
 
 /* Returns a copy of the text that is indented with spaces alone, or NULL without memory. With
- * `even`, all indented lines get the same depth, because there is only one level of sections. A
+ * `even`, all indented lines get the same depth, except in the sections that hold groups. A
  * block scalar stays below its key, and keeps whatever lies beyond the indentation of its first
  * line, tabs included. */
-static char *indents_replace(const char *text, size_t size, bool even, size_t *copy_size)
+static char *indents_replace(const struct entries *entries, const char *text, size_t size,
+                             bool even, size_t *copy_size)
 {
     char *const copy = malloc(2 * TAB_COLUMNS * size + 1);
     size_t used = 0, key_column = 0, key_spaces = 0, block_column = SIZE_MAX;
-    bool in_block = false;
+    bool in_block = false, grouped = false;
 
     for (size_t at = 0, length; copy != NULL && at < size; at += length) {
         const char *const line = text + at, *const end = memchr(line, '\n', size - at);
@@ -336,7 +358,9 @@ static char *indents_replace(const char *text, size_t size, bool even, size_t *c
             spaces = key_spaces + 1;
         } else {
             key_column = column;
-            key_spaces = spaces = even && column > 0 ? 2 : column;
+            if (column == 0 && line[0] != '#')
+                grouped = has_groups(entries, line, length);
+            key_spaces = spaces = even && !grouped && column > 0 ? 2 : column;
             in_block = block_begins(line + skipped, length - skipped);
             block_column = SIZE_MAX;
         }
@@ -442,7 +466,7 @@ static bool indented_read(struct entries *entries, const char *text, size_t size
     /* A value without a block header may go on in a deeper line, which even indents would hide. */
     for (uint32_t attempt = 0; attempt < 2 && !good; attempt++) {
         size_t copy_size = 0;
-        char *const copy = indents_replace(text, size, attempt == 0, &copy_size);
+        char *const copy = indents_replace(entries, text, size, attempt == 0, &copy_size);
         good = copy != NULL && text_read(entries, copy, copy_size, &no_yaml);
         free(copy);
     }

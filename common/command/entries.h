@@ -23,6 +23,7 @@
 struct entry {
     char section[ENTRY_KEY_BYTES]; /* "" at the top level */
     char key[ENTRY_KEY_BYTES];     /* "" for a list item, whose section is the list */
+    char group[ENTRY_KEY_BYTES];   /* the key of its mapping within the section, or "" */
     char value[ENTRY_VALUE_BYTES]; /* as written; "" for a section */
     uint32_t line;                 /* from 1 */
     bool is_section, is_item;
@@ -52,6 +53,9 @@ struct entries {
     const char *list_section;
     /* Likewise, the keys of this section may have up to ENTRY_NAME_BYTES. */
     const char *name_section;
+    /* Likewise, the values of these sections may be long, or mappings of long values. The key of
+     * such a group has `is_section`, and its entries follow. */
+    const char *group_sections[2];
     char texts[ENTRIES_TEXT_BYTES];
     struct entry items[ENTRIES_MAX];
     uint32_t count;

@@ -128,6 +128,9 @@ static enum octo_fault step_fault(enum octo_sim_action action)
         return OCTO_FAULT_DISK_WIPE;
     case OCTO_SIM_START:
     case OCTO_SIM_HEAL:
+    case OCTO_SIM_TERMINATE:
+    case OCTO_SIM_ROLL_BACK:
+    case OCTO_SIM_RUN:
     case OCTO_SIM_ACTION_COUNT:
         break;
     }

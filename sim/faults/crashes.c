@@ -108,9 +108,9 @@ static octo_node_id crash_wanted(struct octo_world *world, uint64_t bits)
     octo_node_id id = 0;
 
     if (target != OCTO_SIM_TARGET_TURN)
-        id = schedule_whom(world, target, bits);
+        id = schedule_whom(world, TARGET_CRASH, target, bits);
     else if (all_ready(world))
-        id = world->schedule.turn++ % world->options.node_count + 1;
+        id = nodes_nth(roles_allowed(world, TARGET_CRASH), world->schedule.turn++);
     return id != 0 && may_crash(world, id) ? id : 0;
 }
 
@@ -118,52 +118,61 @@ static octo_node_id crash_wanted(struct octo_world *world, uint64_t bits)
  * it selects the next one that can. */
 static octo_node_id crash_target(struct octo_world *world, uint64_t bits)
 {
-    const uint32_t nodes = world->options.node_count;
+    const uint32_t allowed = roles_allowed(world, TARGET_CRASH);
     const uint64_t target = schedule_part(bits, PART_TARGET);
     if (world->options.tuning.crash_target != OCTO_SIM_TARGET_DRAWN)
         return crash_wanted(world, target);
     const octo_node_id leader = schedule_leader(world);
-    octo_node_id id = 1 + (octo_node_id)octo_range(octo_mix(target), nodes);
+    octo_node_id id = nodes_pick(allowed, octo_mix(target));
 
     const octo_node_id due = crash_due(world);
     if (due != 0)
         return due;
-    if (leader != 0 && octo_strikes(target, 500000))
+    if ((allowed >> leader & 1) != 0 && octo_strikes(target, 500000))
         id = leader;
-    for (uint32_t i = 0; i < nodes; i++) {
+    for (uint32_t i = 0; i < host_count(allowed); i++) {
         if (may_crash(world, id))
             return id;
-        id = id % nodes + 1;
+        id = nodes_next(allowed, id);
     }
     return 0;
 }
 
 /* Held nodes are not part of the cluster, so they count neither for a majority nor as crashed. */
-static uint32_t nodes_in_service(const struct octo_world *world)
+static uint32_t nodes_in_service(const struct octo_world *world, uint32_t scope)
 {
     uint32_t count = 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        count += !world->hosts[id].held;
+        count += (scope >> id & 1) != 0 && !world->hosts[id].held;
     return count;
 }
 
 /* Counts the nodes that are down, or have not become ready since their restart. */
-static uint32_t nodes_away(const struct octo_world *world)
+static uint32_t nodes_away(const struct octo_world *world, uint32_t scope)
 {
     uint32_t away = 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_host_node *host = &world->hosts[id];
-        away += !host->held && (!host->up || !host->ready_seen);
+        away += (scope >> id & 1) != 0 && !host->held && (!host->up || !host->ready_seen);
     }
     return away;
 }
 
+static bool majority_away(const struct octo_world *world, uint32_t scope)
+{
+    return nodes_away(world, scope) > nodes_in_service(world, scope) / 2;
+}
+
+/* A majority of one role counts too, and so does one of the nodes that may crash at all. */
 void crash_majority_count(struct octo_world *world)
 {
-    const uint32_t away = nodes_away(world);
+    bool majority = majority_away(world, roles_allowed(world, TARGET_CRASH));
 
-    if (away > nodes_in_service(world) / 2)
-        record_fault(world, OCTO_FAULT_MAJORITY_CRASH, 0, 0, away);
+    for (uint32_t i = 0; i < world->roles.count; i++)
+        majority |=
+            host_count(world->roles.nodes[i]) > 1 && majority_away(world, world->roles.nodes[i]);
+    if (majority)
+        record_fault(world, OCTO_FAULT_MAJORITY_CRASH, 0, 0, nodes_away(world, UINT32_MAX));
 }
 
 static void crash_member(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
@@ -178,7 +187,8 @@ static void crash_member(struct octo_world *world, octo_node_id id, bool power_l
 static void crash_majority(struct octo_world *world, uint64_t bits)
 {
     const uint32_t nodes = world->options.node_count;
-    uint32_t left = nodes_in_service(world);
+    const uint32_t scope = roles_scope(world, TARGET_CRASH, 2, bits);
+    uint32_t left = nodes_in_service(world, scope);
     if (left == 0)
         return;
     const uint32_t majority = left / 2 + 1;
@@ -188,7 +198,7 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
     const uint32_t before = world->crashes;
 
     for (octo_node_id id = 1; id <= nodes; id++) {
-        if (world->hosts[id].held ||
+        if (world->hosts[id].held || (scope >> id & 1) == 0 ||
             octo_range(schedule_part(bits, PART_MEMBER + id), left--) >= wanted)
             continue;
         wanted--;
@@ -196,8 +206,8 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
             crash_member(world, id, power_loss, bits);
     }
     /* Some of the selected nodes were starting and could not crash. Crash others instead. */
-    for (octo_node_id id = 1; id <= nodes && nodes_away(world) < majority; id++) {
-        if (may_crash(world, id))
+    for (octo_node_id id = 1; id <= nodes && nodes_away(world, scope) < majority; id++) {
+        if ((scope >> id & 1) != 0 && may_crash(world, id))
             crash_member(world, id, power_loss, bits);
     }
     if (world->crashes > before)
@@ -262,6 +272,8 @@ void crash_inject(struct octo_world *world, const struct octo_plan_line *line)
 
 static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
+    if (roles_client_hit(world, TARGET_CRASH, kind, bits))
+        return;
     const octo_node_id id = crash_target(world, bits);
     if (id == 0)
         return;
@@ -324,7 +336,8 @@ void crash_format_begin(struct octo_world *world)
         const struct octo_key key = {
             .purpose = OCTO_DECIDE_CRASH, .detail = OCTO_CRASH_FORMAT, .actor = (uint8_t)id};
         uint64_t bits;
-        if (!world_chance(world, &key, FORMAT_CRASH_PPM, false, &bits))
+        if ((world->roles.barred[TARGET_CRASH] >> id & 1) != 0 ||
+            !world_chance(world, &key, FORMAT_CRASH_PPM, false, &bits))
             continue;
         const octo_time_ns most = FORMAT_OPERATIONS * world->swarm.disk_latency_ns;
         const octo_time_ns after =

@@ -16,8 +16,8 @@ static octo_node_id wanted(const struct octo_world *world, uint64_t bits)
     const enum octo_sim_target target = world->options.tuning.disk_target;
 
     if (target != OCTO_SIM_TARGET_DRAWN)
-        return schedule_whom(world, target, damage_part(bits, PART_NODE));
-    return 1 + (octo_node_id)octo_range(damage_part(bits, PART_NODE), world->options.node_count);
+        return schedule_whom(world, TARGET_DISK, target, damage_part(bits, PART_NODE));
+    return nodes_pick(roles_allowed(world, TARGET_DISK), damage_part(bits, PART_NODE));
 }
 
 octo_node_id damage_target(const struct octo_world *world, uint64_t bits, bool impaired)
@@ -170,6 +170,8 @@ void damage_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     if (line->fault == OCTO_FAULT_DISK_FULL || line->fault == OCTO_FAULT_DISK_SLOW)
         window_inject(world, line);
+    else if (line->fault == OCTO_FAULT_DISK_WIPE && world->engine->cluster != NULL)
+        world->engine->cluster->inject(world, line);
     else if (line->fault == OCTO_FAULT_DISK_WIPE || line->fault == OCTO_FAULT_DISK_SWAP)
         loss_inject(world, line);
     else if (world->engine->storage->rot_inject != NULL)
@@ -209,6 +211,8 @@ void damage_inject_drawn(struct octo_world *world, enum octo_fault kind, uint64_
 {
     if (kind == OCTO_FAULT_DISK_FULL || kind == OCTO_FAULT_DISK_SLOW)
         window_inject_drawn(world, kind, bits);
+    else if (kind == OCTO_FAULT_DISK_WIPE && world->engine->cluster != NULL)
+        world->engine->cluster->draw(world, OCTO_DECIDE_DAMAGE, bits);
     else if (kind == OCTO_FAULT_DISK_WIPE)
         wipe_inject(world, bits);
     else if (kind == OCTO_FAULT_DISK_SWAP)

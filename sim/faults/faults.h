@@ -3,6 +3,7 @@
 #ifndef OCTO_SIM_FAULTS_FAULTS_H
 #define OCTO_SIM_FAULTS_FAULTS_H
 
+#include "sim/faults/roles.h"
 #include "sim/sim.h"
 #include "sim/world/queue.h"
 
@@ -20,6 +21,8 @@ struct octo_aimed {
     octo_time_ns length_ns;
 };
 
+#define OPERATOR_FAMILIES 3u
+
 struct octo_schedule {
     struct octo_chances chances;      /* totals over the completed intervals with faults */
     struct octo_chances chances_from; /* the run's totals when `spared` last changed */
@@ -27,6 +30,7 @@ struct octo_schedule {
     struct octo_aimed aimed;
     uint32_t window;                                 /* number of the current window, from 1 */
     uint64_t crash, partition, pause, damage;        /* random bits of the window's decisions */
+    uint64_t operated[OPERATOR_FAMILIES];            /* the same for operator.c */
     uint8_t crash_kind, partition_kind, damage_kind; /* the faults that those decisions chose */
     uint8_t injecting; /* enum octo_decision of the fault being injected, or NONE */
     bool timed;        /* That fault comes from timed lines of the plan. */
@@ -55,8 +59,8 @@ void schedule_windows_begin(struct octo_world *world);
 void schedule_timed_drop(struct octo_world *world);
 void schedule_timed_queue(struct octo_world *world);
 /* schedule_whom returns the node that a target other than DRAWN selects now, or 0. */
-octo_node_id schedule_whom(const struct octo_world *world, enum octo_sim_target target,
-                           uint64_t bits);
+octo_node_id schedule_whom(const struct octo_world *world, enum target_family family,
+                           enum octo_sim_target target, uint64_t bits);
 /* schedule_disk_spared returns true if the scenario aims disk faults at other nodes now. */
 bool schedule_disk_spared(const struct octo_world *world, octo_node_id id);
 /* schedule_heal restores all links, and resumes or starts the nodes of the set. schedule_end stops
@@ -65,6 +69,9 @@ void schedule_heal(struct octo_world *world, uint32_t nodes);
 void schedule_end(struct octo_world *world);
 /* schedule_missing returns a scheduled kind that is on and has not occurred, or else COUNT. */
 enum octo_fault schedule_missing(const struct octo_world *world);
+
+/* operator_decides says whether a purpose is a family that the engine injects itself. */
+bool operator_decides(enum octo_decision purpose);
 
 /* aimed_decide decides whether a fault follows the moment that the key's actor has just reached. */
 bool aimed_decide(struct octo_world *world, const struct octo_key *key);
@@ -89,6 +96,11 @@ bool crash_outlasts(struct octo_world *world, const struct octo_item *item);
  * shapes that isolate a node, that node is `alone` unless this is 0. */
 void shape_links(const struct octo_world *world, enum octo_fault shape, uint64_t bits,
                  octo_node_id leader, octo_node_id alone, uint16_t links[OCTO_SIM_NODES_MAX + 1]);
+/* shape_links_by_role does so for a random partition, which heeds the roles and the scenario's
+ * target. It returns false if no link can be cut. */
+bool shape_links_by_role(const struct octo_world *world, enum octo_fault shape, uint64_t bits,
+                         octo_node_id leader, octo_node_id alone,
+                         uint16_t links[OCTO_SIM_NODES_MAX + 1]);
 
 /* ---- The fault budget (budget.c) and disk damage (disk_damage.c) ----------------------------- */
 
@@ -157,6 +169,10 @@ void fault_free_begin(struct octo_world *world);
 void fault_free_end(struct octo_world *world);
 
 /* ---- The steps of a scenario (scripted.c) ---------------------------------------------------- */
+
+/* In `whom` or `from` of a step, this stands for clients or an action that only the engine knows.
+ */
+#define STEP_OF_ENGINE (1u << 14)
 
 struct octo_steps {
     uint32_t left;       /* number of steps that have not begun or not ended */

@@ -45,9 +45,13 @@ static const struct family families[] = {
     {OCTO_DECIDE_PARTITION, WHAT_PARTITION, partition_kinds, sizeof partition_kinds, 1u << 0},
     {OCTO_DECIDE_PAUSE, WHAT_PAUSE, pause_kinds, sizeof pause_kinds, 1u << 1},
     {OCTO_DECIDE_DAMAGE, WHAT_DAMAGE, damage_kinds, sizeof damage_kinds, 1u << 0 | 1u << 1},
+    {OCTO_DECIDE_ACTION, WHAT_ACTION, NULL, 0, 0}, /* operator.c decides these. */
+    {OCTO_DECIDE_RELEASE, WHAT_RELEASE, NULL, 0, 0},
+    {OCTO_DECIDE_CLIENT_FAULT, WHAT_CLIENT_FAULT, NULL, 0, 0},
 };
 
-#define FAMILIES (sizeof families / sizeof families[0])
+#define FAMILIES     (sizeof families / sizeof families[0])
+#define OWN_FAMILIES (FAMILIES - OPERATOR_FAMILIES)
 
 /* In the healing phase, a kind that had no suitable node does not count as missing. */
 static bool kind_missing(const struct octo_world *world, uint8_t kind)
@@ -74,46 +78,6 @@ octo_node_id schedule_leader(struct octo_world *world)
     if (leader != 0)
         world->schedule.leader = leader;
     return world->schedule.leader;
-}
-
-octo_node_id schedule_whom(const struct octo_world *world, enum octo_sim_target target,
-                           uint64_t bits)
-{
-    const uint32_t nodes = world->options.node_count;
-    const octo_node_id leader = host_leader(world);
-    octo_node_id id = 0;
-
-    switch (target) {
-    case OCTO_SIM_TARGET_DRAWN:
-        octo_assert(false);
-        break;
-    case OCTO_SIM_TARGET_LEADER:
-        id = leader;
-        break;
-    case OCTO_SIM_TARGET_FOLLOWER:
-        id = 1 + (octo_node_id)octo_range(bits, nodes);
-        if (id == leader)
-            id = id % nodes + 1;
-        break;
-    case OCTO_SIM_TARGET_SAME:
-        id = world->swarm.victim;
-        break;
-    case OCTO_SIM_TARGET_TURN:
-        id = 1 + world->schedule.window % nodes;
-        break;
-    }
-    return id;
-}
-
-bool schedule_disk_spared(const struct octo_world *world, octo_node_id id)
-{
-    const enum octo_sim_target target = world->options.tuning.disk_target;
-
-    if (target == OCTO_SIM_TARGET_DRAWN)
-        return false;
-    if (target == OCTO_SIM_TARGET_FOLLOWER)
-        return id == host_leader(world);
-    return id != schedule_whom(world, target, 0);
 }
 
 /* ---- Windows -----------------------------------------------------------------------------------
@@ -189,29 +153,36 @@ static bool has_data(const struct octo_world *world, octo_node_id id)
            (storage->has_data == NULL || storage->has_data(world, id));
 }
 
+octo_time_ns schedule_offset(const struct octo_world *world, uint64_t bits)
+{
+    const uint64_t part_bits = schedule_part(bits, PART_OFFSET);
+    const octo_time_ns left = world->swarm.faults_to_ns - world->now;
+    const octo_time_ns offset = octo_range(part_bits, world->swarm.window_ns);
+
+    return offset < left ? offset : octo_range(octo_mix(part_bits), left);
+}
+
 static void window_begin(struct octo_world *world)
 {
     struct octo_schedule *schedule = &world->schedule;
-    uint64_t *const bits[FAMILIES] = {&schedule->crash, &schedule->partition, &schedule->pause,
-                                      &schedule->damage};
+    uint64_t *const bits[OWN_FAMILIES] = {&schedule->crash, &schedule->partition, &schedule->pause,
+                                          &schedule->damage};
     uint8_t pause_kind = 0;
-    uint8_t *const kinds[FAMILIES] = {&schedule->crash_kind, &schedule->partition_kind, &pause_kind,
-                                      &schedule->damage_kind};
+    uint8_t *const kinds[OWN_FAMILIES] = {&schedule->crash_kind, &schedule->partition_kind,
+                                          &pause_kind, &schedule->damage_kind};
+    octo_time_ns offset = 0;
 
     schedule->window++;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         schedule->lived[id] += !world_faults_off(world) && has_data(world, id);
-    for (uint32_t i = 0; i < FAMILIES; i++) {
+    for (uint32_t i = 0; i < OWN_FAMILIES; i++) {
         if (world_faults_off(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
-        const uint64_t part_bits = schedule_part(*bits[i], PART_OFFSET);
-        const octo_time_ns left = world->swarm.faults_to_ns - world->now;
-        octo_time_ns offset = octo_range(part_bits, world->swarm.window_ns);
-        if (offset >= left) /* The fault would come after the faults have ended. */
-            offset = octo_range(octo_mix(part_bits), left);
+        offset = schedule_offset(world, *bits[i]);
         world_at(world, world->now + offset, OCTO_ITEM_SCHEDULE, schedule->window,
                  families[i].what);
     }
+    operator_window(world, offset);
     world_at(world, world->now + world->swarm.window_ns, OCTO_ITEM_SCHEDULE, schedule->window + 1,
              WHAT_WINDOW);
 }
@@ -280,15 +251,18 @@ static void inject_partition(struct octo_world *world)
     const enum octo_sim_target target = world->options.tuning.partition_target;
     octo_node_id alone = 0;
 
+    if (roles_client_hit(world, TARGET_PARTITION, shape, bits))
+        return;
     if (target != OCTO_SIM_TARGET_DRAWN) {
-        alone = schedule_whom(world, target, schedule_part(bits, PART_MEMBER));
+        alone = schedule_whom(world, TARGET_PARTITION, target, schedule_part(bits, PART_MEMBER));
         if (alone == 0)
             return;
     }
     struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_PARTITION, shape,
                                                  shape == OCTO_FAULT_PARTITION_LEADER ? leader : 0);
     uint16_t links[OCTO_SIM_NODES_MAX + 1];
-    shape_links(world, shape, schedule_part(bits, PART_TARGET), leader, alone, links);
+    if (!shape_links_by_role(world, shape, schedule_part(bits, PART_TARGET), leader, alone, links))
+        return;
     plan_line_set_links(&line, links);
     plan_line_set(&line, VALUE_FOR, length);
     partition_inject(world, &line);
@@ -319,24 +293,26 @@ static void pause_inject(struct octo_world *world, const struct octo_plan_line *
 
 static void inject_pause(struct octo_world *world)
 {
-    const uint32_t nodes = world->options.node_count;
+    const uint32_t allowed = roles_allowed(world, TARGET_PAUSE);
     const uint64_t bits = world->schedule.pause;
     const uint64_t target = schedule_part(bits, PART_TARGET);
     const octo_node_id leader = schedule_leader(world);
     const octo_time_ns length =
         1 + octo_range(schedule_part(bits, PART_LENGTH), world->swarm.pause_ns);
-    octo_node_id id = 1 + (octo_node_id)octo_range(octo_mix(target), nodes);
+    octo_node_id id = nodes_pick(allowed, octo_mix(target));
 
-    if (leader != 0 && octo_strikes(target, 500000))
+    if (roles_client_hit(world, TARGET_PAUSE, OCTO_FAULT_PAUSE, bits))
+        return;
+    if ((allowed >> leader & 1) != 0 && octo_strikes(target, 500000))
         id = leader;
-    for (uint32_t i = 0; i < nodes; i++) {
+    for (uint32_t i = 0; i < host_count(allowed); i++) {
         if (world->hosts[id].up && !host_is_paused(world, id)) {
             struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_PAUSE, OCTO_FAULT_PAUSE, id);
             plan_line_set(&line, VALUE_FOR, length);
             pause_inject(world, &line);
             return;
         }
-        id = id % nodes + 1;
+        id = nodes_next(allowed, id);
     }
 }
 
@@ -415,8 +391,10 @@ void schedule_inject(struct octo_world *world, const struct octo_plan_line *line
         partition_inject(world, line);
     else if (line->key.purpose == OCTO_DECIDE_PAUSE)
         pause_inject(world, line);
-    else
+    else if (line->key.purpose == OCTO_DECIDE_DAMAGE)
         damage_inject(world, line);
+    else if (world->engine->cluster != NULL)
+        world->engine->cluster->inject(world, line);
 }
 
 /* Returns whether the line had an effect. */
@@ -436,15 +414,18 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
     if (plan_line_has(line, VALUE_LEADER) && plan_line_value(line, VALUE_LEADER) != leader)
         plan_stale(world, entry, leader == 0 ? "there is no leader" : "the leader is n%u", leader);
     world->schedule.injected = false;
-    if (line->key.actor > world->options.node_count)
+    if (line->key.actor > world->options.node_count && line->key.actor < OCTO_ACTOR_CLIENT)
         plan_stale(world, entry, "the cluster has no such node");
     else
         schedule_inject(world, line);
     if (!world->schedule.injected)
-        plan_stale(world, entry, "the fault had no effect: %s",
-                   line->key.purpose == OCTO_DECIDE_DAMAGE
-                       ? "the fault budget forbids it, or the sector holds no data"
-                       : "the node was already down or paused");
+        plan_stale(
+            world, entry, "the fault had no effect: %s",
+            line->key.purpose == OCTO_DECIDE_DAMAGE
+                ? "the fault budget forbids it, or the sector holds no data"
+            : operator_decides((enum octo_decision)line->key.purpose)
+                ? "the scenario lacks its action or client, or that or its node was not ready"
+                : "the node was already down or paused");
     return world->schedule.injected;
 }
 
@@ -472,7 +453,7 @@ void schedule_windows_begin(struct octo_world *world)
     const octo_time_ns first = first_window(world), length = world->swarm.window_ns;
 
     for (uint32_t i = 0; i < FAMILIES; i++) {
-        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT)
+        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT && !operator_draws(world))
             continue;
         const uint64_t passed = world->now > first ? (world->now - first + length - 1) / length : 0;
         world->schedule.window = (uint32_t)passed;
@@ -544,6 +525,11 @@ static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token
         damage_inject_drawn(world, (enum octo_fault)world->schedule.damage_kind,
                             world->schedule.damage);
         break;
+    case WHAT_ACTION:
+    case WHAT_RELEASE:
+    case WHAT_CLIENT_FAULT:
+        operator_inject_drawn(world, what);
+        break;
     }
 }
 
@@ -558,7 +544,7 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
     } else {
         drawn_item(world, window, token);
         /* A fault without an effect is recorded too: the length of a run is limited in items. */
-        if (family != OCTO_DECIDE_NONE && !world->schedule.injected)
+        if (family != OCTO_DECIDE_NONE && !operator_decides(family) && !world->schedule.injected)
             plan_injected(world, &(struct octo_plan_line){.key.purpose = (uint8_t)family,
                                                           .none = true,
                                                           .timed = true,
@@ -580,6 +566,8 @@ void schedule_heal(struct octo_world *world, uint32_t nodes)
         else if (world->hosts[id].paused)
             host_resume(world, id);
     }
+    if (world->engine->cluster != NULL)
+        world->engine->cluster->heal(world);
 }
 
 void schedule_end(struct octo_world *world)

@@ -16,6 +16,9 @@ enum schedule_what {
     WHAT_FORMAT = 8, /* power loss while a new node formats its directory */
     WHAT_DAMAGE = 9,
     WHAT_AIMED = 10,
+    WHAT_ACTION = 11,
+    WHAT_RELEASE = 12,
+    WHAT_CLIENT_FAULT = 13,
 };
 
 /* Derives independent 64-bit words from one decision. */
@@ -35,12 +38,26 @@ enum {
     PART_AGAIN_DOWN,
     PART_COUNT,
     PART_FORMAT_DOWN,
+    PART_SCOPE,
+    PART_CLIENT,
+    PART_NEAR,
     PART_MEMBER = 200,      /* + node */
     PART_MEMBER_DOWN = 300, /* + node */
 };
 
 /* schedule_leader returns the current leader, or else the last one, or 0 if there never was one. */
 octo_node_id schedule_leader(struct octo_world *world);
+
+/* schedule_offset returns a random time within the window that begins now, and within the faults.
+ */
+octo_time_ns schedule_offset(const struct octo_world *world, uint64_t bits);
+
+/* These are in operator.c. operator_draws says whether the engine has any family of its own in this
+ * run. operator_window queues them for the window that begins now, and has another fault after
+ * `fault_ns` unless that is 0. operator_inject_drawn handles their items. */
+bool operator_draws(const struct octo_world *world);
+void operator_window(struct octo_world *world, octo_time_ns fault_ns);
+void operator_inject_drawn(struct octo_world *world, enum schedule_what what);
 
 /* schedule_inject injects the fault of a timed line now. aimed_inject handles WHAT_AIMED. */
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);

@@ -82,7 +82,8 @@ static octo_node_id follower_of(const struct octo_world *world, octo_node_id lea
     octo_node_id first = 0;
 
     for (octo_node_id id = leader % nodes + 1; id != leader; id = id % nodes + 1) {
-        if (!world->hosts[id].up || !world->hosts[id].ready_seen)
+        if ((roles_peers(world, leader) >> id & 1) == 0 || !world->hosts[id].up ||
+            !world->hosts[id].ready_seen)
             continue;
         if (health_majority(world, ~(1u << id)))
             return id;
@@ -146,6 +147,11 @@ static void links_add(struct octo_steps *steps, uint32_t number, bool both)
     }
 }
 
+static bool stops(uint8_t action)
+{
+    return action == OCTO_SIM_STOP || action == OCTO_SIM_POWER_LOSS || action == OCTO_SIM_TERMINATE;
+}
+
 /* Recomputes the combined effect of the active steps, and restores and cuts links accordingly. */
 static void look(struct octo_world *world)
 {
@@ -159,8 +165,7 @@ static void look(struct octo_world *world)
         if (action == OCTO_SIM_CUT || action == OCTO_SIM_MUTE)
             links_add(steps, i, action == OCTO_SIM_CUT);
         else
-            steps->affected[action == OCTO_SIM_POWER_LOSS ? OCTO_SIM_STOP : action] |=
-                steps->whom[i];
+            steps->affected[stops(action) ? OCTO_SIM_STOP : action] |= steps->whom[i];
     }
     for (octo_node_id from = 0; from <= world->options.node_count; from++) {
         const uint32_t opened = before.cuts[from] & ~(uint32_t)steps->cuts[from];
@@ -170,11 +175,6 @@ static void look(struct octo_world *world)
         }
     }
     steps_cut(world);
-}
-
-static bool stops(uint8_t action)
-{
-    return action == OCTO_SIM_STOP || action == OCTO_SIM_POWER_LOSS;
 }
 
 /* Removes these nodes from the active steps that cut links or, if `cuts` is false, stop nodes. */
@@ -254,6 +254,9 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
         record_fault(world, OCTO_FAULT_PARTITION_ONE_WAY, id, 0, step->until);
         return;
     case OCTO_SIM_HEAL:
+    case OCTO_SIM_TERMINATE: /* The engine performs these three. */
+    case OCTO_SIM_ROLL_BACK:
+    case OCTO_SIM_RUN:
     case OCTO_SIM_ACTION_COUNT:
         return;
     }
@@ -263,12 +266,18 @@ static bool lasts(uint8_t action)
 {
     return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
            action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE &&
-           action != OCTO_SIM_ERASE_LOG;
+           action != OCTO_SIM_ERASE_LOG && action != OCTO_SIM_ROLL_BACK && action != OCTO_SIM_RUN;
 }
 
 /* Returns true if the step can be applied to these nodes now. */
-static bool possible(const struct octo_world *world, uint8_t action, uint32_t whom)
+static bool possible(struct octo_world *world, uint32_t number, uint32_t whom)
 {
+    const uint8_t action = world->options.tuning.steps[number].action;
+
+    if (world->engine->cluster != NULL)
+        return world->engine->cluster->step_possible(world, number, whom);
+    if (action == OCTO_SIM_TERMINATE || action == OCTO_SIM_ROLL_BACK || action == OCTO_SIM_RUN)
+        return false;
     if (action == OCTO_SIM_ERASE_LOG)
         return world->engine->storage->erase_log != NULL &&
                (world->options.unbounded ||
@@ -291,7 +300,9 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
         steps->from[number] = from;
     }
     look(world);
-    for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
+    const bool done =
+        world->engine->cluster != NULL && world->engine->cluster->step_begin(world, number, whom);
+    for (octo_node_id id = 1; id <= world->options.node_count && !done && !world->over; id++) {
         if ((whom >> id & 1) != 0)
             inject(world, step, id);
     }
@@ -308,6 +319,8 @@ static void step_end(struct octo_world *world, uint32_t number)
     world->steps.left--;
     world->steps.whom[number] = 0;
     look(world);
+    if (world->engine->cluster != NULL)
+        world->engine->cluster->step_end(world, number);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((whom >> id & 1) != 0 && stops(world->options.tuning.steps[number].action) &&
             !steps_affect(world, id, OCTO_SIM_STOP))
@@ -331,7 +344,7 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
     if (world_healed(world))
         return;
     const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from) &&
-                       possible(world, step->action, whom);
+                       possible(world, number, whom);
     if (!found && world->now + LOOK_NS < latest) {
         due(world, world->now + LOOK_NS, number, BEGINS);
         return;
@@ -340,7 +353,7 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
         from |= all_nodes(world);
     from &= (uint16_t)~whom;
     /* For example, the step cuts the leader from n3, and n3 is the leader. */
-    const bool itself = step->from != 0 && from == 0;
+    const bool itself = step->from != 0 && (step->from & STEP_OF_ENGINE) == 0 && from == 0;
     if (!found)
         world->steps.missed = octo_max_u64(step->at - world->swarm.origin_ns, 1);
     if (found && !itself && world_chance(world, &key, 0, true, &bits))

@@ -63,6 +63,8 @@ struct octo_swarm {
     bool ordered;             /* No datagram overtakes another on its link. */
     bool timed_clients;       /* Clients work until faults_end_ns, and the engine ends them. */
     bool whole_pauses; /* No pause ends early, so nothing overtakes the items that it deferred. */
+    /* Clients have faults like these, which are bits of enum octo_fault, with their durations. */
+    uint64_t kinds_of_clients;
     /* The times of steps count from here. An engine that sets OCTO_NEVER later sets the time, moves
      * the times of faults, and calls steps_begin. */
     octo_time_ns origin_ns;
@@ -97,7 +99,7 @@ bool tuning_has(const struct octo_sim_tuning *tuning, enum octo_tune tune);
 /* tuning_targets returns true if some family of faults has this target. */
 bool tuning_targets(const struct octo_sim_tuning *tuning, enum octo_sim_target target);
 /* tuning_idle returns a key that is set although none of its faults is on, or NULL. */
-const char *tuning_idle(const struct octo_sim_options *options, const bool on[OCTO_FAULT_COUNT]);
+const char *tuning_idle(const struct octo_sim_options *options, const struct octo_swarm *swarm);
 
 /* tuning_apply replaces drawn values by those of the scenario. tune_small and tune_wide do so for
  * one value. */

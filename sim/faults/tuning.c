@@ -67,7 +67,7 @@ uint64_t world_required(const struct octo_world *world, enum octo_fault fault)
 /* ---- Keys without effect -----------------------------------------------------------------------
  */
 
-const char *tuning_idle(const struct octo_sim_options *options, const bool on[OCTO_FAULT_COUNT])
+const char *tuning_idle(const struct octo_sim_options *options, const struct octo_swarm *swarm)
 {
 #define KIND(name) (1ull << OCTO_FAULT_##name)
     static const uint64_t crashes =
@@ -102,12 +102,12 @@ const char *tuning_idle(const struct octo_sim_options *options, const bool on[OC
         {OCTO_TUNE_CLOCK_OFFSET, "offset", KIND(CLOCK_OFFSET)},
     };
 #undef KIND
-    uint64_t kinds = 0;
+    uint64_t kinds = swarm->kinds_of_clients;
 
     if (options->faults != OCTO_SIM_FAULTS_NONE) /* each seed draws its own kinds */
         return NULL;
     for (uint32_t i = 0; i < 64; i++) /* No key concerns a later kind. */
-        kinds |= (uint64_t)on[i] << i;
+        kinds |= (uint64_t)swarm->on[i] << i;
     for (uint32_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (tuning_has(&options->tuning, keys[i].tune) && (kinds & keys[i].kinds) == 0)
             return keys[i].key;

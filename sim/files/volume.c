@@ -19,20 +19,21 @@ enum octo_fs_profile simfs_profile_draw(struct octo_world *world, enum octo_fs_p
     return profile == OCTO_FS_ANY ? real[swarm_between(world, ITEM_PROFILE, 0, 2)] : profile;
 }
 
-/* Sectors rot on a minority of the hosts, but on one at least, unless a scenario says where. */
+/* Sectors rot on a minority of each role, but on one at least, unless a scenario says where. */
 void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
                        struct block_pool *pool, enum octo_fs_profile profile)
 {
     struct octo_world *const world = host->world;
-    const uint32_t nodes = world->options.node_count;
-    const uint64_t place = (host->id + swarm_between(world, ITEM_ROTTING, 0, nodes - 1)) % nodes;
+    const uint32_t role = roles_peers(world, host->id) | 1u << host->id, nodes = host_count(role);
+    const uint32_t own = host_count(role & ((2u << host->id) - 1));
+    const uint64_t place = (own + swarm_between(world, ITEM_ROTTING, 0, nodes - 1)) % nodes;
 
-    *volume =
-        (struct fs_volume){.world = world,
-                           .host = host,
-                           .aims = swarm_chance(world, ITEM_AIMING, AIMING_PPM),
-                           .rots = world->options.tuning.disk_target != OCTO_SIM_TARGET_DRAWN ||
-                                   place < octo_max_u64((nodes - 1) / 2, 1)};
+    *volume = (struct fs_volume){
+        .world = world,
+        .host = host,
+        .aims = swarm_chance(world, ITEM_AIMING, AIMING_PPM),
+        .rots = world->options.tuning.disk_target != OCTO_SIM_TARGET_DRAWN ||
+                world->roles.listed[TARGET_DISK] || place < octo_max_u64((nodes - 1) / 2, 1)};
     simfs_init(&volume->fs, pool, profile);
 }
 

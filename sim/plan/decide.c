@@ -286,7 +286,8 @@ void plan_injected(struct octo_world *world, const struct octo_plan_line *line)
     if (world->schedule.injecting == OCTO_DECIDE_NONE)
         return; /* The fault belongs to a decision that has a line of its own. */
     world->schedule.injected = true;
-    if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed))
+    if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed &&
+                             !operator_decides((enum octo_decision)world->schedule.injecting)))
         return;
     const octo_node_id leader = host_leader(world);
     struct octo_plan_line timed = *line;

@@ -226,6 +226,24 @@ static bool is_node(uint8_t actor)
     return actor >= 1 && actor <= OCTO_SIM_NODES_MAX;
 }
 
+/* Returns what is wrong with a timed action, upgrade or fault of a client, or NULL. */
+static const char *operator_check(const struct octo_plan_line *line)
+{
+    const struct octo_key *key = &line->key;
+
+    if (key->purpose == OCTO_DECIDE_ACTION && key->actor != 0)
+        return "an action goes without by=; node= names its target";
+    if (key->purpose == OCTO_DECIDE_RELEASE && !is_node(key->actor))
+        return "a timed line wants by= with its node";
+    if (key->purpose == OCTO_DECIDE_CLIENT_FAULT &&
+        (key->actor <= OCTO_ACTOR_CLIENT || key->actor > OCTO_ACTOR_CLIENT + NETWORK_CLIENTS_MAX))
+        return "client-fault wants by= with a client, c1 to c64";
+    if (key->target != 0 || key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
+        key->identity[0] != 0 || key->identity[1] != 0 || line->fault != 0 || line->none)
+        return "this line goes without to=, fault=, window=, life=, what= and the like";
+    return NULL;
+}
+
 /* Returns what is wrong with a timed fault, or NULL. Sets the fault if it has a default. */
 static const char *timed_check(struct octo_plan_line *line)
 {
@@ -233,9 +251,12 @@ static const char *timed_check(struct octo_plan_line *line)
     const bool partition = key->purpose == OCTO_DECIDE_PARTITION;
     const bool crash = key->purpose == OCTO_DECIDE_CRASH;
 
+    if (operator_decides((enum octo_decision)key->purpose))
+        return operator_check(line);
     if (!partition && !crash && key->purpose != OCTO_DECIDE_PAUSE &&
         key->purpose != OCTO_DECIDE_DAMAGE)
-        return "time= goes only with crash, partition, pause, damage and op";
+        return "time= goes only with crash, partition, pause, damage, action, release, "
+               "client-fault and op";
     if (line->fault == 0 && !line->none && (partition || key->purpose == OCTO_DECIDE_PAUSE))
         line->fault = partition ? OCTO_FAULT_PARTITION_SYMMETRIC : OCTO_FAULT_PAUSE;
     const struct octo_plan_line window = {

@@ -342,7 +342,10 @@ static bool nodes_exist(const struct octo_plan_line *line, uint32_t nodes)
         if (links[id] >= (id <= nodes ? 2u << nodes : 1))
             return false;
     }
-    return line->key.actor <= nodes && line->key.target <= nodes;
+    if (plan_line_has(line, VALUE_NODE) && plan_line_value(line, VALUE_NODE) > nodes)
+        return false;
+    return (line->key.actor <= nodes || line->key.purpose == OCTO_DECIDE_CLIENT_FAULT) &&
+           line->key.target <= nodes;
 }
 
 /* Derives the headers that follow from the lines. Returns what is wrong, or NULL. */

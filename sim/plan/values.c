@@ -223,6 +223,12 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
         timed = (struct plan_form){.required = V(DOWN), .accepted = V(AGAIN) | V(MAJORITY)};
     else if (line->key.purpose == OCTO_DECIDE_PARTITION)
         timed.required = V(CUT) | V(FOR);
+    else if (line->key.purpose == OCTO_DECIDE_ACTION)
+        timed = (struct plan_form){.required = V(NAME), .accepted = V(NODE)};
+    else if (line->key.purpose == OCTO_DECIDE_RELEASE)
+        timed = (struct plan_form){V(DOWN), V(HOW), "rollback upgrade", false};
+    else if (line->key.purpose == OCTO_DECIDE_CLIENT_FAULT)
+        timed = (struct plan_form){0, V(HOW) | V(FOR), "kill pause partition", false};
     else if (line->fault == OCTO_FAULT_DISK_WIPE)
         timed.required = V(DOWN);
     else if (line->fault == OCTO_FAULT_DISK_SWAP)

@@ -30,6 +30,28 @@ bool programs_check_waited(struct octo_world *world, octo_time_ns waited)
     return false;
 }
 
+/* The majority is one of the nodes that serve. Nothing says which of the other nodes they can do
+ * without, so a fault of any of those, or on the way to it, hinders them. So does an action. */
+static void roles_survey(struct octo_world *world, struct octo_quorums *quorums)
+{
+    const uint32_t members = programs_serving(&world->options) & roles_in_service(world);
+    const uint32_t others = roles_in_service(world) & ~members;
+    const uint32_t harms = (HARM_ANY | HARM_HINDERED) & ~(uint32_t)HARM_LINK;
+    uint32_t hindered = 0;
+
+    quorums->members = quorums->sets[0] = quorums->candidates = (uint16_t)members;
+    for (uint32_t rest = others != 0 ? members : 0; rest != 0; rest &= rest - 1) {
+        const uint32_t own = 1u << nodes_nth(rest, 0);
+        if (harmed(world, others, harms, world->now) ||
+            harmed(world, others | own, HARM_LINK, world->now))
+            hindered |= own;
+    }
+    for (uint32_t i = 0; i < PROGRAMS_ACTIONS_MAX; i++)
+        hindered |= 1u << run_of(world)->cluster.actions[i].target;
+    for (uint32_t rest = hindered & members; rest != 0; rest &= rest - 1)
+        harms_add(world, nodes_nth(rest, 0), HARM_HINDERED, world->now);
+}
+
 void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
 {
     const struct programs_run *const run = run_of(world);
@@ -39,8 +61,9 @@ void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
         if (run->computers[id].stop_by != 0 || run->computers[id].command != PROGRAMS_NODE)
             harms_add(world, id, HARM_HINDERED, world->now);
     }
+    roles_survey(world, quorums);
     for (uint32_t i = 0; i < run->clients; i++) {
-        if (run->phase != PHASE_WORK ||
+        if (run->phase != PHASE_WORK || client_is_harmed(world, i) ||
             (generates(world) ? driver_rests(world, i) : !linux_runs(run->model, FIRST_CLIENT + i)))
             availability_excused(world, i);
     }

@@ -37,6 +37,7 @@ void driver_create(struct octo_world *world)
         .kind = run->programs->workload,
         .functions = run->programs->functions,
         .clients = run->clients,
+        .nodes = programs_serving(&world->options),
         .time_ns = programs_value(world, PROGRAMS_TIME) + after_healing_ns(world),
         .impatient = programs_value(world, PROGRAMS_AVAILABILITY) != 0};
 
@@ -111,7 +112,8 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
     const struct driver_client *const client = &driver->clients[number];
     const enum phase phase = run_of(world)->phase;
 
-    if (phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL)
+    if ((phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL) ||
+        run_of(world)->cluster.clients[number].down)
         return OCTO_NEVER;
     if (must_release(world, client))
         return phase == PHASE_FINAL && client->refusals > 0 && !lock_wanted(world) ? OCTO_NEVER : 0;
@@ -142,6 +144,16 @@ void driver_wake(struct octo_world *world)
         if (wake != OCTO_NEVER)
             world_at(world, wake, ITEM_CLIENT, FIRST_CLIENT + i, 0);
     }
+}
+
+void driver_final_begin(struct octo_world *world)
+{
+    const uint32_t serving = programs_serving(&world->options) & roles_in_service(world);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        driver_of(world)->nodes[id].ended = (serving >> id & 1) == 0;
+    final_reads_begin(&driver_of(world)->reads);
+    driver_wake(world);
 }
 
 bool driver_finished(const struct octo_world *world)
@@ -238,7 +250,8 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
     client->wake = world->now + programs_value(world, PROGRAMS_TIMEOUT);
     world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
     history_add(world, number, &op, NULL, NULL);
-    linux_input(run_of(world)->model, FIRST_CLIENT + number, text, generated_op_json(&op, text));
+    linux_input(run_of(world)->model, FIRST_CLIENT + number, text,
+                generated_op_json(&op, linux_name(run_of(world)->model, op.node), text));
 }
 
 /* A plan that has been edited or minimized may have lost one half of a lock's use. */
@@ -391,7 +404,12 @@ bool driver_line(struct octo_world *world, uint32_t computer, const char *text, 
         operation_end(world, computer - FIRST_CLIENT, &driver->answer, false);
         driver_wake(world);
     } else if (result == ANSWER_MALFORMED) {
-        const uint32_t length = client->busy ? generated_op_json(&client->op, request) - 1 : 0;
+        const uint32_t length =
+            client->busy
+                ? generated_op_json(&client->op, linux_name(run_of(world)->model, client->op.node),
+                                    request) -
+                      1
+                : 0;
         (void)snprintf(why, sizeof why, "%s answers %.*s%s%s%.*s, but %s",
                        linux_name(run_of(world)->model, computer),
                        (int)octo_min_u64(size, SHOWN_BYTES), text, size > SHOWN_BYTES ? "..." : "",
@@ -429,6 +447,34 @@ static void process_lose(struct octo_world *world, uint32_t number)
         operation_end(world, number, &answer, true);
     process_end(world, number);
     client_pause(world, client);
+}
+
+void driver_kill(struct octo_world *world, uint32_t number)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+    struct answer answer = {.type = ANSWER_INFO};
+
+    answer_error_set(&answer, "a fault has killed the client");
+    if (client->busy)
+        operation_end(world, number, &answer, true);
+    process_end(world, number);
+    client->ready = 0;
+    driver_wake(world);
+}
+
+/* A holder that is paused still holds the lock, because it gets no release. */
+void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, octo_time_ns until)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+
+    client->ready = octo_max_u64(client->ready, until);
+    if (client->busy && until > from) {
+        client->wake += until - from;
+        world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    } else if (!client->busy) {
+        client->wake = OCTO_NEVER;
+        driver_wake(world);
+    }
 }
 
 void driver_item(struct octo_world *world, uint32_t computer)

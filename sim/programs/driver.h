@@ -60,6 +60,14 @@ void driver_destroy(struct octo_world *world);
 void driver_wake(struct octo_world *world);
 void driver_item(struct octo_world *world, uint32_t computer);
 
+/* driver_final_begin begins the final reads, from the nodes that serve now. */
+void driver_final_begin(struct octo_world *world);
+
+/* driver_kill ends the process of a client, for a fault. driver_pause gives a client neither an
+ * operation nor a timeout between two times. */
+void driver_kill(struct octo_world *world, uint32_t number);
+void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, octo_time_ns until);
+
 /* driver_line reads a client's standard output, and returns false if the line is no answer.
  * driver_exited follows the end of its command. Both may be called during a system call. */
 bool driver_line(struct octo_world *world, uint32_t computer, const char *text, size_t size);

@@ -62,11 +62,9 @@ static void undecided(struct octo_world *world, const char *why)
  * may be done before a fault with a low rate hits it, so that is only reported. */
 static void faults_judge(struct octo_world *world)
 {
-    const struct programs *const programs = run_of(world)->programs;
     enum octo_fault missed = OCTO_FAULT_COUNT;
 
-    if (programs->texts[PROGRAMS_CHECK_NODE] != NULL &&
-        !run_of(world)->computers[FIRST_CLIENT].operates)
+    if (has(world, PROGRAMS_CHECK_NODE) && !run_of(world)->computers[FIRST_CLIENT].operates)
         return;
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (world->faults[fault] > 0)
@@ -90,7 +88,9 @@ static bool check_end(struct octo_world *world, bool rests)
     (void)rests;
     /* A node may stay down on a rotten disk. The world counts the nodes that are not held. */
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        world->hosts[id].held = harmed(world, 1u << id, HARM_DAMAGE, 0);
+        if (world->hosts[id].held)
+            continue;
+        world->hosts[id].held = is_rotten(world, id);
         if (world->hosts[id].held)
             (world->hosts[id].up ? case_judged : case_exempted)(world, CHECK_RECOVERY);
     }
@@ -154,21 +154,31 @@ static void shown_add(struct programs_run *run, const char *path)
 
 /* Programs and their environments are often unpacked in /tmp. A directory that a command names may
  * be one for data, which the programs have to make themselves. */
-static void shown_choose(struct programs_run *run)
+static void shown_find(struct programs_run *run, const char *command)
 {
     struct storage_facts facts;
     char path[PATH_MAX];
 
+    for (const char *at = command; at != NULL && (at = strstr(at, "/tmp/")) != NULL; at++) {
+        (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(at, " \t\n'\":;&|()"), at);
+        if (storage_examine(path, true, &facts) == 0 && S_ISREG(facts.mode) &&
+            ((facts.mode & S_IXUSR) != 0 || strchr(path + 5, '/') != NULL))
+            shown_add(run, path);
+    }
+}
+
+static void shown_choose(struct programs_run *run)
+{
+    const struct programs_cluster *const cluster = &run->programs->cluster;
+
     shown_add(run, run->programs->folder);
     for (enum programs_text text = 0; text < PROGRAMS_LEADER; text++) {
-        for (const char *at = run->programs->texts[text];
-             at != NULL && (at = strstr(at, "/tmp/")) != NULL; at++) {
-            (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(at, " \t\n'\":;&|()"), at);
-            if (storage_examine(path, true, &facts) == 0 && S_ISREG(facts.mode) &&
-                ((facts.mode & S_IXUSR) != 0 || strchr(path + 5, '/') != NULL))
-                shown_add(run, path);
-        }
+        shown_find(run, run->programs->texts[text]);
+        for (uint32_t i = 0; i < cluster->role_count; i++)
+            shown_find(run, cluster->roles[i].texts[text]);
     }
+    for (uint32_t i = 0; i < cluster->action_count; i++)
+        shown_find(run, cluster->actions[i].command);
 }
 
 static bool create(struct octo_world *world)
@@ -186,9 +196,12 @@ static bool create(struct octo_world *world)
                                       .traces_calls = programs_inspection.calls,
                                       .hashes_memory = programs_inspection.memory};
 
-    settings.keeps_output = run->programs->texts[PROGRAMS_CHECK_NODE] != NULL;
     settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
     settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
+    settings.keeps_output = has(world, PROGRAMS_CHECK_NODE);
+    settings.actions = run->programs->cluster.action_count;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        (void)programs_host(run->programs, id, settings.hosts[id]);
     for (uint32_t i = 0; i < run->programs->vary.count; i++)
         settings.environment[2 + i] = vary_setting(&world->options, i);
     run->file_system = "none";
@@ -202,7 +215,7 @@ static bool create(struct octo_world *world)
     }
     world->items_max = ITEMS_MAX;
     shown_choose(run);
-    if (run->programs->texts[PROGRAMS_SETUP_ONCE] != NULL)
+    if (has(world, PROGRAMS_SETUP_ONCE))
         setup_begin(world);
     if (!clients_create(world, 1, 1) || (run->model = linux_create(world, &settings)) == NULL)
         return false;
@@ -233,11 +246,14 @@ static bool survives(const struct octo_world *world, enum octo_fault fault)
     return programs_survive(&world->options, fault);
 }
 
+static bool may_crash(const struct octo_world *world, octo_node_id id)
+{
+    return (world->roles.barred[TARGET_CRASH] >> id & 1) == 0;
+}
+
 static void item(struct octo_world *world, const struct octo_item *due)
 {
-    if (due->kind == ITEM_START_ENDS)
-        start_item(world, due);
-    else if (due->kind >= ITEM_LOOK)
+    if (due->kind >= ITEM_LOOK)
         commands_item(world, due);
     else
         linux_item(run_of(world)->model, due);
@@ -356,7 +372,8 @@ static const struct octo_engine_text text = {.label = label, .dump = dump};
     .bytes = bytes, .configure = configure, .create = create, .survives = survives,             \
     .destroy = destroy, .start = node_start, .stop = node_stop, .timer_kind = LINUX_ITEM_TIMER, \
     .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,     \
-    .at_rest = at_rest, .storage = &storage, .text = &text
+    .at_rest = at_rest, .may_crash = may_crash, .cluster = &programs_cluster_table,             \
+    .storage = &storage, .text = &text
 
 static bool configure(struct octo_world *world)
 {

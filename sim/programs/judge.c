@@ -196,10 +196,10 @@ static void operation_locate(const void *context, const struct history_source *s
 {
     const struct programs_run *const run = context;
     const struct history_event *const event = event_at(&run->history, source->called);
-    char node[24] = "";
+    char node[8 + LINUX_HOST_BYTES] = "";
 
     if (event->node != 0)
-        (void)snprintf(node, sizeof node, " on n%u", event->node);
+        (void)snprintf(node, sizeof node, " on %s", linux_name(run->model, event->node));
     (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s%s at %" PRIu64 ".%03" PRIu64 " ms",
                    linux_name(run->model, event->computer), node, event->time / (uint64_t)OCTO_MS,
                    event->time / 1000 % 1000);

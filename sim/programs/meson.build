@@ -2,6 +2,7 @@
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = files(
     'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'swarm.c',
+    'actions.c', 'client_faults.c', 'cluster.c', 'nodes.c', 'phases.c', 'replacements.c',
     'driver.c', 'exceptions.c', 'exits.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
     'linux/controls.c', 'linux/groups.c', 'linux/prctl.c', 'linux/refusals.c', 'linux/resources.c',
     'linux/addresses.c', 'linux/attributes.c', 'linux/calls.c', 'linux/clocks.c', 'linux/connections.c',

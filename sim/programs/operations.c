@@ -207,7 +207,7 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
     struct printed printed;
     char target[24] = "";
 
-    if (!printed_parse(text, &printed))
+    if (computer >= FIRST_ACTION || !printed_parse(text, &printed))
         return false;
     struct history_process *const process = process_of(run, computer, printed.process);
     const bool invokes = printed.type == TYPE_INVOKE;

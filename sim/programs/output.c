@@ -105,7 +105,7 @@ static const char *after(const char *text, const char *words)
                : NULL;
 }
 
-static void probe_count(struct programs_run *run, const char *name)
+void probe_count(struct programs_run *run, const char *name)
 {
     const size_t size = strcspn(name, " ");
     char word[OBSERVATION_NAME_BYTES];
@@ -158,7 +158,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     }
     if (programs_inspection.keep != NULL)
         line_keep(world, computer, text, size);
-    if (run->programs->texts[PROGRAMS_CHECK_NODE] != NULL && computer <= LINUX_CLIENT &&
+    if (computer <= LINUX_CLIENT && node_has(world, computer, PROGRAMS_CHECK_NODE) &&
         run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
     size = line_clean(text, size);

@@ -105,14 +105,34 @@ bool service_fault_missed(const struct octo_world *world, enum octo_fault fault)
 }
 
 /* The model, which knows the names, is gone when a run is reported. */
-static void computer_observe(struct observations *out, enum observation_kind kind,
-                             uint32_t computer)
+static void computer_observe(const struct programs_run *run, struct observations *out,
+                             enum observation_kind kind, uint32_t computer)
 {
-    char name[16];
+    char name[PROGRAMS_NAME_BYTES];
 
-    (void)snprintf(name, sizeof name, "%c%u", computer > LINUX_CLIENT ? 'c' : 'n',
-                   computer > LINUX_CLIENT ? computer - LINUX_CLIENT : computer);
+    if (computer > LINUX_CLIENT)
+        (void)snprintf(name, sizeof name, "c%u", computer - LINUX_CLIENT);
+    else
+        (void)programs_host(run->programs, computer, name);
     observations_add(out, kind, name, 1);
+}
+
+static void operator_observe(const struct octo_world *world, struct observations *out)
+{
+    const struct programs_run *const run = run_of(world);
+
+    for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE; fault < PROGRAMS_FAULT_COUNT; fault++) {
+        if (cluster_missed(world, fault))
+            observations_add(out, OBSERVED_MISSED_FAULT, programs_fault_text(fault), 1);
+    }
+    for (uint32_t i = 0; i < run->programs->cluster.action_count; i++) {
+        const struct programs_action *const action = &run->programs->cluster.actions[i];
+        const struct action_state *const state = &run->cluster.actions[i];
+        if (state->runs > 0 && state->successes == 0)
+            observations_add(out, OBSERVED_FAILED_ACTION, action->name, 1);
+        if (state->runs == 0 && action->request.kind == OCTO_SIM_KIND_ON && !plan_calm(world))
+            observations_add(out, OBSERVED_MISSED_FAULT, action->name, 1);
+    }
 }
 
 /* A run that ends early has had no time to use every computer and fault. */
@@ -132,18 +152,22 @@ void service_observe(const struct octo_world *world, struct observations *out)
         operates |= run->computers[i].served;
     for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
         if (!run->computers[i].served && run->computers[i].operates)
-            computer_observe(out, OBSERVED_IDLE_CLIENT, i);
+            computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!run->computers[id].served && operates)
-            computer_observe(out, OBSERVED_IDLE_NODE, id);
-        if (generates(world) && !run->driver.nodes[id].complete)
-            computer_observe(out, OBSERVED_UNREAD_NODE, id);
+        const bool serves = (programs_serving(&world->options) >> id & 1) != 0;
+        if ((roles_in_service(world) >> id & 1) == 0)
+            continue;
+        if (!run->computers[id].served && operates && serves)
+            computer_observe(run, out, OBSERVED_IDLE_NODE, id);
+        if (generates(world) && !run->driver.nodes[id].complete && serves)
+            computer_observe(run, out, OBSERVED_UNREAD_NODE, id);
         if (!run->computers[id].connected && world->options.node_count > 1)
-            computer_observe(out, OBSERVED_ISOLATED_NODE, id);
+            computer_observe(run, out, OBSERVED_ISOLATED_NODE, id);
     }
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (service_fault_missed(world, fault))
             observations_add(out, OBSERVED_MISSED_FAULT, octo_fault_text(fault), 1);
     }
+    operator_observe(world, out);
 }

@@ -66,9 +66,16 @@ void setup_save(struct octo_world *world, octo_node_id id)
     world->over |= all;
 }
 
+static void texts_for_images(char *texts[PROGRAMS_TEXT_COUNT])
+{
+    texts[PROGRAMS_SETUP] = texts[PROGRAMS_SETUP_ONCE];
+    texts[PROGRAMS_SETUP_ONCE] = texts[PROGRAMS_CHECK_NODE] = NULL;
+}
+
 /* This runs in a child process, so it may change the scenario. */
 static void images_make(const struct octo_world *asker)
 {
+    static char nothing[] = ":";
     struct programs *const programs = run_of(asker)->programs;
     struct octo_sim_options options = octo_sim_options_default();
     uint64_t *const values = options.tuning.engine_values;
@@ -82,10 +89,15 @@ static void images_make(const struct octo_world *asker)
     for (uint32_t i = 0; i < programs->vary.count; i++)
         vary_pin(&options, i, vary_choice(&asker->options, i));
     programs->makes_images = true;
-    programs->texts[PROGRAMS_SETUP] = programs->texts[PROGRAMS_CHECK] =
-        programs->texts[PROGRAMS_SETUP_ONCE];
-    programs->texts[PROGRAMS_SETUP_ONCE] = programs->texts[PROGRAMS_CHECK_NODE] =
-        programs->texts[PROGRAMS_CLIENT] = programs->inputs = NULL;
+    texts_for_images(programs->texts);
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++)
+        texts_for_images(programs->cluster.roles[i].texts);
+    if (programs->texts[PROGRAMS_SETUP] == NULL) /* for the roles without one */
+        programs->texts[PROGRAMS_SETUP] = nothing;
+    programs->texts[PROGRAMS_CHECK] = nothing;
+    programs->texts[PROGRAMS_CLIENT] = programs->inputs = NULL;
+    memset(programs->cluster.faults, 0, sizeof programs->cluster.faults);
+    programs->cluster.action_count = 0;
     programs->texts[PROGRAMS_INVOKE] = programs->texts[PROGRAMS_READY] = NULL;
     programs->workload = GENERATED_NONE;
     programs_inspection = (struct programs_inspection){.keep = NULL};

@@ -2,6 +2,8 @@
 #ifndef OCTO_SIM_PROGRAMS_STATE_H
 #define OCTO_SIM_PROGRAMS_STATE_H
 
+#include "sim/faults/exempt.h"
+#include "sim/programs/cluster.h"
 #include "sim/programs/driver.h"
 #include "sim/programs/exceptions.h"
 #include "sim/programs/sanitizers.h"
@@ -20,6 +22,7 @@ enum programs_item {
     ITEM_POWER,
     ITEM_CLIENT,
     ITEM_START_ENDS,
+    ITEM_CLIENT_FAULT,
 };
 
 enum phase {
@@ -41,6 +44,9 @@ struct computer_state {
     octo_time_ns stop_by;       /* It has got SIGTERM, and is killed then. 0: it has not. */
     octo_time_ns down_ns;       /* It is started again after this long. */
     uint32_t incarnation;       /* This counts the commands that it has started. */
+    bool upgraded;              /* OCTO_RELEASE is 2. */
+    bool joins;                 /* It has got its disk after the start of the run. */
+    bool leaving;               /* An action has begun to take it out of service. */
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
     struct exception exception;
@@ -124,6 +130,7 @@ struct programs_run {
     octo_time_ns last_error_at;
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct computer_state computers[LINUX_COMPUTERS];
+    struct cluster_run cluster;
     struct printed_history history;
     struct sdk_state sdk;
     struct driver driver;                   /* with `workload` */
@@ -143,6 +150,30 @@ static inline uint64_t programs_value(const struct octo_world *world, enum progr
 static inline bool generates(const struct octo_world *world)
 {
     return run_of(world)->programs->workload != GENERATED_NONE;
+}
+
+static inline bool has(const struct octo_world *world, enum programs_text command)
+{
+    return programs_any(run_of(world)->programs, command);
+}
+
+static inline bool node_has(const struct octo_world *world, octo_node_id id,
+                            enum programs_text command)
+{
+    return programs_text(run_of(world)->programs, id, command) != NULL;
+}
+
+/* The node does some work by itself, and `check-node` judges it. */
+static inline bool works_alone(const struct octo_world *world, octo_node_id id)
+{
+    return node_has(world, id, PROGRAMS_CHECK_NODE) &&
+           !programs_have_clients(run_of(world)->programs);
+}
+
+/* A sector of the node's disk has rotted or become unreadable. */
+static inline bool is_rotten(const struct octo_world *world, octo_node_id id)
+{
+    return harmed(world, 1u << id, HARM_DAMAGE, 0);
 }
 
 static inline void phase_begin(struct octo_world *world, enum phase phase)
@@ -171,14 +202,44 @@ void programs_client_printed(struct octo_world *world, uint32_t computer, bool a
 /* ---- commands.c: the commands of a scenario, from their start to their end ------------------- */
 
 void commands_begin(struct octo_world *world);
-void clients_start(struct octo_world *world);
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command);
-void node_start(struct octo_world *world, octo_node_id id);
-void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
-void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
+/* command_reset prepares a computer for its next command. command_variables writes shell code that
+ * exports the variables of a node, or with 0 those of other computers. command_members does so for
+ * OCTO_MEMBERS. */
+void command_reset(struct octo_world *world, uint32_t computer);
+void command_variables(const struct octo_world *world, octo_node_id id, FILE *out);
+void command_members(const struct octo_world *world, octo_node_id id, FILE *out);
 void commands_item(struct octo_world *world, const struct octo_item *item);
 void command_exited(struct octo_world *world, const struct linux_exit *exit);
 
+/* ---- nodes.c --------------------------------------------------------------------------------- */
+
+/* These two are members of the engine. node_kill ends the processes of a node that stays up. */
+void node_start(struct octo_world *world, octo_node_id id);
+void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
+void node_kill(struct octo_world *world, octo_node_id id);
+/* node_power_fails is called in a file operation, and node_power_cut handles its ITEM_POWER. */
+void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
+void node_power_cut(struct octo_world *world, octo_node_id id);
+/* node_terminate begins an orderly stop. node_stopped takes a node down now. It starts again after
+ * `down` or its down_ns, unless a step keeps it down or it is a spare. */
+void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down);
+void node_stopped(struct octo_world *world, octo_node_id id, const char *how);
+/* node_works says whether `node` runs there, and is neither paused nor asked to stop. */
+bool node_works(const struct octo_world *world, octo_node_id id);
+void nodes_look(struct octo_world *world, uint64_t tick);
+/* node_exited returns whether the command has ended in a way that is allowed. If so,
+ * node_command_ended follows in an item. */
+bool node_exited(struct octo_world *world, const struct linux_exit *exit);
+void node_command_ended(struct octo_world *world, octo_node_id id);
+
+/* ---- phases.c -------------------------------------------------------------------------------- */
+
+/* work_begin_maybe ends PHASE_SETUP if the nodes are ready. phase_look is called periodically. */
+void work_begin_maybe(struct octo_world *world);
+void clients_start(struct octo_world *world);
+void check_passed(struct octo_world *world, enum programs_check check);
+void phase_look(struct octo_world *world);
 /* commands_stalled reports a violation of liveness, with the clients' last error. The run goes on
  * until `check` has ended, because that may say what is lost. */
 void commands_stalled(struct octo_world *world, const char *why);
@@ -236,6 +297,8 @@ void setup_save(struct octo_world *world, octo_node_id id);
 /* ---- output.c -------------------------------------------------------------------------------- */
 
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);
+/* probe_count counts the probe whose name is the first word of `name`. */
+void probe_count(struct programs_run *run, const char *name);
 /* output_trace writes a line of the trace about a node or a client. */
 __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world *world,
                                                         uint32_t computer, const char *what,

@@ -33,7 +33,8 @@ static octo_time_ns window_most(const struct octo_world *world)
 {
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
     static const enum octo_fault damages[] = {OCTO_FAULT_DISK_FULL, OCTO_FAULT_DISK_SLOW,
-                                              OCTO_FAULT_DISK_ROT, OCTO_FAULT_DISK_UNREADABLE};
+                                              OCTO_FAULT_DISK_ROT, OCTO_FAULT_DISK_UNREADABLE,
+                                              OCTO_FAULT_DISK_WIPE};
     uint64_t windows = 3, damage_windows = 3;
 
     for (enum octo_fault fault = OCTO_FAULT_PARTITION_SYMMETRIC; fault <= OCTO_FAULT_PAUSE;
@@ -45,7 +46,7 @@ static octo_time_ns window_most(const struct octo_world *world)
         if (tuning->kinds[damages[i]] == OCTO_SIM_KIND_ON)
             damage_windows += world_required(world, damages[i]);
     }
-    windows = octo_max_u64(windows, damage_windows);
+    windows = octo_max_u64(octo_max_u64(windows, damage_windows), cluster_windows(world));
     return (world->swarm.faults_to_ns - world->swarm.faults_from_ns) / windows + 1;
 }
 
@@ -100,6 +101,7 @@ void programs_draw(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     swarm_draw_faults(world);
+    cluster_draw(world);
     /* Without kills, the world crashes a majority by power losses. */
     if (!swarm->on[OCTO_FAULT_POWER_LOSS]) {
         swarm->on[OCTO_FAULT_KILL] |= tuning->kinds[OCTO_FAULT_MAJORITY_CRASH] == OCTO_SIM_KIND_ON;
@@ -110,8 +112,7 @@ void programs_draw(struct octo_world *world)
     swarm->faults_from_ns = octo_min_u64(FAULTS_FROM_NS, time / 4);
     swarm->faults_to_ns = time;
     if (programs_have_disks(&world->options))
-        disks_draw(world, run->programs->texts[PROGRAMS_CHECK_NODE] != NULL &&
-                              !programs_have_clients(run->programs));
+        disks_draw(world, has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run->programs));
     tuning_apply(world);
     swarm_rates_off(swarm);
     swarm->faults_to_ns = octo_min_u64(swarm->faults_to_ns, time);
@@ -120,7 +121,7 @@ void programs_draw(struct octo_world *world)
         swarm->window_ns = octo_min_u64(
             swarm_scaled(world, ITEM_WINDOW, OCTO_SECOND, 4 * OCTO_SECOND), window_most(world));
     swarm->faults_end_ns = time;
-    swarm->heal_ns = OCTO_NEVER / 2; /* commands.c has the limits. */
+    swarm->heal_ns = OCTO_NEVER / 2; /* phases.c has the limits. */
     swarm->client_count = claim_made(world) ? run->clients : 1;
     swarm->clockless = false;
     swarm->whole_pauses = true;
@@ -142,6 +143,7 @@ bool programs_configure(struct octo_world *world)
     run->clients = programs_have_clients(run->programs)
                        ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
                        : 1;
+    cluster_create(world);
     programs_draw(world);
     return true;
 }

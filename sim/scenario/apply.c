@@ -7,6 +7,17 @@
 #include <string.h>
 #include <strings.h>
 
+const struct entry *entry_find(const struct entries *entries, const char *section, const char *key)
+{
+    for (const struct entry *entry = entries->items; entry < entries->items + entries->count;
+         entry++) {
+        if (strcmp(entry->section, section) == 0 && strcmp(entry->key, key) == 0 &&
+            entry->group[0] == '\0')
+            return entry;
+    }
+    return NULL;
+}
+
 /* Checks the rules that involve several entries. */
 static bool whole_ok(const struct entries *entries, const struct octo_scenario *scenario)
 {
@@ -81,11 +92,16 @@ bool entries_apply(const struct entries *entries, struct octo_scenario *scenario
             strcasecmp(entry->value, "programs") == 0 && !programs_begin(entries, scenario))
             return false;
     }
+    if (!roles_read(entries, scenario) || !actions_name(entries, scenario))
+        return false;
     for (uint32_t i = 0; i < entries->count; i++) {
         apply.entry = &entries->items[i];
         if (!scenario_key_apply(&apply))
             return false;
     }
+    if (!roles_fit(entries, scenario) || !actions_read(entries, scenario) ||
+        !targets_read(entries, scenario) || !requests_fit(entries, scenario))
+        return false;
     if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario) ||
         !workload_keys_fit(entries, scenario))
         return false;

@@ -9,6 +9,9 @@
  * that the file omits gets its default. */
 bool entries_apply(const struct entries *entries, struct octo_scenario *scenario) OCTO_MUST_USE;
 
+/* entry_find returns the entry with this key, which is not in a group, or NULL. */
+const struct entry *entry_find(const struct entries *entries, const char *section, const char *key);
+
 /* keys.c. scenario_key_apply applies one entry, unless it is a step. */
 struct apply;
 bool scenario_key_apply(const struct apply *apply) OCTO_MUST_USE;
@@ -21,7 +24,8 @@ bool require_read(const struct entries *entries, const struct entry *entry, uint
                   struct octo_scenario *scenario) OCTO_MUST_USE;
 
 /* sentence.c. steps_read appends the steps of one entry of `steps`. The number of nodes must be
- * known. */
+ * known. is_step_word says whether steps give a word a meaning of their own. */
+bool is_step_word(const char *word);
 bool steps_read(const struct entries *entries, const struct entry *entry,
                 struct octo_sim_options *options) OCTO_MUST_USE;
 

@@ -165,9 +165,16 @@ static bool target(const struct apply *apply, enum octo_sim_target *target)
                   "the words are in the order of the enum");
     uint32_t number = 0;
 
+    /* For programs, anything else is a list, which targets_read takes. */
     if (!value_word(apply, words, "any, leader, follower, same or turn", &number))
-        return false;
+        return programs_of(&apply->scenario->options) != NULL;
     *target = (enum octo_sim_target)number;
+    return true;
+}
+
+static bool set_later(const struct apply *apply)
+{
+    (void)apply;
     return true;
 }
 
@@ -396,6 +403,8 @@ static const struct {
     {"schedule", "crash-target", set_crash_target},
     {"schedule", "disk-target", set_disk_target},
     {"schedule", "partition-target", set_partition_target},
+    {"schedule", "pause-target", set_later},
+    {"schedule", "fault-target", set_later},
     {"schedule", "rot-target", set_rot_target},
     {"disk", "file-system", set_file_system},
     {"workload", "overload", set_overload},
@@ -415,15 +424,16 @@ static const struct {
 };
 
 static const char *const sections[] = {
-    "faults",     "schedule",    "network", "disk",    "clock",    "clients",
-    "workload",   "storage",     "oracles", "require", "ceilings", "consensus",
-    "slow-links", "lossy-links", "steps",   "engine",  "programs", "vary"};
+    "faults",  "schedule", "network",  "disk",     "clock",     "clients",    "workload",
+    "storage", "oracles",  "require",  "ceilings", "consensus", "slow-links", "lossy-links",
+    "steps",   "engine",   "programs", "vary",     "roles",     "actions"};
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
 /* Returns the valid names of the section by number, or NULL after the last. */
-static const char *candidate(const char *section, size_t number)
+static const char *candidate(const struct apply *apply, size_t number)
 {
+    const char *const section = apply->entry->section;
     size_t left = number;
 
     for (size_t i = 0; i < COUNT_OF(plain_keys); i++) {
@@ -448,7 +458,9 @@ static const char *candidate(const char *section, size_t number)
     const bool require = strcmp(section, "require") == 0;
     if (!require && strcmp(section, "faults") != 0)
         return NULL;
-    return require || left < OCTO_FAULT_COUNT ? require_name((uint32_t)left) : NULL;
+    return require || left < OCTO_FAULT_COUNT
+               ? require_name((uint32_t)left)
+               : request_name(programs_of(&apply->scenario->options), left - OCTO_FAULT_COUNT);
 }
 
 /* Returns the path of the manual page: the installed one, or else that in the checkout. */
@@ -463,9 +475,9 @@ static bool refuse_unknown(const struct apply *apply)
     const struct entry *entry = apply->entry;
     const char *best = NULL;
     uint32_t least = 0;
-    const char *name = candidate(entry->section, 0);
+    const char *name = candidate(apply, 0);
 
-    for (size_t i = 0; name != NULL; name = candidate(entry->section, ++i)) {
+    for (size_t i = 0; name != NULL; name = candidate(apply, ++i)) {
         const uint32_t distance = octo_scenario_distance(entry->key, name);
         if (best == NULL || distance < least) {
             best = name;
@@ -515,6 +527,10 @@ static bool apply_setting(const struct apply *apply)
         if (strcmp(entry->key, octo_fault_text((enum octo_fault)i)) == 0)
             return set_fault(apply, (enum octo_fault)i);
     }
+    struct programs_request *const request =
+        request_of(programs_of(&apply->scenario->options), entry->key, strlen(entry->key));
+    if (faults && request != NULL)
+        return request_read(apply, request);
     for (uint32_t i = 1; i < OCTO_PROPERTY_COUNT && oracles; i++) {
         if (strcmp(entry->key, octo_property_text((enum octo_property)i)) == 0)
             return set_judged(apply, (enum octo_property)i);
@@ -540,7 +556,8 @@ bool scenario_key_apply(const struct apply *apply)
 {
     const struct entry *entry = apply->entry;
 
-    if (strcmp(entry->section, "steps") == 0) /* apply_steps reads them once the nodes are known */
+    if (strcmp(entry->section, "steps") == 0 || strcmp(entry->section, "roles") == 0 ||
+        strcmp(entry->section, "actions") == 0) /* entries_apply reads these before or after */
         return true;
     if (strcmp(entry->section, "vary") == 0)
         return vary_read(apply);

@@ -10,6 +10,7 @@
 #define CLIENTS_DEFAULT  3u
 #define TIME_DEFAULT     (20 * OCTO_SECOND)
 #define RECOVERY_DEFAULT (60 * OCTO_SECOND)
+#define SETTLE_DEFAULT   OCTO_SECOND
 #define TIMEOUT_DEFAULT  (5 * OCTO_SECOND)
 
 struct programs_inspection programs_inspection;
@@ -99,6 +100,7 @@ static const struct {
     {"recovery", PROGRAMS_RECOVERY, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
     {"availability", PROGRAMS_AVAILABILITY, UNIT_NS, CLAIM_LEAST_NS, CLAIM_MOST_NS},
     {"timeout", PROGRAMS_TIMEOUT, UNIT_NS, 10 * OCTO_MS, 600 * OCTO_SECOND},
+    {"settle", PROGRAMS_SETTLE, UNIT_NS, 0, 600 * OCTO_SECOND},
 };
 #define NUMBER_KEYS (sizeof number_keys / sizeof number_keys[0])
 
@@ -106,9 +108,11 @@ const char *programs_key(size_t number)
 {
     if (number < PROGRAMS_TEXT_COUNT)
         return text_keys[number];
-    return number - PROGRAMS_TEXT_COUNT < NUMBER_KEYS
-               ? number_keys[number - PROGRAMS_TEXT_COUNT].key
-               : NULL;
+    number -= PROGRAMS_TEXT_COUNT;
+    if (number < NUMBER_KEYS)
+        return number_keys[number].key;
+    number -= NUMBER_KEYS;
+    return number < sizeof count_keys / sizeof count_keys[0] ? count_keys[number] : NULL;
 }
 
 bool programs_begin(const struct entries *entries, struct octo_scenario *scenario)
@@ -127,6 +131,9 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
     programs_locate(sections[section_count], entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;
     scenario->options.node_count = 3;
+    sections[section_count]->cluster.counts =
+        (struct programs_counts){0, PROGRAMS_UNSTATED, PROGRAMS_UNSTATED};
+    values[PROGRAMS_SETTLE] = SETTLE_DEFAULT;
     values[PROGRAMS_NUMBER] = ++section_count;
     values[PROGRAMS_CLIENTS] = CLIENTS_DEFAULT;
     values[PROGRAMS_TIME] = TIME_DEFAULT;
@@ -147,7 +154,8 @@ static bool is_error(enum octo_fault fault)
 /* These occur only if the scenario names them. */
 static bool is_on_request(enum octo_fault fault)
 {
-    return is_error(fault) || fault_is_permanent(fault) || fault == OCTO_FAULT_LOOK_UP_FAILED;
+    return is_error(fault) || fault_is_permanent(fault) || fault == OCTO_FAULT_LOOK_UP_FAILED ||
+           fault == OCTO_FAULT_CLIENT_CRASH || fault == OCTO_FAULT_DISK_WIPE;
 }
 
 /* Reads a list of fault kinds, separated by commas or spaces. */
@@ -159,11 +167,12 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
         while (fault < OCTO_FAULT_COUNT && (strncmp(octo_fault_text(fault), text, size) != 0 ||
                                             octo_fault_text(fault)[size] != '\0'))
             fault++;
-        if (!is_on_request(fault))
+        struct programs_request *const request = request_of(programs, text, size);
+        if (!is_on_request(fault) && request == NULL)
             return value_refuse(apply, "some of disk-write-error, disk-sync-error, disk-full, "
                                        "disk-rot and disk-unreadable, or permanent faults such as "
-                                       "node-deaf, or look-up-failed");
-        programs->survives[fault] = true;
+                                       "node-deaf, or look-up-failed, client-pause or upgrade");
+        *(is_on_request(fault) ? &programs->survives[fault] : &request->survived) = true;
     }
     return true;
 }
@@ -185,18 +194,30 @@ static bool signals_read(const struct apply *apply, const char *text, struct pro
 bool programs_read(const struct apply *apply, size_t number)
 {
     struct programs *const programs = programs_of(&apply->scenario->options);
-    const char *text = entry_text(apply->entry);
 
     if (programs == NULL)
         return entries_refuse(apply->entries, apply->entry->line,
                               "the section 'programs' needs 'host: programs'");
+    if (number >= PROGRAMS_TEXT_COUNT + NUMBER_KEYS)
+        return counts_read(apply, number - PROGRAMS_TEXT_COUNT - NUMBER_KEYS,
+                           &programs->cluster.counts);
     if (number >= PROGRAMS_TEXT_COUNT) {
         number -= PROGRAMS_TEXT_COUNT;
         return value_number(
             apply, number_keys[number].unit, number_keys[number].least, number_keys[number].most,
             &apply->scenario->options.tuning.engine_values[number_keys[number].value]);
     }
-    if (!workload_key_read(apply, (enum programs_text)number, &text))
+    return programs_text_read(apply, (enum programs_text)number, &programs->texts[number]);
+}
+
+bool programs_text_read(const struct apply *apply, enum programs_text number, char **to)
+{
+    struct programs *const programs = programs_of(&apply->scenario->options);
+    const bool prepares = number == PROGRAMS_SETUP_ONCE && registered->prepare != NULL &&
+                          !programs_any(programs, PROGRAMS_SETUP_ONCE);
+    const char *text = entry_text(apply->entry);
+
+    if (!workload_key_read(apply, number, &text))
         return false;
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;
@@ -204,9 +225,8 @@ bool programs_read(const struct apply *apply, size_t number)
         return false;
     if (text[strspn(text, " \t\n")] == '\0')
         return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");
-    programs->texts[number] = strdup(text);
-    const bool prepares = number == PROGRAMS_SETUP_ONCE && registered->prepare != NULL;
-    return (programs->texts[number] != NULL && (!prepares || registered->prepare(programs))) ||
+    *to = strdup(text);
+    return (*to != NULL && (!prepares || registered->prepare(programs))) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
 }
 
@@ -254,7 +274,7 @@ bool programs_have_disks(const struct octo_sim_options *options)
 
     return options->faults == OCTO_SIM_FAULTS_DISK ||
            options->tuning.file_system != OCTO_FS_DEFAULT ||
-           (programs != NULL && programs->texts[PROGRAMS_CHECK_NODE] != NULL) ||
+           (programs != NULL && programs_any(programs, PROGRAMS_CHECK_NODE)) ||
            (programs != NULL && (programs_survive(options, OCTO_FAULT_DISK_HUNG) ||
                                  programs_survive(options, OCTO_FAULT_DISK_CRAWLS))) ||
            asks_for(&options->tuning, is_of_power, OCTO_SIM_POWER_LOSS, OCTO_SIM_SLOW) ||
@@ -301,8 +321,8 @@ static const char *foreign_setting(const struct octo_sim_options *options)
     }
     for (uint32_t i = 0; i < tuning->step_count; i++) {
         const uint8_t action = tuning->steps[i].action;
-        if (action == OCTO_SIM_HANG || action > OCTO_SIM_CLOCK)
-            return "a step that hangs or erases a disk, or changes the release";
+        if (action == OCTO_SIM_HANG)
+            return "a step that hangs a disk";
     }
     if (options->operations != octo_sim_options_default().operations ||
         options->tuning.operation_counts[0] != 0)
@@ -326,21 +346,35 @@ static bool names_leader(const struct octo_sim_tuning *tuning)
            tuning_targets(tuning, OCTO_SIM_TARGET_FOLLOWER);
 }
 
+/* Says whether a node that serves is spared, or may be out of service. */
+static bool members_vary(const struct octo_sim_options *options)
+{
+    const struct programs_cluster *const cluster = &programs_of(options)->cluster;
+    uint32_t nodes = programs_spared(options) | programs_spares(options);
+
+    for (uint32_t i = 0; i < cluster->action_count; i++)
+        nodes |= cluster->actions[i].effect == ACTION_STOPS_AFTER ? cluster->actions[i].targets : 0;
+    return (nodes & programs_serving(options)) != 0;
+}
+
 static const char *claim_flaw(const struct octo_sim_options *options)
 {
-    if (options->tuning.engine_values[PROGRAMS_AVAILABILITY] == 0) {
-        for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-            if (fault_is_permanent(fault) && programs_survive(options, fault))
-                return "a permanent fault needs 'availability' in the section 'programs': the time "
-                       "within which a client must get an answer";
-        }
-        return NULL;
-    }
+    bool asks_permanent = false;
+
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+        asks_permanent |= fault_is_permanent(fault) && programs_survive(options, fault);
+    if (options->tuning.engine_values[PROGRAMS_AVAILABILITY] == 0)
+        return asks_permanent ? "a permanent fault needs 'availability' in the section 'programs': "
+                                "the time within which a client must get an answer"
+                              : NULL;
     if (!programs_have_clients(programs_of(options)))
         return "'availability' needs a 'client' or a 'workload'";
-    return claim_lacks_nodes(options) ? "'availability' needs at least three nodes, so that a "
-                                        "majority remains when one fails"
-                                      : NULL;
+    if (asks_permanent && members_vary(options))
+        return "a permanent fault needs nodes that serve from start to end, and are not spared";
+    return claim_lacks_nodes(options) || host_count(programs_serving(options)) < CLAIM_NODES_MIN
+               ? "'availability' needs at least three nodes, so that a "
+                 "majority remains when one fails"
+               : NULL;
 }
 
 /* Returns what is wrong with a scenario as a whole, or NULL. */
@@ -352,10 +386,16 @@ static const char *flaw(const struct octo_sim_options *options)
 
     if (programs == NULL)
         return "the host 'programs' needs a scenario with 'host: programs' (docs/programs.md)";
-    if (programs->texts[PROGRAMS_NODE] == NULL)
+    if (!programs_any(programs, PROGRAMS_NODE))
         return "the section 'programs' needs the command 'node'";
+    if (programs->cluster.role_count > 0 &&
+        programs->cluster.roles[programs->cluster.role_count - 1].nodes >> options->node_count != 1)
+        return "with 'roles', the number of nodes is the sum of their counts";
+    if (programs->cluster.counts.spares >= options->node_count ||
+        (tuning->node_counts & ((2u << programs->cluster.counts.spares) - 1)) != 0)
+        return "there have to be more nodes than 'spares'";
     if (!programs_have_clients(programs) && programs->texts[PROGRAMS_CHECK] == NULL &&
-        programs->texts[PROGRAMS_CHECK_NODE] == NULL)
+        !programs_any(programs, PROGRAMS_CHECK_NODE))
         return "the section 'programs' needs a 'client' or a 'check' or 'check-node', or nothing "
                "would be tested; with 'workload' and 'invoke', Octo makes the operations";
     if (programs->texts[PROGRAMS_LEADER] == NULL && names_leader(tuning))

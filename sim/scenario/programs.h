@@ -6,6 +6,7 @@
 #ifndef OCTO_SIM_SCENARIO_PROGRAMS_H
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
+#include "sim/faults/roles.h"
 #include "sim/scenario.h"
 #include "sim/scenario/vary.h"
 #include "sim/workload/generated/operation.h"
@@ -53,6 +54,7 @@ enum programs_value {
     PROGRAMS_RECOVERY,
     PROGRAMS_AVAILABILITY, /* 0 if the scenario makes no such claim */
     PROGRAMS_TIMEOUT,
+    PROGRAMS_SETTLE,
     PROGRAMS_START, /* an enum programs_start */
     PROGRAMS_VARY,  /* This and the next have a byte for each variable; see vary_pin. */
     PROGRAMS_VARY_LAST,
@@ -71,6 +73,86 @@ void programs_start_choose(struct octo_sim_options *options);
 bool programs_start_is_shared(const struct octo_sim_options *options);
 uint64_t programs_start_seed(const struct octo_sim_options *options);
 
+/* ---- Roles and actions (docs/clusters.md). A set of nodes has bit n for node n. ---- */
+
+#define PROGRAMS_NAME_BYTES  32u /* of a role, a host or an action */
+#define PROGRAMS_ACTIONS_MAX 16u
+#define PROGRAMS_UNSTATED    UINT32_MAX
+
+/* These count nodes of one role. A budget may be PROGRAMS_UNSTATED. */
+struct programs_counts {
+    uint32_t spares, erase_budget, stop_budget;
+};
+
+struct programs_role {
+    char name[PROGRAMS_NAME_BYTES];
+    uint32_t line, count, nodes;
+    struct programs_counts counts;
+    bool spared, serves;
+    char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: that of the section `programs` applies */
+};
+
+/* These are the computers that a step or a target names. Client c is bit c - 1. */
+struct programs_computers {
+    uint32_t nodes;
+    uint64_t clients;
+};
+
+/* This says how seeds draw something that only programs have. */
+struct programs_request {
+    uint8_t kind; /* enum octo_sim_kind, from the section `faults` */
+    bool survived;
+    uint32_t ppm; /* for each window; 0: the seed selects it */
+};
+
+/* clang-format off */
+#define PROGRAMS_FAULTS(F) \
+    F(CLIENT_CRASH, "client-crash") F(CLIENT_PAUSE, "client-pause") \
+    F(CLIENT_PARTITION, "client-partition") F(UPGRADE, "upgrade") F(ROLLBACK, "rollback")
+/* clang-format on */
+enum programs_fault {
+#define PROGRAMS_FAULT_ENUM(name, text) PROGRAMS_##name,
+    PROGRAMS_FAULTS(PROGRAMS_FAULT_ENUM)
+#undef PROGRAMS_FAULT_ENUM
+        PROGRAMS_FAULT_COUNT,
+};
+
+/* An action may do one of these with its target. */
+enum action_effect {
+    ACTION_PLAIN = 0,
+    ACTION_RUNS_THERE,
+    ACTION_STARTS_BEFORE,
+    ACTION_STARTS_AFTER,
+    ACTION_STOPS_AFTER,
+};
+
+struct programs_action {
+    char name[PROGRAMS_NAME_BYTES];
+    char *command;
+    uint32_t targets;
+    uint32_t aim; /* 0, OCTO_SIM_LEADER or OCTO_SIM_FOLLOWER */
+    enum action_effect effect;
+    octo_time_ns timeout_ns;
+    struct programs_request request;
+};
+
+/* What a struct octo_sim_step cannot hold. */
+struct programs_step {
+    uint64_t clients, from_clients;
+    uint32_t action;
+};
+
+struct programs_cluster {
+    uint32_t role_count, action_count;
+    struct programs_role roles[OCTO_SIM_NODES_MAX];
+    struct programs_counts counts; /* of the section `programs` */
+    struct programs_action actions[PROGRAMS_ACTIONS_MAX];
+    struct programs_request faults[PROGRAMS_FAULT_COUNT];
+    struct programs_computers targets[TARGET_FAMILIES]; /* empty: the target is no list */
+    uint32_t faulted;                                   /* `fault-target`; 0: all nodes */
+    struct programs_step steps[OCTO_SIM_STEPS_MAX];
+};
+
 /* One exists for each scenario that has been read, until the process ends. */
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
@@ -87,6 +169,7 @@ struct programs {
     bool linearizable;  /* This is `consistency`. */
     bool duplicates;
     struct vary vary;
+    struct programs_cluster cluster;
 };
 
 static inline bool programs_have_clients(const struct programs *programs)
@@ -98,6 +181,27 @@ static inline bool programs_have_clients(const struct programs *programs)
 struct programs *programs_of(const struct octo_sim_options *options);
 /* programs_workload returns the workload that Octo generates for programs, or GENERATED_NONE. */
 enum generated_kind programs_workload(const struct octo_sim_options *options);
+
+/* These are in roles.c. programs_role returns the role of a node, or NULL if there are no roles.
+ * programs_text returns a node's command or other text: that of its role, or else that of the
+ * section, or NULL. programs_any says whether some node has one. */
+const struct programs_role *programs_role(const struct programs *programs, octo_node_id id);
+const char *programs_text(const struct programs *programs, octo_node_id id,
+                          enum programs_text text);
+bool programs_any(const struct programs *programs, enum programs_text text);
+/* programs_host writes and returns the host name of a node: "db2", or "n2" without roles. */
+const char *programs_host(const struct programs *programs, octo_node_id id,
+                          char name[PROGRAMS_NAME_BYTES]);
+/* These return sets: the nodes with the role of a node, those that serve, those that are off at the
+ * start, and those that get no random faults. */
+uint32_t programs_peers(const struct octo_sim_options *options, octo_node_id id);
+uint32_t programs_serving(const struct octo_sim_options *options);
+uint32_t programs_spares(const struct octo_sim_options *options);
+uint32_t programs_spared(const struct octo_sim_options *options);
+/* programs_counts returns those of a node's role, with the default for each unstated budget. */
+struct programs_counts programs_counts(const struct octo_sim_options *options, octo_node_id id);
+/* programs_fault_text (actions.c) returns the name of a kind. */
+const char *programs_fault_text(enum programs_fault fault);
 
 /* programs_locate takes the folder from a scenario file, if that exists and there is none yet. */
 void programs_locate(struct programs *programs, const char *path);

@@ -49,6 +49,8 @@ static bool text_load(const char *file, const char *text, size_t size, bool keep
     entries->error = error;
     entries->lists = true;
     entries->long_section = "programs";
+    entries->group_sections[0] = "roles";
+    entries->group_sections[1] = "actions";
     entries->list_section = "vary";
     entries->name_section = "require";
     const bool good = entries_read(entries, text, size) && entries_apply(entries, scenario);

@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "sim/plan/values.h"
-#include "sim/scenario/apply.h"
+#include "sim/scenario/values.h"
 #include "sim/world/world.h"
 
 #define WORDS_MAX  64u
@@ -18,6 +18,9 @@ struct sentence {
     const char *words[WORDS_MAX + 2]; /* NULL after the last */
     uint32_t at;                      /* index of the next word */
     uint32_t nodes;                   /* number of nodes in the scenario */
+    const struct octo_sim_options *options;
+    struct programs *programs; /* NULL: the scenario has none */
+    struct programs_step step; /* the rest of the step that is being read */
 };
 
 static const struct {
@@ -34,6 +37,9 @@ static const struct {
     {"slow", "disk", OCTO_SIM_SLOW},       {"disk", "slow", OCTO_SIM_SLOW},
     {"step", "clock", OCTO_SIM_CLOCK},     {"clock", "step", OCTO_SIM_CLOCK},
     {"upgrade", NULL, OCTO_SIM_UPGRADE},   {"erase", "log", OCTO_SIM_ERASE_LOG},
+    {"erase", "disk", OCTO_SIM_ERASE_LOG}, {"terminate", NULL, OCTO_SIM_TERMINATE},
+    {"roll", "back", OCTO_SIM_ROLL_BACK},  {"rollback", NULL, OCTO_SIM_ROLL_BACK},
+    {"run", NULL, OCTO_SIM_RUN},
 };
 
 #define VERBS (sizeof verbs / sizeof verbs[0])
@@ -59,6 +65,22 @@ static bool says_nothing(const char *word)
     return false;
 }
 
+/* The second words of verbs are free, such as "log", because they follow the first. */
+bool is_step_word(const char *word)
+{
+    static const char *const others[] = {"at", "for",  "until", "from", "to",
+                                         "by", "same", "turn",  "any",  "localhost"};
+    bool used = says_nothing(word);
+
+    for (size_t i = 0; i < VERBS; i++)
+        used |= strcasecmp(word, verbs[i].first) == 0;
+    for (size_t i = 0; i < NAMES; i++)
+        used |= strcmp(word, names[i].word) == 0;
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        used |= strcmp(word, others[i]) == 0;
+    return used;
+}
+
 static void split(struct sentence *sentence)
 {
     uint32_t count = 0;
@@ -66,7 +88,8 @@ static void split(struct sentence *sentence)
 
     for (char *word = strtok_r(sentence->text, " ,", &rest); word != NULL && count < WORDS_MAX;
          word = strtok_r(NULL, " ,", &rest)) {
-        if (!says_nothing(word))
+        if (!says_nothing(word) ||
+            (count > 0 && strcasecmp(sentence->words[count - 1], "run") == 0))
             sentence->words[count++] = word;
     }
     sentence->words[count] = NULL;
@@ -118,14 +141,42 @@ static uint32_t who(const char *word)
     return rest != NULL && *rest == '\0' ? OCTO_SIM_NODE(id) : 0;
 }
 
-/* Reads a list of targets. Returns false if it is empty, or names one that is not allowed. */
-static bool take_whom(struct sentence *sentence, uint32_t allowed, const char *wants,
-                      uint32_t *whom)
+/* Returns the targets that a role, a host name or a client stands for, or 0. Starting a role leaves
+ * its spares off, unless it has no other nodes. */
+static uint32_t who_of_programs(const struct sentence *sentence, bool starts, uint64_t *clients)
 {
+    struct programs_computers named = {.nodes = 0};
+    uint32_t whom = 0;
+
+    if (sentence->programs == NULL || next(sentence) == NULL ||
+        !computers_named(sentence->options, next(sentence), &named))
+        return 0;
+    if (starts && (named.nodes & ~programs_spares(sentence->options)) != 0)
+        named.nodes &= ~programs_spares(sentence->options);
+    for (octo_node_id id = 1; id <= sentence->nodes; id++)
+        whom |= (named.nodes >> id & 1) != 0 ? OCTO_SIM_NODE(id) : 0;
+    *clients |= named.clients;
+    return whom | (named.clients != 0 ? STEP_OF_ENGINE : 0);
+}
+
+/* Reads a list of targets into step->whom, or step->from if they may be the others. Returns false
+ * if it is empty, or names one that is not allowed. */
+static bool take_whom(struct sentence *sentence, uint32_t allowed, const char *wants,
+                      struct octo_sim_step *step)
+{
+    const bool from = (allowed & OCTO_SIM_OTHERS) != 0;
+    uint32_t *const whom = from ? &step->from : &step->whom;
+    uint64_t *const clients = from ? &sentence->step.from_clients : &sentence->step.clients;
+
+    allowed |= STEP_OF_ENGINE;
     for (octo_node_id id = 1; id <= sentence->nodes; id++)
         allowed |= OCTO_SIM_NODE(id);
     for (*whom = 0; next(sentence) != NULL; sentence->at++) {
-        const uint32_t one = who(next(sentence));
+        uint32_t one = who(next(sentence));
+        if ((one & allowed) == 0 && sentence->programs != NULL) {
+            const uint32_t own = who_of_programs(sentence, step->action == OCTO_SIM_START, clients);
+            one = own != 0 ? own : one;
+        }
         if (one == 0)
             break;
         if ((one & allowed) == 0)
@@ -148,10 +199,18 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
             verbs[i].second == NULL || (second != NULL && strcasecmp(verbs[i].second, second) == 0);
         if (strcasecmp(verbs[i].first, first) != 0 || !both)
             continue;
+        if (sentence->programs == NULL && verbs[i].action >= OCTO_SIM_TERMINATE)
+            return entries_refuse(sentence->entries, sentence->line,
+                                  "the step '%s' needs 'host: programs'", first);
         *action = verbs[i].action;
         sentence->at += verbs[i].second == NULL ? 1 : 2;
         return true;
     }
+    if (sentence->programs != NULL)
+        return refuse(sentence,
+                      "a step wants stop, terminate, power off, start, restart, upgrade, "
+                      "roll back, run, pause, cut, heal, fill disk, fail disk, slow disk, "
+                      "erase log or step clock");
     return refuse(sentence,
                   "a step wants stop, power off, start, restart, upgrade, pause, cut, heal, fill "
                   "disk, hang disk, fail disk, slow disk, erase log or step clock");
@@ -168,7 +227,7 @@ static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
         return refuse(sentence, wants);
     return take_whom(sentence,
                      OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER | OCTO_SIM_OTHERS | OCTO_SIM_CLIENTS,
-                     wants, &step->from);
+                     wants, step);
 }
 
 static bool take_clock(struct sentence *sentence, struct octo_sim_step *step)
@@ -191,11 +250,15 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
     const bool length = take(sentence, "for");
     const bool once = step->action == OCTO_SIM_START || step->action == OCTO_SIM_RESTART ||
                       step->action == OCTO_SIM_HEAL || step->action == OCTO_SIM_CLOCK ||
-                      step->action == OCTO_SIM_UPGRADE || step->action == OCTO_SIM_ERASE_LOG;
+                      step->action == OCTO_SIM_UPGRADE || step->action == OCTO_SIM_ERASE_LOG ||
+                      step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN;
 
     if (!length && !take(sentence, "until"))
         return step->action != OCTO_SIM_PAUSE ||
                refuse(sentence, "'pause' wants an end: 'for 2s' or 'until 9s'");
+    if (step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN)
+        return entries_refuse(sentence->entries, sentence->line,
+                              "roll back and run go without 'for' and 'until'");
     if (once)
         return entries_refuse(
             sentence->entries, sentence->line,
@@ -210,17 +273,72 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
                           "a step ends after it begins, and within 10m");
 }
 
+static bool take_action(struct sentence *sentence)
+{
+    const struct programs_cluster *const cluster = &sentence->programs->cluster;
+
+    for (uint32_t i = 0; i < cluster->action_count; i++) {
+        sentence->step.action = i;
+        if (take(sentence, cluster->actions[i].name))
+            return true;
+    }
+    return refuse(sentence, "'run' wants a name from the section 'actions'");
+}
+
+/* Returns the nodes that all steps so far erase, as far as the file names them. */
+static uint32_t erased_by(const struct sentence *sentence, const struct octo_sim_step *last)
+{
+    const struct octo_sim_tuning *const tuning = &sentence->options->tuning;
+    uint32_t whom = last->whom, nodes = 0;
+
+    for (uint32_t i = 0; i < tuning->step_count; i++)
+        whom |= tuning->steps[i].action == OCTO_SIM_ERASE_LOG ? tuning->steps[i].whom : 0;
+    for (octo_node_id id = 1; id <= sentence->nodes; id++)
+        nodes |= (uint32_t)((whom & (OCTO_SIM_NODE(id) | OCTO_SIM_ALL)) != 0) << id;
+    return nodes;
+}
+
+/* Returns what is wrong with a step of programs, or NULL. */
+static const char *programs_flaw(const struct sentence *sentence, const struct octo_sim_step *step)
+{
+    const uint32_t for_clients = 1u << OCTO_SIM_STOP | 1u << OCTO_SIM_START |
+                                 1u << OCTO_SIM_RESTART | 1u << OCTO_SIM_PAUSE |
+                                 1u << OCTO_SIM_CUT | 1u << OCTO_SIM_MUTE | 1u << OCTO_SIM_HEAL;
+    const uint32_t erased = step->action == OCTO_SIM_ERASE_LOG ? erased_by(sentence, step) : 0;
+
+    if (sentence->step.clients != 0 && (for_clients >> step->action & 1) == 0)
+        return "only stop, kill, start, restart, pause, cut and heal apply to a client";
+    if (sentence->step.clients != 0 &&
+        (sentence->step.from_clients != 0 || (step->from & OCTO_SIM_CLIENTS) != 0))
+        return "'cut' parts a client from nodes, not from other clients";
+    for (octo_node_id id = 1; id <= sentence->nodes; id++) {
+        if (host_count(erased & programs_peers(sentence->options, id)) >
+            programs_counts(sentence->options, id).erase_budget)
+            return "the steps erase more nodes of a role than its 'erase-budget', which is a "
+                   "minority unless the scenario states it";
+    }
+    return NULL;
+}
+
 static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
 {
     if (!take_verb(sentence, &step->action))
         return false;
+    if (step->action == OCTO_SIM_RUN && !take_action(sentence))
+        return false;
     const bool ends = step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL;
     const char *word = next(sentence);
-    if (ends && (word == NULL || who(word) == 0))
-        step->whom = OCTO_SIM_ALL;
-    else if (!take_whom(sentence, OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER | OCTO_SIM_ALL,
-                        "a step wants a node of the scenario (n1, n2 ...), leader, follower or all",
-                        &step->whom))
+    const bool bare =
+        word == NULL || (who(word) == 0 && (sentence->programs == NULL || is_step_word(word)));
+    if (bare && (ends || step->action == OCTO_SIM_RUN))
+        step->whom = ends ? OCTO_SIM_ALL : STEP_OF_ENGINE;
+    else if (!take_whom(
+                 sentence, OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER | OCTO_SIM_ALL,
+                 sentence->programs != NULL
+                     ? "a step wants a node of the scenario (n1, n2 ...), a role, a client "
+                       "(c1 ...), leader, follower or all"
+                     : "a step wants a node of the scenario (n1, n2 ...), leader, follower or all",
+                 step))
         return false;
     if (step->action == OCTO_SIM_CUT && !take_from(sentence, step))
         return false;
@@ -232,8 +350,11 @@ static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
 bool steps_read(const struct entries *entries, const struct entry *entry,
                 struct octo_sim_options *options)
 {
-    struct sentence sentence = {
-        .entries = entries, .line = entry->line, .nodes = options->node_count};
+    struct sentence sentence = {.entries = entries,
+                                .line = entry->line,
+                                .nodes = options->node_count,
+                                .options = options,
+                                .programs = programs_of(options)};
     struct octo_sim_tuning *tuning = &options->tuning;
     octo_time_ns at = 0;
 
@@ -244,8 +365,12 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         return refuse(&sentence, "a step begins with its time, up to 10m: 'at 3s stop n2'");
     do {
         struct octo_sim_step step = {.at = at};
+        sentence.step = (struct programs_step){.clients = 0};
         if (!take_step(&sentence, &step))
             return false;
+        const char *const flaw = sentence.programs != NULL ? programs_flaw(&sentence, &step) : NULL;
+        if (flaw != NULL)
+            return entries_refuse(entries, entry->line, "%s", flaw);
         if (step.action == OCTO_SIM_UPGRADE && !tuning_has(tuning, OCTO_TUNE_RELEASE) &&
             options->host != OCTO_SIM_HOST_PROGRAMS)
             return entries_refuse(entries, entry->line,
@@ -253,6 +378,8 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         if (tuning->step_count == OCTO_SIM_STEPS_MAX)
             return entries_refuse(entries, entry->line, "a scenario has at most %u steps",
                                   OCTO_SIM_STEPS_MAX);
+        if (sentence.programs != NULL)
+            sentence.programs->cluster.steps[tuning->step_count] = sentence.step;
         tuning->steps[tuning->step_count++] = step;
     } while (next(&sentence) != NULL);
     return true;

@@ -52,7 +52,7 @@ static char *text_of(const struct entries *entries)
 
     for (uint32_t i = 0; file != NULL && i < entries->count; i++) {
         const struct entry *entry = &entries->items[i];
-        fputs(entry->section[0] != '\0' ? "  " : "", file);
+        fputs(entry->group[0] != '\0' ? "    " : entry->section[0] != '\0' ? "  " : "", file);
         if (!entry->is_item)
             scalar_write(entry_name(entry), file);
         fputs(entry->is_item ? "- " : entry->is_section ? ":" : ": ", file);

@@ -23,7 +23,7 @@ static bool has_warm_phase(const struct octo_sim_options *options)
         steps |= tuning->steps[i].at > 0;
     if (programs_have_clients(programs))
         return faults || steps;
-    return steps && programs->texts[PROGRAMS_CHECK_NODE] == NULL;
+    return steps && !programs_any(programs, PROGRAMS_CHECK_NODE);
 }
 
 void programs_start_choose(struct octo_sim_options *options)

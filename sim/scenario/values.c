@@ -90,3 +90,21 @@ bool value_word(const struct apply *apply, const char *const *words, const char 
     }
     return value_refuse(apply, wants);
 }
+
+bool key_refuse(const struct apply *apply, const char *const *keys)
+{
+    const struct entry *const entry = apply->entry;
+    const char *best = keys[0];
+    char all[ENTRIES_ERROR_BYTES / 2] = "";
+
+    for (const char *const *key = keys; *key != NULL; key++) {
+        if (octo_scenario_distance(entry->key, *key) < octo_scenario_distance(entry->key, best))
+            best = *key;
+        (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", key > keys ? ", " : "",
+                       *key);
+    }
+    const bool near = octo_scenario_distance(entry->key, best) <= 1 + strlen(entry->key) / 3;
+    return entries_refuse(apply->entries, entry->line, "unknown key '%s' in '%s'; %s%s%s",
+                          entry->key, entry->group, near ? "did you mean '" : "the keys are ",
+                          near ? best : all, near ? "'?" : "");
+}

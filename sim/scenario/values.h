@@ -49,6 +49,39 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
 const char *programs_key(size_t number);
 bool programs_read(const struct apply *apply, size_t number);
 
+/* programs_text_read takes the entry's value as the text `number`, of the section or of a role. */
+bool programs_text_read(const struct apply *apply, enum programs_text number, char **to);
+
+/* values.c. key_refuse reports an unknown key of a role or an action. `keys` ends with NULL. */
+bool key_refuse(const struct apply *apply, const char *const *keys);
+
+/* roles.c. roles_read takes the section `roles`, before all other entries. counts_read takes one of
+ * `count_keys`. roles_fit checks the roles against the rest of the scenario. */
+bool roles_read(const struct entries *entries, struct octo_scenario *scenario);
+extern const char *const count_keys[3];
+bool counts_read(const struct apply *apply, size_t number, struct programs_counts *counts);
+bool roles_fit(const struct entries *entries, const struct octo_scenario *scenario);
+/* name_fits says whether a role or an action can have this name. */
+bool name_fits(const char *name, size_t most);
+
+/* actions.c. actions_name takes the names of the section `actions`, before the entries that use
+ * them, and actions_read the rest, once the nodes are known. request_of returns the request that a
+ * key of `faults` sets, or NULL if it is none of programs. request_name lists those keys. */
+bool actions_name(const struct entries *entries, struct octo_scenario *scenario);
+bool actions_read(const struct entries *entries, struct octo_scenario *scenario);
+struct programs_request *request_of(struct programs *programs, const char *name, size_t size);
+const char *request_name(const struct programs *programs, size_t number);
+bool request_read(const struct apply *apply, struct programs_request *request);
+bool requests_fit(const struct entries *entries, const struct octo_scenario *scenario);
+
+/* targets.c. computers_named adds the computers that a word names, and returns false if it names
+ * none of this scenario. computers_read takes a list of such words. targets_read takes the targets
+ * of the section `schedule` that are lists, once the nodes are known. */
+bool computers_named(const struct octo_sim_options *options, const char *word,
+                     struct programs_computers *computers);
+bool computers_read(const struct apply *apply, bool clients, struct programs_computers *computers);
+bool targets_read(const struct entries *entries, struct octo_scenario *scenario);
+
 /* vary.c. vary_read takes an entry of the section `vary`. */
 bool vary_read(const struct apply *apply);
 

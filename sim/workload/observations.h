@@ -7,7 +7,7 @@
 
 #define OBSERVATION_NAME_BYTES 64u
 #define OBSERVED_NAMES_MAX     128u       /* of each kind */
-#define OBSERVATIONS_MAX       546u       /* three full kinds, all computers and all faults */
+#define OBSERVATIONS_MAX       583u       /* three full kinds, all computers, faults and actions */
 #define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
@@ -20,6 +20,7 @@
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
     K(ISOLATED_NODE, "isolated_nodes", "nodes that exchanged no data with another computer") \
     K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred") \
+    K(FAILED_ACTION, "failed_actions", "actions that ran, but never succeeded") \
     K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor") \
     K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them")
 /* clang-format on */

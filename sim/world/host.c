@@ -88,7 +88,7 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
     struct octo_host_node *const host = &world->hosts[id];
     const struct octo_swarm *const swarm = &world->swarm;
 
-    if (!swarm->on[OCTO_FAULT_CLOCK_OFFSET]) {
+    if (!swarm->on[OCTO_FAULT_CLOCK_OFFSET] || (world->roles.spared >> id & 1) != 0) {
         host->clock_window_end = OCTO_NEVER;
         return;
     }
@@ -170,7 +170,7 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
 
     host->clock_offset_ns = 0;
     host->clock_drift_ppm = 0;
-    if (world_rests(world))
+    if (world_rests(world) || (world->roles.spared >> id & 1) != 0)
         return;
     if (swarm->on[OCTO_FAULT_CLOCK_OFFSET]) {
         key.detail = CLOCK_OFFSET;

@@ -67,9 +67,25 @@ void network_reserve(struct octo_world *world, uint32_t message_bytes_max)
 
 /* ---- Cuts ------------------------------------------------------------------------------------ */
 
+/* All clients map to endpoint 0. */
+static octo_node_id endpoint(uint8_t actor)
+{
+    return actor >= OCTO_ACTOR_CLIENT ? 0 : actor;
+}
+
 bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to)
 {
     return (world->network->cuts[from] >> to & 1) != 0;
+}
+
+bool network_parts(const struct octo_world *world, uint8_t from, uint8_t to)
+{
+    const uint32_t sender = from - OCTO_ACTOR_CLIENT, receiver = to - OCTO_ACTOR_CLIENT;
+    const struct octo_client_cuts *const cuts = &world->client_cuts;
+
+    return network_is_cut(world, endpoint(from), endpoint(to)) ||
+           (sender < NETWORK_CLIENTS_MAX && (cuts->to[sender] >> endpoint(to) & 1) != 0) ||
+           (receiver < NETWORK_CLIENTS_MAX && (cuts->from[receiver] >> endpoint(from) & 1) != 0);
 }
 
 uint32_t network_cuts(const struct octo_world *world, octo_node_id from)
@@ -186,12 +202,6 @@ static void slot_give(struct octo_network *network, uint32_t number)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* All clients map to endpoint 0. */
-static octo_node_id endpoint(uint8_t actor)
-{
-    return actor >= OCTO_ACTOR_CLIENT ? 0 : actor;
-}
-
 const struct octo_sim_link *network_link(const struct octo_world *world, const struct octo_key *key)
 {
     const octo_node_id from = endpoint(key->actor);
@@ -217,7 +227,9 @@ octo_time_ns network_latency(struct octo_world *world, const struct octo_key *ke
 bool network_fault_occurs(struct octo_world *world, struct octo_key *key,
                           enum octo_decision purpose, uint32_t ppm, uint64_t *bits)
 {
-    if (ppm == 0 || world_faults_off(world))
+    if (ppm == 0 || world_faults_off(world) ||
+        (world->roles.spared != 0 &&
+         (world->roles.spared & (1u << endpoint(key->actor) | 1u << endpoint(key->target))) != 0))
         return false;
     const enum octo_fault fault =
         purpose == OCTO_DECIDE_MESSAGE_LOST         ? OCTO_FAULT_MESSAGE_LOST

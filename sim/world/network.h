@@ -17,6 +17,8 @@ void network_arrive(struct octo_world *world, const struct octo_item *item); /* 
 const struct octo_key *network_key(const struct octo_world *world, uint32_t slot);
 struct octo_network *network_create(struct octo_arena *arena);
 bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to);
+/* network_parts is network_is_cut for two actors, and also heeds world->client_cuts. */
+bool network_parts(const struct octo_world *world, uint8_t from, uint8_t to);
 void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
 /* network_cuts returns the set of endpoints that cannot receive from `from`. */
 uint32_t network_cuts(const struct octo_world *world, octo_node_id from);

@@ -349,13 +349,13 @@ octo_time_ns socket_idle_since(const struct socket *socket)
 
 bool socket_is_unreachable(const struct octo_world *world, const struct socket *to)
 {
-    const octo_node_id from = to->other->machine;
+    const uint8_t from = to->other->actor;
 
     if (to->stream->lost || world->hosts[to->machine].powerless)
         return true;
     return !is_local(to) &&
-           (network_is_cut(world, from, to->machine) ||
-            (world->sockets->rules.needs_acks && network_is_cut(world, to->machine, from)));
+           (network_parts(world, from, to->actor) ||
+            (world->sockets->rules.needs_acks && network_parts(world, to->actor, from)));
 }
 
 /* The stream is released before the handler learns of it. */

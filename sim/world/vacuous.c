@@ -190,7 +190,7 @@ bool vacuous_required_missing(const struct octo_world *world)
 bool vacuous_judge_asked(struct octo_world *world)
 {
     const enum octo_fault impossible = tuned_impossible(world);
-    const char *idle = tuning_idle(&world->options, world->swarm.on);
+    const char *idle = tuning_idle(&world->options, &world->swarm);
     const char *unmet = world->engine->unmet != NULL ? world->engine->unmet(world) : NULL;
     struct shortfall missing;
 

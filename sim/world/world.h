@@ -46,6 +46,14 @@ struct world_start {
     octo_time_ns ends_ns; /* The engine sets this ahead of the time. OCTO_NEVER: not known */
 };
 
+/* The links of single clients that are cut, besides those of all clients. Only clients that are
+ * programs have any. Index n is the actor OCTO_ACTOR_CLIENT + n, and the values are sets of nodes.
+ */
+#define NETWORK_CLIENTS_MAX 64u
+struct octo_client_cuts {
+    uint16_t to[NETWORK_CLIENTS_MAX], from[NETWORK_CLIENTS_MAX];
+};
+
 struct octo_world {
     struct octo_arena arena; /* This covers the whole block, including this struct. */
     struct octo_sim_options options;
@@ -80,6 +88,8 @@ struct octo_world {
     struct octo_fault_free fault_free;
     struct octo_catching_up catching_up;
     struct octo_steps steps;
+    struct octo_roles roles;
+    struct octo_client_cuts client_cuts;
 
     struct octo_attempts *attempts;
     struct octo_world_plan *plan; /* This is NULL if the seed alone decides. */

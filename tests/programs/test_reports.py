@@ -206,7 +206,7 @@ class Commands(Reports):
         self.scenario(check="true")
         self.assertIn("--check-determinism goes without --history and --keep",
                       self.report("--check-determinism", "--keep", "kept", status=2))
-        self.scenario(check="true", more="steps:\n  - at 1s upgrade n1\n")
+        self.scenario(check="true", more="steps:\n  - at 1s hang disk of n1\n")
         self.assertIn("programs do not support", self.report(status=2))
 
     def test_a_name_with_a_dot_is_a_file(self):

@@ -58,7 +58,7 @@ Test(generated, operations_and_answers_have_their_forms)
         const struct generated_op op = op_of(sample->kind, sample->op);
         (void)generated_op_text(&op, text);
         cr_assert_str_eq(text, sample->op);
-        (void)generated_op_json(&op, text);
+        (void)generated_op_json(&op, "n2", text);
         (void)snprintf(expected, sizeof expected, "{\"f\":%s,\"node\":\"n2\"}\n", sample->request);
         cr_assert_str_eq(text, expected);
         cr_assert_eq(answer_read(&op, sample->answer, strlen(sample->answer), &answer),

@@ -30,7 +30,7 @@ void traffic_trace(const struct computer *here, const struct computer *there, bo
 {
     if (here->node != 0)
         text_request(here->model->world, here->node, arrives ? "message" : "  send",
-                     "%s %s size=%zu", there->name, what, size);
+                     "%s %s size=%zu", there->label, what, size);
 }
 
 /* ---- State ----------------------------------------------------------------------------------- */

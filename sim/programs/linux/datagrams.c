@@ -30,7 +30,7 @@ static bool is_reachable(const struct computer *from, const struct computer *to)
     const struct octo_world *const world = from->model->world;
 
     return from == to ||
-           (!network_is_cut(world, from->node, to->node) && !world->hosts[to->node].powerless);
+           (!network_parts(world, from->actor, to->actor) && !world->hosts[to->node].powerless);
 }
 
 /* ---- Arrival --------------------------------------------------------------------------------- */

@@ -48,8 +48,7 @@ static void line_end(struct process *process, bool errors)
     line->size = 0;
     line->bytes[size] = '\0';
     if (!model->world->over)
-        model->settings.observer->line(model->world, process->computer->number, line->bytes, size,
-                                       errors);
+        model->settings.observer->line(model->world, process->owner, line->bytes, size, errors);
 }
 
 void terminal_flush(struct process *process)

@@ -5,6 +5,7 @@
 #include "sim/programs/linux/sockets.h"
 #include "sim/world/vacuous.h"
 
+#define DNS_HOSTS    (LINUX_COMPUTERS + LINUX_CLIENT)
 #define DNS_PORT     53u
 #define ANSWER_NS    (200 * US)
 #define FAILURE_NS   (100 * OCTO_MS)   /* This covers the retries of a resolver. */
@@ -37,15 +38,17 @@ bool dns_is_at(struct inet address)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-static size_t hosts_list(const struct linux_model *model, struct dns_host hosts[LINUX_COMPUTERS])
+static size_t hosts_list(const struct linux_model *model, struct dns_host hosts[DNS_HOSTS])
 {
     size_t count = 0;
 
     hosts[count++] = (struct dns_host){"localhost", INADDR_LOOPBACK};
     for (uint32_t i = 1; i < LINUX_COMPUTERS; i++) {
-        if (model->computers[i] != NULL)
-            hosts[count++] =
-                (struct dns_host){model->computers[i]->name, model->computers[i]->address};
+        const struct computer *const computer = model->computers[i];
+        if (computer != NULL)
+            hosts[count++] = (struct dns_host){computer->name, computer->address};
+        if (computer != NULL && strcmp(computer->name, computer->label) != 0)
+            hosts[count++] = (struct dns_host){computer->label, computer->address};
     }
     return count;
 }
@@ -74,7 +77,7 @@ static void fault_decide(struct computer *computer, uint32_t address)
                            .identity = {address}};
     uint64_t bits;
 
-    if (ppm == 0)
+    if (ppm == 0 || (world->roles.spared >> computer->node & 1) != 0)
         return;
     key.attempt = world_attempt(world, &key);
     if (world_faults_off(world) || world->now < computer->dns_faulty_until ||
@@ -96,7 +99,7 @@ static void fault_decide(struct computer *computer, uint32_t address)
 static struct dns_answer *query_take(struct computer *computer, const uint8_t *bytes, size_t size)
 {
     struct linux_model *const model = computer->model;
-    struct dns_host hosts[LINUX_COMPUTERS];
+    struct dns_host hosts[DNS_HOSTS];
     struct dns_query query;
     octo_time_ns leaves = model->world->now;
 

@@ -13,6 +13,8 @@
 #include "sim/world/world.h"
 
 #define LINUX_CLIENTS_MAX   64u
+#define LINUX_ACTIONS_MAX   16u
+#define LINUX_HOST_BYTES    32u
 #define LINUX_VARIABLES_MAX 24u
 #define LINUX_LINE_MIB      64u /* A longer line of output makes the run undecided. */
 #define LINUX_ITEMS         8u  /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
@@ -33,16 +35,17 @@
 struct linux_model;
 
 /* Computers 1 .. node_count are the nodes. Client c has the computer LINUX_CLIENT + c, from c = 1.
- */
+ * Action a of the operator has LINUX_ACTION + a, from a = 1. It is like that of a client. */
 #define LINUX_CLIENT    OCTO_SIM_NODES_MAX
-#define LINUX_COMPUTERS (LINUX_CLIENT + LINUX_CLIENTS_MAX + 1)
+#define LINUX_ACTION    (LINUX_CLIENT + LINUX_CLIENTS_MAX)
+#define LINUX_COMPUTERS (LINUX_ACTION + LINUX_ACTIONS_MAX + 1)
 
 struct linux_exit {
     uint32_t computer;
     const char *name; /* of its program */
     int status;       /* as wait(2) gives it */
     bool first;       /* linux_start started it. */
-    bool last;        /* No other process is left on the computer. */
+    bool last;        /* No other process of its command is left on the computer. */
 };
 
 /* These are called in the middle of a system call, so they must not start or end a process. */
@@ -75,7 +78,8 @@ struct linux_settings {
     const char *shown;  /* the names in the host's /tmp that programs see, each between slashes */
     /* Every command also gets these, which have the form NAME=VALUE, up to the first NULL. */
     const char *environment[LINUX_VARIABLES_MAX];
-    uint32_t clients;
+    char hosts[LINUX_CLIENT + 1][LINUX_HOST_BYTES]; /* Nodes have these names, and "nN" too. */
+    uint32_t clients, actions;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
     bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
@@ -108,6 +112,13 @@ void linux_start(struct linux_model *model, uint32_t number, const char *command
 void linux_start_piped(struct linux_model *model, uint32_t number, const char *command);
 void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size);
 void linux_input_end(struct linux_model *model, uint32_t number);
+/* linux_start_guest runs a command on a node, beside what runs there. Its output and its exits are
+ * reported as those of the computer `owner`. linux_kill_guests ends its processes. */
+void linux_start_guest(struct linux_model *model, uint32_t node, uint32_t owner,
+                       const char *command);
+void linux_kill_guests(struct linux_model *model, uint32_t node, uint32_t owner);
+/* linux_pause keeps the threads of a client from running until that virtual time. */
+void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns until);
 /* linux_signal sends a signal to every process of a computer. linux_kill ends them at once. */
 void linux_signal(struct linux_model *model, uint32_t computer, int signal);
 void linux_kill(struct linux_model *model, uint32_t number);
@@ -139,7 +150,7 @@ bool linux_disk_failed(const struct linux_model *model, uint32_t computer);
 struct fs_volume *linux_volume(const struct linux_model *model, uint32_t node);
 bool linux_rot(struct linux_model *model, const struct octo_plan_line *line);
 
-/* linux_name returns "n2" or "c1". */
+/* linux_name returns the host name, such as "n2", "db1" or "c1". */
 const char *linux_name(const struct linux_model *model, uint32_t computer);
 /* linux_lacked lists the calls and options that processes of a computer were first refused at
  * `since` or later, the latest first. With `files`, it lists the files of /proc and /sys that they

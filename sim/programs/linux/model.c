@@ -11,6 +11,7 @@
 #define FIRST_PORT     40000u
 #define NODE_NETWORK   0x0a000000u                   /* 10.0.0.N */
 #define CLIENT_NETWORK 0x0a000100u                   /* 10.0.1.C */
+#define ACTION_NETWORK 0x0a000300u                   /* 10.0.3.A */
 #define NO_LEAK_CHECK  "LSAN_OPTIONS=detect_leaks=0" /* That check needs ptrace. */
 #define SHELL_SEARCHES "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" LINUX_TOOLS
 
@@ -181,18 +182,24 @@ static void boot_id_draw(struct computer *computer)
 static bool computer_add(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model_alloc(model, sizeof *computer);
-    const bool node = number <= LINUX_CLIENT;
-    const uint32_t own = node ? number : number - LINUX_CLIENT;
+    const bool node = number <= LINUX_CLIENT, acts = number > LINUX_ACTION;
+    const uint32_t own = node ? number : number - (acts ? LINUX_ACTION : LINUX_CLIENT);
 
     computer->model = model;
     computer->number = number;
     computer->node = node ? number : 0;
-    computer->actor = (uint8_t)(node ? number : OCTO_ACTOR_CLIENT + own - 1);
-    computer->address = (node ? NODE_NETWORK : CLIENT_NETWORK) + own;
+    computer->actor = (uint8_t)(node ? number : OCTO_ACTOR_CLIENT + number - LINUX_CLIENT - 1);
+    computer->address = (node ? NODE_NETWORK : acts ? ACTION_NETWORK : CLIENT_NETWORK) + own;
     computer->next_id = FIRST_ID;
     computer->next_port = FIRST_PORT;
     computer->timers_due = OCTO_NEVER;
-    (void)snprintf(computer->name, sizeof computer->name, "%c%u", node ? 'n' : 'c', own & 0xff);
+    (void)snprintf(computer->label, sizeof computer->label, "%c%u",
+                   node   ? 'n'
+                   : acts ? 'a'
+                          : 'c',
+                   own & 0xff);
+    (void)snprintf(computer->name, sizeof computer->name, "%s",
+                   node ? model->settings.hosts[number] : computer->label);
     computer->clock = tracer_clock(model->tracer);
     boot_id_draw(computer);
     model->computers[number] = computer;
@@ -234,8 +241,9 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
     model->settings = *settings;
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
-    for (uint32_t number = 1; made && number <= LINUX_CLIENT + settings->clients; number++)
+    for (uint32_t number = 1; made && number <= LINUX_ACTION + settings->actions; number++)
         made = (number > world->options.node_count && number <= LINUX_CLIENT) ||
+               (number > LINUX_CLIENT + settings->clients && number <= LINUX_ACTION) ||
                computer_add(model, number);
     if (!made || !root_create(model)) {
         linux_destroy(model);
@@ -301,10 +309,13 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
                                                    NULL};
     uint8_t random[TRACER_RANDOM_BYTES];
 
-    (void)snprintf(own, sizeof own, "OCTO_%s=%s", computer->node != 0 ? "NODE" : "CLIENT",
-                   computer->name + 1);
-    (void)snprintf(address, sizeof address, "OCTO_ADDRESS=10.0.%u.%s", computer->node == 0,
-                   computer->name + 1);
+    (void)snprintf(own, sizeof own, "OCTO_%s=%s",
+                   computer->node != 0               ? "NODE"
+                   : computer->number > LINUX_ACTION ? "OPERATOR"
+                                                     : "CLIENT",
+                   computer->label + 1);
+    (void)snprintf(address, sizeof address, "OCTO_ADDRESS=10.0.%u.%s",
+                   computer->address >> 8 & 0xff, computer->label + 1);
     (void)snprintf(count, sizeof count, "OCTO_NODES=%u", nodes);
     (void)snprintf(clients, sizeof clients, "OCTO_CLIENTS=%u", computer->model->settings.clients);
     for (uint32_t id = 1; id <= nodes; id++)
@@ -317,6 +328,17 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
            sizeof computer->model->settings.environment);
     model_random(computer, random, sizeof random);
     return tracer_spawn(computer->model->tracer, computer->clock, argv, environment, random);
+}
+
+static void shell_start(struct computer *computer, uint32_t owner, const char *command, bool piped)
+{
+    struct octo_world *const world = computer->model->world;
+    struct tracee *const tracee = shell_spawn(computer, command);
+
+    if (tracee != NULL)
+        process_first(computer, owner, tracee, piped);
+    else
+        world->engine->checks->undecided(world, "the host cannot start another process");
 }
 
 static void command_run(struct linux_model *model, uint32_t number, const char *command, bool piped)
@@ -333,12 +355,7 @@ static void command_run(struct linux_model *model, uint32_t number, const char *
     (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);
     memset(computer->datagrams, 0, sizeof computer->datagrams);
-    struct tracee *const tracee = shell_spawn(computer, command);
-    if (tracee != NULL)
-        process_first(computer, tracee, piped);
-    else
-        model->world->engine->checks->undecided(model->world,
-                                                "the host cannot start another process");
+    shell_start(computer, number, command, piped);
 }
 
 void linux_start(struct linux_model *model, uint32_t number, const char *command)
@@ -351,6 +368,19 @@ void linux_start_piped(struct linux_model *model, uint32_t number, const char *c
     command_run(model, number, command, true);
 }
 
+void linux_start_guest(struct linux_model *model, uint32_t node, uint32_t owner,
+                       const char *command)
+{
+    (void)computer_wall(model->computers[node]);
+    shell_start(model->computers[node], owner, command, false);
+}
+
+void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns until)
+{
+    octo_assert(computer > LINUX_CLIENT);
+    model->computers[computer]->paused_until = until;
+}
+
 void linux_signal(struct linux_model *model, uint32_t computer, int signal)
 {
     const siginfo_t info = signal_info(signal, SI_USER, 1);
@@ -361,16 +391,31 @@ void linux_signal(struct linux_model *model, uint32_t computer, int signal)
         signal_process(process, &info);
 }
 
+/* An `owner` of 0 means all processes. */
+static void processes_kill(struct computer *computer, uint32_t owner)
+{
+    for (struct process *process = computer->processes; process != NULL; process = process->next) {
+        if (owner != 0 && process->owner != owner)
+            continue;
+        process->parent_death_signal = process->exit_signal = 0;
+        memory_hash_add(process);
+    }
+    for (struct process *process = computer->processes; process != NULL; process = process->next) {
+        if (owner == 0 || process->owner == owner)
+            process_exit(process, SIGKILL, false);
+    }
+}
+
+void linux_kill_guests(struct linux_model *model, uint32_t node, uint32_t owner)
+{
+    processes_kill(model->computers[node], owner);
+}
+
 void linux_kill(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
 
-    for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        process->parent_death_signal = process->exit_signal = 0;
-        memory_hash_add(process);
-    }
-    for (struct process *process = computer->processes; process != NULL; process = process->next)
-        process_exit(process, SIGKILL, false);
+    processes_kill(computer, 0);
     octo_assert(computer->processes == NULL);
     octo_assert(computer->process_count == 0);
     octo_assert(computer->thread_count == 0);
@@ -385,6 +430,9 @@ bool linux_runs(const struct linux_model *model, uint32_t computer)
 void linux_wipe(struct linux_model *model, uint32_t computer)
 {
     root_mount(model->computers[computer]);
+    segments_drop(model->computers[computer]);
+    if (model->settings.keeps_output)
+        model->computers[computer]->mounts[MOUNT_OUTPUT]->size = 0;
     model->computers[computer]->spared = true;
 }
 

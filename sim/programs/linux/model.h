@@ -98,7 +98,9 @@ struct computer {
     uint32_t number;
     octo_node_id node; /* 0 for a client: that is its endpoint of the world's links */
     uint8_t actor;     /* in the keys of decisions */
-    char name[8];
+    char name[LINUX_HOST_BYTES];
+    char label[8];             /* "n2" or "c1", even if it has a role */
+    octo_time_ns paused_until; /* of a client; the world pauses nodes */
     uint32_t address;
     uint32_t incarnation; /* This counts the calls of linux_start. */
     uint64_t draws;
@@ -203,6 +205,7 @@ struct process {
     int id, group, session;
     int status; /* as wait gives it; 0 while a live process has nothing to report */
     int exit_signal, parent_death_signal;
+    uint32_t owner; /* the computer whose command it belongs to; see linux_start_guest */
     bool first, stopped, reaps_orphans, leads_session, execed;
     struct process_options options;
     char name[NAME_BYTES];
@@ -450,7 +453,7 @@ void signals_drop(struct computer *computer, struct pending_signal **list);
 
 /* process_first makes the first process of a computer. process_exit makes one a zombie, and tells
  * the observer if `reported`. thread_end ends one thread of several. */
-void process_first(struct computer *computer, struct tracee *tracee, bool piped);
+void process_first(struct computer *computer, uint32_t owner, struct tracee *tracee, bool piped);
 void process_exit(struct process *process, int status, bool reported);
 /* memory_hash_add adds a process that is about to end to the memory hash, if the run has one. */
 void memory_hash_add(const struct process *process);

@@ -81,7 +81,7 @@ static struct process *process_add(struct computer *computer)
     return *link = process;
 }
 
-void process_first(struct computer *computer, struct tracee *tracee, bool piped)
+void process_first(struct computer *computer, uint32_t owner, struct tracee *tracee, bool piped)
 {
     struct process *const process = process_add(computer);
     struct file *const terminal = file_create(computer, &terminal_kind, sizeof *terminal, O_RDWR);
@@ -91,6 +91,7 @@ void process_first(struct computer *computer, struct tracee *tracee, bool piped)
         piped ? pipe_input(computer) : file_create(computer, &null_kind, sizeof *input, O_RDONLY);
 
     process->first = true;
+    process->owner = owner;
     process->options.dumpable = true;
     process->directory = computer->mounts[MOUNT_WORK];
     process->umask = 022;
@@ -108,6 +109,7 @@ static struct process *process_copy(struct process *parent)
     struct process *const child = process_add(parent->computer);
 
     child->parent = parent;
+    child->owner = parent->owner;
     child->group = parent->group;
     child->session = parent->session;
     child->program = parent->program;
@@ -441,8 +443,9 @@ void process_exit(struct process *process, int status, bool reported)
     process_release_parent(process);
     children_orphan(process);
     parent_notify(process);
-    const struct linux_exit exit = {computer->number, process->name, status, process->first,
-                                    computer->processes == NULL};
+    struct linux_exit exit = {process->owner, process->name, status, process->first, true};
+    for (const struct process *other = computer->processes; other != NULL; other = other->next)
+        exit.last &= other->owner != process->owner;
     if (reported)
         model->settings.observer->exited(model->world, &exit);
 }

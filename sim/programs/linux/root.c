@@ -123,10 +123,12 @@ static bool text_mount(struct computer *computer, enum mount mount, const char *
 /* The DNS server has the names of the other computers. */
 static bool hosts_mount(struct computer *computer)
 {
-    char text[64];
+    const bool has_role = strcmp(computer->name, computer->label) != 0;
+    char text[64 + LINUX_HOST_BYTES];
 
-    (void)snprintf(text, sizeof text, "127.0.0.1 localhost\n10.0.%u.%u %s\n",
-                   computer->address >> 8 & 0xff, computer->address & 0xff, computer->name);
+    (void)snprintf(text, sizeof text, "127.0.0.1 localhost\n10.0.%u.%u %s%s%s\n",
+                   computer->address >> 8 & 0xff, computer->address & 0xff, computer->name,
+                   has_role ? " " : "", has_role ? computer->label : "");
     return text_mount(computer, MOUNT_HOSTS, text);
 }
 

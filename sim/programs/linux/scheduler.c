@@ -269,6 +269,8 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         thread_schedule(thread, thread->wake);
     else if (node != 0 && host_is_paused(world, node))
         thread_schedule(thread, world->hosts[node].paused_until + latency_ns(thread));
+    else if (world->now < thread->computer->paused_until)
+        thread_schedule(thread, thread->computer->paused_until + latency_ns(thread));
     else if (world->events >= EVENTS_MAX)
         (void)model_undecided(
             thread, "still runs after %u system calls of all programs; shorten 'time'", EVENTS_MAX);

@@ -56,6 +56,15 @@ static bool allows(const struct generator *generator, enum generated_function fu
     return (generator->settings.functions >> function & 1) != 0;
 }
 
+static uint32_t targets_of(const struct generator_settings *settings,
+                           const struct octo_world *world)
+{
+    const uint32_t targets = settings->nodes & roles_in_service(world);
+
+    octo_assert(targets != 0);
+    return targets;
+}
+
 /* ---- The shape of the load ------------------------------------------------------------------- */
 
 /* At most a third of the clients only read, or one of two. Consumers would keep a queue so short
@@ -104,13 +113,13 @@ void generator_redraw(struct generator *generator, struct octo_world *world)
 void generator_init(struct generator *generator, struct octo_world *world,
                     const struct generator_settings *settings)
 {
-    const uint64_t first_node = swarm_between(world, ITEM_FIRST_NODE, 1, world->options.node_count);
+    const uint32_t targets = targets_of(settings, world);
+    const uint64_t first_node = swarm_between(world, ITEM_FIRST_NODE, 1, host_count(targets));
 
     octo_assert(settings->clients <= GENERATOR_CLIENTS_MAX);
     *generator = (struct generator){.settings = *settings};
     for (uint32_t i = 0; i < settings->clients; i++)
-        generator->clients[i].node =
-            1 + (octo_node_id)((first_node + i) % world->options.node_count);
+        generator->clients[i].node = nodes_nth(targets, first_node + i);
     generator_redraw(generator, world);
 }
 
@@ -131,8 +140,10 @@ struct generated_op generator_probe(struct generator *generator, const struct oc
                                     uint32_t client, uint32_t attempt)
 {
     const enum generated_kind kind = generator->settings.kind;
-    const uint32_t nodes = world->options.node_count;
-    const uint32_t moves = generator->settings.clients < nodes ? attempt / PROBES_A_NODE : 0;
+    const uint32_t targets = targets_of(&generator->settings, world);
+    const uint32_t before = host_count(targets & ((1u << generator->clients[client].node) - 1));
+    const uint32_t moves =
+        generator->settings.clients < host_count(targets) ? attempt / PROBES_A_NODE : 0;
     const bool writes = kind != GENERATED_LOCK && allows(generator, writing[kind]) &&
                         (attempt % PROBES_A_NODE == PROBES_A_NODE - 1 || kind == GENERATED_QUEUE ||
                          !allows(generator, reading[kind]));
@@ -141,7 +152,7 @@ struct generated_op generator_probe(struct generator *generator, const struct oc
                         writes ? GENERATED_VALUE_LIMIT + ++generator->probes : 0);
 
     op.parts[0].writes = writes;
-    op.node = 1 + (generator->clients[client].node - 1 + moves) % nodes;
+    op.node = nodes_nth(targets, before + moves);
     return op;
 }
 
@@ -226,6 +237,7 @@ struct generated_op generator_next(struct generator *generator, struct octo_worl
     if (client->follows != 0 && !op.parts[0].writes)
         op.parts[0].key = client->follows;
     client->follows = 0;
+    client->node = nodes_next(targets_of(&generator->settings, world), client->node - 1);
     op.node = client->node;
     return op;
 }
@@ -262,7 +274,7 @@ static void followers_wake(struct generator *generator, const struct octo_world 
         struct generator_client *const client = &generator->clients[i];
         if (client->role != ROLE_FOLLOWER || world->now < client->began + gap)
             continue;
-        if (client->node == op->node && world->options.node_count > 1) {
+        if (client->node == op->node && host_count(targets_of(&generator->settings, world)) > 1) {
             client->refusals++;
             continue;
         }
@@ -278,7 +290,7 @@ static void node_choose(const struct generator *generator, const struct octo_wor
                         struct generator_client *client, bool lost, uint64_t *bits)
 {
     const bool impatient = generator->settings.impatient;
-    const uint32_t nodes = world->options.node_count;
+    const uint32_t targets = targets_of(&generator->settings, world);
     const octo_time_ns stay =
         impatient ? SETTLE_NS / 4 : SETTLE_NS << octo_min_u64(client->moves, 3);
     const bool refused =
@@ -286,9 +298,9 @@ static void node_choose(const struct generator *generator, const struct octo_wor
     const bool wanders = below(bits, WANDER_NS * generator->burst) < generator->period_ns;
 
     if (lost ? client->role == ROLE_MIXED || impatient || chance(bits, 250000) : refused)
-        client->node = client->node % nodes + 1;
+        client->node = nodes_next(targets, client->node);
     else if (wanders)
-        client->node = 1 + (octo_node_id)below(bits, nodes);
+        client->node = nodes_nth(targets, below(bits, host_count(targets)));
     else
         return;
     client->moved = world->now;

@@ -17,6 +17,7 @@ struct generator_settings {
     enum generated_kind kind;
     uint32_t functions; /* bits of enum generated_function */
     uint32_t clients;
+    uint32_t nodes;       /* The operations go to those of this set that are in service. */
     octo_time_ns time_ns; /* The clients work for about this long. */
     bool impatient;       /* Their waits are judged, so they soon try another node. */
 };

@@ -98,7 +98,8 @@ static bool has_value(const struct generated_op *op)
     return op->parts[0].writes || op->function == FUNCTION_POLL;
 }
 
-uint32_t generated_op_json(const struct generated_op *op, char text[GENERATED_TEXT_BYTES])
+uint32_t generated_op_json(const struct generated_op *op, const char *host,
+                           char text[GENERATED_TEXT_BYTES])
 {
     const struct generated_part *const first = &op->parts[0];
     uint32_t size = 0;
@@ -118,7 +119,7 @@ uint32_t generated_op_json(const struct generated_op *op, char text[GENERATED_TE
     }
     if (functions[op->function].kind == GENERATED_REGISTER)
         put(text, &size, ",\"key\":%" PRId64, first->key);
-    put(text, &size, ",\"node\":\"n%u\"}\n", op->node);
+    put(text, &size, ",\"node\":\"%s\"}\n", host);
     return size;
 }
 

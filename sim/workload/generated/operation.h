@@ -44,7 +44,7 @@ enum generated_function {
 };
 
 #define GENERATED_PARTS_MAX  16u
-#define GENERATED_TEXT_BYTES 640u /* for any form of an operation */
+#define GENERATED_TEXT_BYTES 672u /* for any form of an operation */
 
 /* The keys and values of a plan are below this. The operations that Octo adds write larger ones. */
 #define GENERATED_VALUE_LIMIT INT64_C(1000000000)
@@ -87,8 +87,10 @@ bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
 /* generated_op_examples returns the forms of a workload's operations, for a message. */
 const char *generated_op_examples(enum generated_kind kind);
 
-/* generated_op_json writes the line that a client gets, with its end, and returns its size. */
-uint32_t generated_op_json(const struct generated_op *op, char text[GENERATED_TEXT_BYTES]);
+/* generated_op_json writes the line that a client gets, with its end, and returns its size. `host`
+ * is the name of its node. */
+uint32_t generated_op_json(const struct generated_op *op, const char *host,
+                           char text[GENERATED_TEXT_BYTES]);
 /* generated_op_edn writes the value of the invocation. */
 void generated_op_edn(const struct generated_op *op, FILE *out);
 

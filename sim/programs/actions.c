@@ -1,0 +1,272 @@
+/* This runs the actions of the operator, each on its own computer or on its target. */
+#include "sim/faults/schedule.h"
+#include "sim/plan/table.h"
+#include "sim/programs/state.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define LEADER_PPM 400000u
+
+enum { ITEM_STEP_TARGET = 242 }; /* the detail of a DRAWING decision */
+
+static const struct programs_action *action_of(const struct octo_world *world, uint32_t number)
+{
+    octo_assert(number < run_of(world)->programs->cluster.action_count);
+    return &run_of(world)->programs->cluster.actions[number];
+}
+
+static struct action_state *state_of(const struct octo_world *world, uint32_t number)
+{
+    return &run_of(world)->cluster.actions[number];
+}
+
+static uint32_t action_count(const struct octo_world *world)
+{
+    return run_of(world)->programs->cluster.action_count;
+}
+
+bool actions_run(const struct octo_world *world)
+{
+    bool runs = false;
+
+    for (uint32_t i = 0; i < action_count(world); i++)
+        runs |= state_of(world, i)->target != 0;
+    return runs;
+}
+
+/* ---- Targets --------------------------------------------------------------------------------- */
+
+/* A role keeps one node, and unless a step says otherwise, all but `stop-budget` of those that it
+ * began with. A node that an action has tried to take out of service counts as gone. */
+static bool may_leave(const struct octo_world *world, octo_node_id id, bool budgeted)
+{
+    const struct programs_counts counts = programs_counts(&world->options, id);
+    const uint32_t began = host_count(programs_peers(&world->options, id)) - counts.spares;
+    uint32_t left = 0;
+
+    for (uint32_t rest = roles_peers(world, id) & ~(1u << id); rest != 0; rest &= rest - 1)
+        left += !run_of(world)->computers[nodes_nth(rest, 0)].leaving;
+    return left >= 1 && (!budgeted || left + counts.stop_budget >= began);
+}
+
+static bool target_fits(const struct octo_world *world, enum action_effect effect, octo_node_id id,
+                        bool budgeted)
+{
+    const struct octo_host_node *const host = &world->hosts[id];
+
+    switch (effect) {
+    case ACTION_RUNS_THERE:
+        return node_works(world, id) && !run_of(world)->computers[id].powerless;
+    case ACTION_STARTS_BEFORE:
+    case ACTION_STARTS_AFTER:
+        return host->held && !host->up;
+    case ACTION_STOPS_AFTER:
+        return !host->held && may_leave(world, id, budgeted);
+    case ACTION_PLAIN:
+        break;
+    }
+    return !host->held;
+}
+
+static uint32_t usual_targets(const struct octo_world *world, const struct programs_action *action)
+{
+    const octo_node_id leader = host_leader(world);
+
+    if (action->aim == 0)
+        return action->targets;
+    if (leader == 0)
+        return 0;
+    return action->aim == OCTO_SIM_LEADER ? 1u << leader
+                                          : roles_peers(world, leader) & ~(1u << leader);
+}
+
+/* Returns one of `nodes` that the action can have as its target now, or 0. */
+static octo_node_id target_pick(const struct octo_world *world, uint32_t number, uint32_t nodes,
+                                bool budgeted, uint64_t bits)
+{
+    const octo_node_id leader = host_leader(world);
+    uint32_t fitting = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        fitting |= (uint32_t)target_fits(world, action_of(world, number)->effect, id, budgeted)
+                   << id;
+    fitting &= state_of(world, number)->target == 0 ? nodes : 0;
+    return (fitting >> leader & 1) != 0 && octo_strikes(bits, LEADER_PPM)
+               ? leader
+               : nodes_pick(fitting, octo_mix(bits));
+}
+
+octo_node_id action_step_target(struct octo_world *world, uint32_t step, uint32_t whom)
+{
+    const uint32_t number = run_of(world)->programs->cluster.steps[step].action;
+
+    return target_pick(world, number,
+                       whom != 0 ? whom : usual_targets(world, action_of(world, number)), false,
+                       swarm_bits(world, ITEM_STEP_TARGET, step));
+}
+
+/* ---- Running --------------------------------------------------------------------------------- */
+
+/* The caller frees the text. */
+static char *command_of(const struct octo_world *world, const struct programs_action *action,
+                        octo_node_id target)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    octo_assert(out != NULL);
+    command_variables(world, action->effect == ACTION_RUNS_THERE ? target : 0, out);
+    command_members(world, target, out);
+    fprintf(out, "export OCTO_TARGET=%s OCTO_TARGET_ADDRESS=10.0.0.%u; %s",
+            linux_name(run_of(world)->model, target), target, action->command);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    return text;
+}
+
+void action_begin(struct octo_world *world, uint32_t number, octo_node_id target)
+{
+    struct programs_run *const run = run_of(world);
+    const struct programs_action *const action = action_of(world, number);
+    struct action_state *const state = state_of(world, number);
+    const uint32_t computer = FIRST_ACTION + number;
+
+    octo_assert(state->target == 0);
+    octo_assert(target != 0);
+    state->target = target;
+    state->succeeded = false;
+    state->runs++;
+    output_trace(world, computer, "action", "runs '%s' %s %s", action->name,
+                 action->effect == ACTION_RUNS_THERE ? "on" : "for",
+                 linux_name(run->model, target));
+    run->computers[target].leaving |= action->effect == ACTION_STOPS_AFTER;
+    if (action->effect == ACTION_STARTS_BEFORE)
+        spare_start(world, target);
+    command_reset(world, computer);
+    char *const text = command_of(world, action, target);
+    if (action->effect == ACTION_RUNS_THERE)
+        linux_start_guest(run->model, target, computer, text);
+    else
+        linux_start(run->model, computer, text);
+    free(text);
+}
+
+bool action_exited(struct octo_world *world, const struct linux_exit *exit)
+{
+    const uint32_t number = exit->computer - FIRST_ACTION;
+    char why[COMPLAINT_BYTES];
+
+    if (!exit->first)
+        return false;
+    state_of(world, number)->succeeded = exit->status == 0;
+    exit_describe(world, exit, "it", why, sizeof why);
+    output_trace(world, exit->computer, "action", "%s '%s'%s%s",
+                 exit->status == 0 ? "completes" : "fails at", action_of(world, number)->name,
+                 exit->status == 0 ? "" : "; ", exit->status == 0 ? "" : why);
+    return true;
+}
+
+/* What the command has left running ends with it. */
+void action_ended(struct octo_world *world, uint32_t computer)
+{
+    const struct programs_action *const action = action_of(world, computer - FIRST_ACTION);
+    struct action_state *const state = state_of(world, computer - FIRST_ACTION);
+    const octo_node_id target = state->target;
+    char probe[OBSERVATION_NAME_BYTES];
+
+    if (target == 0)
+        return;
+    state->target = 0;
+    linux_kill_guests(run_of(world)->model, action->effect == ACTION_RUNS_THERE ? target : computer,
+                      computer);
+    if (!state->succeeded)
+        return;
+    state->successes++;
+    (void)snprintf(probe, sizeof probe, "action-%s", action->name);
+    probe_count(run_of(world), probe);
+    if (action->effect == ACTION_STARTS_AFTER)
+        spare_start(world, target);
+    else if (action->effect == ACTION_STOPS_AFTER)
+        spare_stop(world, target);
+}
+
+static void action_abort(struct octo_world *world, uint32_t number, const char *why)
+{
+    if (!state_of(world, number)->succeeded)
+        output_trace(world, FIRST_ACTION + number, "action", "fails at '%s'; %s",
+                     action_of(world, number)->name, why);
+    action_ended(world, FIRST_ACTION + number);
+}
+
+void actions_node_killed(struct octo_world *world, octo_node_id id)
+{
+    for (uint32_t i = 0; i < action_count(world); i++) {
+        if (state_of(world, i)->target == id && action_of(world, i)->effect == ACTION_RUNS_THERE)
+            action_abort(world, i, "its node has stopped");
+    }
+}
+
+void actions_look(struct octo_world *world)
+{
+    for (uint32_t i = 0; i < action_count(world); i++) {
+        const octo_time_ns lasted = world->now - run_of(world)->computers[FIRST_ACTION + i].started;
+        if (state_of(world, i)->target != 0 && lasted >= action_of(world, i)->timeout_ns)
+            action_abort(world, i, "it is killed after its 'timeout'");
+    }
+}
+
+/* ---- Seeds and plans ------------------------------------------------------------------------- */
+
+static void action_schedule(struct octo_world *world, uint32_t number, octo_node_id target)
+{
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_ACTION, 0, 0);
+    struct octo_plan *const recorder = plan_recorder();
+    const char *const name = action_of(world, number)->name;
+
+    plan_line_set(&line, VALUE_NODE, target);
+    const bool stored = recorder == NULL || plan_line_set_bytes(recorder, &line, VALUE_NAME, name,
+                                                                (uint32_t)strlen(name));
+    octo_assert(stored); /* out of memory: an incomplete recording would mislead */
+    plan_injected(world, &line);
+    action_begin(world, number, target);
+}
+
+/* An operator does one thing at a time, and first what the scenario turns on. */
+void action_draw(struct octo_world *world, uint64_t bits)
+{
+    const uint32_t count = action_count(world);
+    const uint64_t first = octo_range(schedule_part(bits, PART_KIND), count);
+
+    for (uint32_t i = 0; i < 2 * count && !actions_run(world); i++) {
+        const uint32_t number = (uint32_t)((first + i) % count);
+        const struct programs_action *const action = action_of(world, number);
+        const struct action_state *const state = state_of(world, number);
+        const uint64_t own = schedule_part(bits, PART_MEMBER + number);
+        if (i < count ? action->request.kind != OCTO_SIM_KIND_ON || state->runs > 0
+                      : !octo_strikes(own, state->ppm))
+            continue;
+        const octo_node_id target =
+            target_pick(world, number, usual_targets(world, action), true, octo_mix(own));
+        if (target != 0)
+            action_schedule(world, number, target);
+    }
+}
+
+void action_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const struct plan_bytes name = plan_line_bytes(world->plan->data, line, VALUE_NAME);
+
+    for (uint32_t i = 0; i < action_count(world) && !actions_run(world); i++) {
+        const struct programs_action *const action = action_of(world, i);
+        if (strlen(action->name) != name.size || memcmp(action->name, name.bytes, name.size) != 0)
+            continue;
+        const uint32_t nodes = plan_line_has(line, VALUE_NODE)
+                                   ? 1u << plan_line_value(line, VALUE_NODE)
+                                   : usual_targets(world, action);
+        const octo_node_id target = target_pick(world, i, nodes, true, 0);
+        if (target != 0)
+            action_schedule(world, i, target);
+    }
+}

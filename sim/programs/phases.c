@@ -1,0 +1,281 @@
+/* This leads a run through its phases: from the setup to the work, and after the faults through the
+ * recovery and the checks. */
+#include "sim/programs/state.h"
+#include "sim/workload/clients.h"
+
+#include <inttypes.h>
+#include <signal.h>
+
+#define CLIENT_STOP_NS OCTO_SECOND
+#define OBSERVED_NS    (2 * OCTO_SECOND) /* Clients go on for this long after the recovery. */
+#define SETUP_NS       (600 * OCTO_SECOND)
+
+/* ---- The start of a run ---------------------------------------------------------------------- */
+
+void clients_start(struct octo_world *world)
+{
+    for (uint32_t i = 0; i < run_of(world)->clients && has(world, PROGRAMS_CLIENT) && !world->over;
+         i++)
+        client_start(world, i);
+    if (generates(world))
+        driver_wake(world);
+}
+
+/* Clients do not wait for a spare, or a node that a step holds back. It runs its setup when it can.
+ */
+void work_begin_maybe(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (!run->computers[id].set_up && !steps_affect(world, id, OCTO_SIM_STOP) &&
+            !host_is_paused(world, id) && !world->hosts[id].held)
+            return;
+    }
+    if (serving_awaited(world)) {
+        serving_await(world);
+        return;
+    }
+    phase_begin(world, PHASE_WORK);
+    world->swarm.faults_from_ns = run->faults_from_ns;
+    clients_start(world);
+}
+
+/* Without a client, a check that passes counts as an operation. */
+void check_passed(struct octo_world *world, enum programs_check check)
+{
+    run_of(world)->checks |= 1u << check;
+    world->clients->begun += !programs_have_clients(run_of(world)->programs);
+    world->clients->acked += !programs_have_clients(run_of(world)->programs);
+}
+
+/* ---- The end of a run ------------------------------------------------------------------------ */
+
+static bool clients_run(const struct programs_run *run)
+{
+    for (uint32_t i = 0; i < run->clients; i++) {
+        if (linux_runs(run->model, FIRST_CLIENT + i))
+            return true;
+    }
+    return false;
+}
+
+static bool nodes_are_back(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (world->hosts[id].held ? world->hosts[id].up : !node_works(world, id))
+            return false;
+    }
+    return !cluster_busy(world);
+}
+
+static octo_time_ns recovery_ns(const struct octo_world *world)
+{
+    return world->options.tuning.engine_values[PROGRAMS_RECOVERY];
+}
+
+/* Returns false if the nodes have been stopped for one more check. A scenario that turns power
+ * losses on gets one here, after all that the nodes have promised. */
+static bool nodes_checked(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    const bool checked = run->last_check;
+
+    for (octo_node_id id = 1; id <= world->options.node_count && !checked; id++) {
+        if (!works_alone(world, id) || world->hosts[id].held)
+            continue;
+        run->last_check = true;
+        if (world->options.tuning.kinds[OCTO_FAULT_POWER_LOSS] == OCTO_SIM_KIND_ON &&
+            host_may_crash(world, id)) {
+            schedule_crash(world, id, true, 1);
+        } else {
+            node_kill(world, id);
+            command_start(world, id, PROGRAMS_CHECK_NODE);
+        }
+    }
+    return run->last_check == checked;
+}
+
+/* Writes a clause about the last line of a command that does not end, or "". */
+static const char *last_line_clause(const struct octo_world *world, uint32_t computer,
+                                    char text[OCTO_WHY_BYTES])
+{
+    const char *const line = run_of(world)->computers[computer].last_line;
+
+    (void)snprintf(text, OCTO_WHY_BYTES, "%s%s", *line != '\0' ? "; its last line: " : "", line);
+    return text;
+}
+
+static void node_checks_look(struct octo_world *world)
+{
+    char line[OCTO_WHY_BYTES];
+
+    for (octo_node_id id = 1; id <= world->options.node_count && world->quiet; id++) {
+        const struct computer_state *const computer_state = &run_of(world)->computers[id];
+        const octo_time_ns lasted =
+            world->now - octo_max_u64(computer_state->started, world->quiet_since);
+        if (computer_state->command == PROGRAMS_CHECK_NODE && !world->hosts[id].held &&
+            lasted > recovery_ns(world))
+            world_break(world, OCTO_PROPERTY_LIVENESS,
+                        "the command 'check-node' does not end; it has run on %s for %" PRIu64
+                        " ms%s",
+                        linux_name(run_of(world)->model, id), lasted / (uint64_t)OCTO_MS,
+                        last_line_clause(world, id, line));
+    }
+}
+
+/* Nobody repairs a disk, so a role needs a majority of sound ones to make progress. */
+static bool progress_is_due(const struct octo_world *world)
+{
+    uint32_t rotten = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        rotten |= (uint32_t)is_rotten(world, id) << id;
+    for (uint32_t rest = rotten & roles_in_service(world); rest != 0; rest &= rest - 1) {
+        const uint32_t role = roles_peers(world, nodes_nth(rest, 0));
+        if (2 * host_count(role & rotten) >= host_count(role))
+            return false;
+    }
+    return (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
+}
+
+static void clients_stop(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    phase_begin(world, PHASE_STOPPING);
+    for (uint32_t i = 0; i < run->clients; i++) {
+        linux_input_end(run->model, FIRST_CLIENT + i);
+        linux_signal(run->model, FIRST_CLIENT + i, SIGTERM);
+    }
+}
+
+/* A violation in the history says more than a lack of progress. */
+void commands_stalled(struct octo_world *world, const char *why)
+{
+    struct programs_run *const run = run_of(world);
+    char complaint[COMPLAINT_BYTES];
+
+    if (!operations_judge(world))
+        return;
+    (void)snprintf(run->stall, sizeof run->stall, "%.280s%s", why,
+                   service_complaint(world, complaint));
+    if (has(world, PROGRAMS_CHECK))
+        clients_stop(world);
+    else
+        world_break(world, OCTO_PROPERTY_LIVENESS, "%s", run->stall);
+}
+
+static void recovery_fail(struct octo_world *world, octo_time_ns healed)
+{
+    char why[OCTO_WHY_BYTES];
+
+    (void)snprintf(
+        why, sizeof why, "%s; %" PRIu64 " ms have passed, and %u of %u operations succeeded before",
+        run_of(world)->recovered_at == 0 ? "no operation succeeds after healing"
+                                         : "no node completes the final reads",
+        (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked, world->clients->begun);
+    commands_stalled(world, world->clients->begun > 0
+                                ? why
+                                : "no client has printed an operation; only lines such as "
+                                  "'0 :invoke :read nil' and '0 :ok :read nil' show progress");
+}
+
+/* The final reads of a workload begin when all other operations have ended. */
+static void workload_look(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    bool read = false;
+
+    if (!driver_finished(world) || (run->phase == PHASE_WORK && !nodes_are_back(world)))
+        return;
+    if (run->phase == PHASE_WORK) {
+        text_request(world, 0, "final", "the final reads begin");
+        phase_begin(world, PHASE_FINAL);
+        driver_final_begin(world);
+        return;
+    }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        read |= run->driver.nodes[id].complete;
+    run->checks |= (uint32_t)read << PROGRAMS_CHECKED_PROGRESS;
+    if (!read && progress_is_due(world))
+        recovery_fail(world, run->phase_since);
+    else
+        clients_stop(world);
+}
+
+static void recovery_look(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    const octo_time_ns healed = octo_max_u64(octo_max_u64(world->quiet_since, run->phase_since),
+                                             octo_max_u64(host_late(world), run->cluster.busy_at));
+    const bool overdue = run->recovered_at == 0 && world->now >= healed + recovery_ns(world);
+
+    if (!nodes_are_back(world) || !nodes_checked(world) ||
+        (clients_run(run) && !overdue &&
+         (run->recovered_at == 0 || world->now < run->recovered_at + OBSERVED_NS)))
+        return;
+    if (overdue && clients_run(run) && progress_is_due(world)) {
+        recovery_fail(world, healed);
+        return;
+    }
+    run->checks |= (uint32_t)(run->recovered_at != 0) << PROGRAMS_CHECKED_PROGRESS;
+    clients_stop(world);
+}
+
+static void check_begin(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    for (uint32_t i = 0; i < run->clients; i++)
+        linux_kill(run->model, FIRST_CLIENT + i);
+    phase_begin(world, has(world, PROGRAMS_CHECK) ? PHASE_CHECK : PHASE_DONE);
+    if (run->phase == PHASE_CHECK) {
+        output_trace(world, FIRST_CLIENT, "check", "starts");
+        command_start(world, FIRST_CLIENT, PROGRAMS_CHECK);
+    }
+}
+
+static void check_overdue(struct octo_world *world, octo_time_ns lasted)
+{
+    const char *const stall = run_of(world)->stall;
+    char line[OCTO_WHY_BYTES];
+
+    if (operations_judge(world))
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    "%s%sthe command 'check' does not end; it has run for %" PRIu64 " ms%s", stall,
+                    *stall != '\0' ? "; " : "", lasted / (uint64_t)OCTO_MS,
+                    last_line_clause(world, FIRST_CLIENT, line));
+}
+
+static bool setup_overdue(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct computer_state *const node = &run_of(world)->computers[id];
+        if (!node->set_up && world->hosts[id].up && world->now - node->started > SETUP_NS)
+            return true;
+    }
+    return false;
+}
+
+void phase_look(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+    const octo_time_ns lasted = world->now - run->phase_since;
+
+    node_checks_look(world);
+    if (world->over)
+        return;
+    if (setup_overdue(world))
+        world->engine->checks->undecided(world, "the setup has not ended after 600 s");
+    else if (run->phase == PHASE_SETUP)
+        work_begin_maybe(world);
+    else if (run->phase == PHASE_STARTING)
+        serving_look(world);
+    else if ((run->phase == PHASE_WORK || run->phase == PHASE_FINAL) && world->quiet)
+        (generates(world) ? workload_look : recovery_look)(world);
+    else if (run->phase == PHASE_STOPPING && (lasted >= CLIENT_STOP_NS || !clients_run(run)))
+        check_begin(world);
+    else if (run->phase == PHASE_CHECK && lasted > recovery_ns(world))
+        check_overdue(world, lasted);
+}

@@ -1,0 +1,97 @@
+/* This reads the names of computers, and the targets of faults that are lists of them. */
+#include "sim/scenario/values.h"
+#include "sim/world/world.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+static bool clients_named(const struct octo_sim_options *options, const char *word,
+                          uint64_t *clients)
+{
+    const uint64_t count = options->tuning.engine_values[PROGRAMS_CLIENTS];
+    char name[PROGRAMS_NAME_BYTES];
+    uint64_t found = 0;
+
+    for (uint32_t i = 0; i < count && programs_have_clients(programs_of(options)); i++) {
+        (void)snprintf(name, sizeof name, "c%u", i + 1);
+        if (strcasecmp(word, name) == 0 || strcasecmp(word, "clients") == 0)
+            found |= 1ull << i;
+    }
+    *clients |= found;
+    return found != 0;
+}
+
+bool computers_named(const struct octo_sim_options *options, const char *word,
+                     struct programs_computers *computers)
+{
+    const struct programs *const programs = programs_of(options);
+    char name[PROGRAMS_NAME_BYTES];
+    octo_node_id numbered;
+    const char *const rest = plan_node_parse(word, &numbered);
+    uint32_t found = 0;
+
+    for (octo_node_id id = 1; id <= options->node_count; id++) {
+        const struct programs_role *const role = programs_role(programs, id);
+        if ((rest != NULL && *rest == '\0' && numbered == id) ||
+            strcasecmp(word, programs_host(programs, id, name)) == 0 ||
+            (role != NULL && strcasecmp(word, role->name) == 0))
+            found |= 1u << id;
+    }
+    computers->nodes |= found;
+    return found != 0 || clients_named(options, word, &computers->clients);
+}
+
+bool computers_read(const struct apply *apply, bool clients, struct programs_computers *computers)
+{
+    const char *text = entry_text(apply->entry);
+    char word[ENTRY_KEY_BYTES] = "";
+
+    *computers = (struct programs_computers){.nodes = 0};
+    for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
+        size = strcspn(text, ", \t\n");
+        (void)snprintf(word, sizeof word, "%.*s", (int)size, text);
+        if (!computers_named(&apply->scenario->options, word, computers) ||
+            (computers->clients != 0 && !clients))
+            break;
+    }
+    return (*text == '\0' && word[0] != '\0') ||
+           entries_refuse(apply->entries, apply->entry->line,
+                          "'%s' wants a list of %s, and '%s' is none of this scenario",
+                          apply->entry->key, clients ? "roles, nodes or clients" : "roles or nodes",
+                          word);
+}
+
+bool targets_read(const struct entries *entries, struct octo_scenario *scenario)
+{
+    static const char *const keys[TARGET_FAMILIES + 1] = {
+        "crash-target", "partition-target", "pause-target", "disk-target", "fault-target"};
+    const struct octo_sim_tuning *const tuning = &scenario->options.tuning;
+    const enum octo_sim_target words[TARGET_FAMILIES + 1] = {[TARGET_CRASH] = tuning->crash_target,
+                                                             [TARGET_PARTITION] =
+                                                                 tuning->partition_target,
+                                                             [TARGET_DISK] = tuning->disk_target};
+    struct programs *const programs = programs_of(&scenario->options);
+
+    for (uint32_t i = TARGET_FAMILIES + 1; i-- > 0;) {
+        const struct apply apply = {entries, entry_find(entries, "schedule", keys[i]), scenario};
+        struct programs_computers named;
+        if (apply.entry == NULL || words[i] != OCTO_SIM_TARGET_DRAWN ||
+            strcasecmp(apply.entry->value, "any") == 0)
+            continue;
+        if (programs == NULL)
+            return entries_refuse(entries, apply.entry->line, "'%s' needs 'host: programs'",
+                                  keys[i]);
+        if (!computers_read(&apply, i < TARGET_DISK, &named))
+            return false;
+        if ((named.nodes & programs_spared(&scenario->options)) != 0)
+            return entries_refuse(entries, apply.entry->line,
+                                  "'%s' names a node that 'faults: off' or 'fault-target' spares",
+                                  keys[i]);
+        if (i == TARGET_FAMILIES)
+            programs->cluster.faulted = named.nodes;
+        else
+            programs->cluster.targets[i] = named;
+    }
+    return true;
+}
