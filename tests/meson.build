@@ -153,7 +153,8 @@ endif
 
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
-    '../sim/programs/tracer/functions.c', '../sim/programs/tracer/sites.c'))]}
+    '../sim/programs/tracer/functions.c', '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c',
+    '../sim/programs/tracer/symbols.c', '../sim/main/isolation/rust_names.c'))]}
 endif
 
 if has_quic and shim_sources.length() > 0
@@ -307,6 +308,7 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
     'linux-processor': ['programs/processor.c'],
+    'thread-loops': ['programs/threads/loops.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/resources.c', 'programs/calls/proc.c',
@@ -340,6 +342,8 @@ test('programs-vary', python, args: [runner, files('programs/test_vary.py'), mes
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-assertions', python, args: [runner, files('programs/test_assertions.py'), meson.project_build_root(),
   'Lines', 'Searches', 'Setup'], depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-loops', python, args: [runner, files('programs/test_loops.py'), meson.project_build_root(), 'Short'],
+  depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

@@ -21,7 +21,7 @@ size_t octo_plan_room(uint32_t lines)
     return octo_align_up(sizeof(struct octo_world_plan) + 2048 +
                              (size_t)slots_for(lines) * sizeof(struct plan_slot) +
                              (size_t)lines *
-                                 (sizeof(struct plan_entry) + sizeof(struct octo_plan_line)),
+                                 (sizeof(struct plan_entry) + 2 * sizeof(struct octo_plan_line)),
                          4096);
 }
 
@@ -98,6 +98,20 @@ static bool lines_install(struct octo_world *world, const struct octo_plan *plan
     return true;
 }
 
+static bool source_keep(struct octo_world *world, const struct octo_plan *plan)
+{
+    struct octo_plan *const source = &world->plan->source;
+
+    if (programs_of(&plan->options) == NULL)
+        return true;
+    *source = *plan;
+    source->data = world->plan->data;
+    source->lines = octo_arena_alloc(&world->arena, (plan->count + 1) * sizeof *plan->lines);
+    if (source->lines != NULL && plan->count > 0)
+        memcpy(source->lines, plan->lines, plan->count * sizeof *plan->lines);
+    return source->lines != NULL;
+}
+
 bool plan_install(struct octo_world *world, const struct octo_plan *plan)
 {
     const uint32_t slots = slots_for(plan->count);
@@ -136,7 +150,8 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
         memcpy(table->data, plan->data, plan->data_size);
     memcpy(table->probes, plan->marks, sizeof table->probes);
     world->plan = table;
-    return branches_install(world, plan) && lines_install(world, plan, all + operations + faults);
+    return source_keep(world, plan) && branches_install(world, plan) &&
+           lines_install(world, plan, all + operations + faults);
 }
 
 bool plan_calm(const struct octo_world *world)

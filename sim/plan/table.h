@@ -33,6 +33,7 @@ struct plan_branches {
 };
 
 struct octo_world_plan {
+    struct octo_plan source; /* for programs, a copy from which the run can be repeated */
     enum octo_plan_base base;
     uint64_t schedule_seed;
     octo_time_ns quiet_ns, stage_ns;

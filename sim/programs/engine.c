@@ -38,6 +38,8 @@ static void violated(struct octo_world *world, enum octo_property property, cons
 {
     struct octo_verdict *const first = &run_of(world)->verdict;
 
+    if (run_of(world)->model != NULL && run_of(world)->stall[0] == '\0')
+        linux_loops_judge(run_of(world)->model, property == OCTO_PROPERTY_LIVENESS);
     world->over = true;
     if (first->property != OCTO_PROPERTY_NONE || first->undecided)
         return;
@@ -101,6 +103,7 @@ static bool check_end(struct octo_world *world, bool rests)
                     "no operation succeeded; the clients printed %u :invoke and no :ok%s",
                     world->clients->begun, service_complaint(world, complaint));
     faults_judge(world);
+    linux_loops_judge(run_of(world)->model, false);
     return !world->over;
 }
 
@@ -184,9 +187,9 @@ static void shown_choose(struct programs_run *run)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,      command_exited,    input,
-        node_power_fails, service_received,  file_is_output,
-        service_refused,  service_unwatched, assertions_line};
+        output_line,      command_exited, input,           node_power_fails,
+        service_received, file_is_output, service_refused, service_unwatched,
+        assertions_line,  run_repeat};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,

@@ -25,6 +25,8 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/diagnosis_filter.c', 'linux/proc_process.c', 'linux/proc_system.c',
     'start.c', 'linux/copies.c',
     'assertions.c', 'sdk_lines.c', 'linux/sdk_file.c',
+    'repeat.c', 'linux/breakpoints.c', 'linux/loops.c', 'linux/stacks.c',
+    'tracer/atomics.c', 'tracer/loops.c', 'tracer/rewind.c', 'tracer/symbols.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

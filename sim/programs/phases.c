@@ -156,6 +156,7 @@ void commands_stalled(struct octo_world *world, const char *why)
     struct programs_run *const run = run_of(world);
     char complaint[COMPLAINT_BYTES];
 
+    linux_loops_judge(run->model, true);
     if (!operations_judge(world))
         return;
     (void)snprintf(run->stall, sizeof run->stall, "%.280s%s", why,

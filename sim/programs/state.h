@@ -294,6 +294,11 @@ void setup_begin(struct octo_world *world);
 bool setup_load(struct octo_world *world, octo_node_id id);
 void setup_save(struct octo_world *world, octo_node_id id);
 
+/* ---- repeat.c ---- */
+
+/* run_repeat is the observer's `repeat`. */
+void run_repeat(const struct octo_world *original);
+
 /* ---- output.c -------------------------------------------------------------------------------- */
 
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);

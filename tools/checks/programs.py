@@ -24,6 +24,13 @@ def programs(scope: Scope) -> None:
                [*script, f"{pairs + 1}..{last}", "Examples.test_etcd", "Examples.test_octod"], show=True)])
 
 
+def threads(scope: Scope) -> None:
+    """threads that wait by computing, in five languages"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tests/thread-loops")
+    scope.report.check(Check("threads: loops", [sys.executable, "tests/run.py", "tests/programs/test_loops.py",
+                                                RELEASE.folder, "Long"]))
+
+
 def suites(scope: Scope) -> None:
     """the tests of CPython and Go that pass on the real Linux also pass in the simulator, in memory and on its disk"""
     scope.sim()
@@ -46,6 +53,7 @@ def servers(scope: Scope) -> None:
 
 STAGES: list[Stage] = [
     programs,
+    threads,
     suites,
     servers,
 ]

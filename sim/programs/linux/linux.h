@@ -70,6 +70,8 @@ struct linux_observer {
     /* A line has been written to LINUX_SDK_FILE. Unless it has `ended`, the file was closed. */
     void (*sdk_line)(struct octo_world *world, uint32_t computer, const char *text, size_t size,
                      bool ended);
+    /* In a copy of the simulator, this makes the same run again, with linux_repeats. */
+    void (*repeat)(const struct octo_world *world);
 };
 
 struct linux_settings {
@@ -98,6 +100,12 @@ void linux_reseed(struct linux_model *model);
  * depends only on the run. linux_tracer returns what copies them. */
 const char *linux_copy_obstacle(const struct linux_model *model);
 struct tracer *linux_tracer(const struct linux_model *model);
+/* linux_repeats tells a new model that it repeats the run of another. It then ends the process
+ * where that run is now. */
+void linux_repeats(struct linux_model *model, const struct linux_model *original);
+/* linux_loops_judge precedes a verdict. It makes the run undecided if a thread is still in a loop
+ * that may be a long computation, or with `all` in any loop that has computed for too long. */
+void linux_loops_judge(const struct linux_model *model, bool all);
 
 /* linux_item handles one of the model's items. */
 void linux_item(struct linux_model *model, const struct octo_item *item);

@@ -1,5 +1,5 @@
 /* The table of memory maps, and the life of an address space. */
-#include "sim/programs/linux/maps.h"
+#include "sim/programs/linux/threads.h"
 
 #define STACK_COUNTED_BYTES (132u << 10) /* The limits count a stack at its first size. */
 
@@ -197,6 +197,7 @@ void maps_remove(struct address_space *space, struct span span)
 {
     maps_split(space, span);
     entries_remove(space, index_of(space, span.start), index_of(space, span.end));
+    breakpoints_forget(space, span);
 }
 
 void maps_insert(struct address_space *space, struct map added)
@@ -255,6 +256,7 @@ void space_inherit(struct process *child, const struct process *parent, bool sha
         if (!copy.skips_fork)
             maps_insert(space, copy);
     }
+    breakpoints_inherit(space, parent->space);
 }
 
 void space_release(struct process *process)
@@ -268,5 +270,6 @@ void space_release(struct process *process)
     entries_remove(space, 0, space->count);
     octo_assert(space->storing_count == 0);
     model_free(process->computer->model, space->maps);
+    model_free(process->computer->model, space->breakpoints);
     model_free(process->computer->model, space);
 }

@@ -55,8 +55,10 @@ struct address_space {
     uint32_t storing_count;        /* of maps of files that have `stores` */
     uint64_t heap_start, heap_end; /* The end is not aligned. */
     struct stack_layout layout;
-    bool locks_new_maps; /* MCL_FUTURE */
-    bool guarded;        /* Some map may be. */
+    bool locks_new_maps;            /* MCL_FUTURE */
+    bool guarded;                   /* Some map may be. */
+    struct breakpoint *breakpoints; /* See threads.h. */
+    uint32_t breakpoint_count, breakpoint_capacity;
 };
 
 /* ---- maps.c ---------------------------------------------------------------------------------- */

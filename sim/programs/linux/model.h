@@ -254,7 +254,9 @@ struct thread {
     uint64_t steps;       /* its calls and other stops */
     uint64_t clear_id_at; /* set_tid_address */
     guest_ptr robust_list;
-    uint64_t idle_polls; /* its latest calls in a row that found nothing and did not wait */
+    const struct loop *loop; /* Its latest stop was in this loop, or NULL. */
+    uint64_t spins;          /* its latest stops in a row that were in a loop */
+    uint64_t idle_polls;     /* its latest calls in a row that found nothing and did not wait */
     uint64_t cpu_ns;
     struct thread_options options;
 
@@ -296,6 +298,7 @@ struct linux_model {
     uint64_t own_inodes, stored_bytes;
     uint64_t file_numbers; /* the latest of struct file */
     uint64_t memory_hash;
+    struct loops *loops; /* NULL: no thread has computed for too long */
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */
     bool path_is_lacked;   /* It has a name that /proc or /sys may have on another Linux. */

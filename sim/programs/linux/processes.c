@@ -1,5 +1,6 @@
 /* The life of processes and threads: clone and exit. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/threads.h"
 
 #include <linux/sched.h>
 #include <sched.h>
@@ -422,6 +423,8 @@ void process_exit(struct process *process, int status, bool reported)
 
     if (process->threads == NULL)
         return;
+    if (WIFEXITED(status))
+        loops_judge(process, false);
     (void)futexes_release_all(process);
     tracer_kill(process->threads->tracee);
     while (process->threads != NULL)

@@ -1,19 +1,23 @@
 /* One thread runs at a time, until it waits or is preempted. Each has a time at which it runs next,
  * and the world's queue orders them. Computing takes no virtual time. */
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/threads.h"
 
 #include <inttypes.h>
+#include <sys/syscall.h>
 
 #define WAKE_NS       (40 * US)  /* A thread that is woken runs within this time. */
 #define CALL_CPU_NS   US         /* Each stop counts as this much CPU time. */
 #define PREEMPTION_NS (300 * US) /* at most */
 #define STREAK_STEPS  100u       /* A thread is preempted after so many stops in a row. */
 #define STREAK_NS     (100 * US)
-#define SPIN_NS       (5 * OCTO_MS)
+#define SPIN_NS       (500 * US) /* A thread that waits in a loop sleeps this much longer each time. */
+#define SPIN_MOST_NS  (20 * OCTO_MS)
 #define POLLS_FREE    1000u /* After so many idle polls, each takes POLL_NS more than the last. */
 #define POLL_NS       25u
 #define POLL_MOST_NS  OCTO_MS
+#define YIELD_POLLS   100u /* A yield counts as so many. */
 #define READINGS      2000 /* of the clock, after which a thread yields */
+#define READINGS_IDLE 250  /* once it only polls */
 #define EVENTS_MAX    20000000u
 #define TICKS_PER_NS  2u /* of the time-stamp counter */
 
@@ -116,14 +120,61 @@ static void stop_record(struct thread *thread, const char *what)
                      thread->computer->name, thread->name, thread->id, what, thread->call.address);
 }
 
+/* Time passes ever faster for a thread that only polls, or a second would take a million calls. */
+static void thread_pace(struct thread *thread, uint32_t polls)
+{
+    thread->idle_polls += polls;
+    if (thread->idle_polls <= POLLS_FREE)
+        return;
+    const uint64_t ns = octo_min_u64(thread->idle_polls * POLL_NS, POLL_MOST_NS);
+    thread_charge(thread, ns);
+    thread_sleep(thread, ns);
+}
+
+static void thread_spin(struct thread *thread)
+{
+    const uint64_t ns = octo_min_u64(++thread->spins * SPIN_NS, SPIN_MOST_NS);
+
+    stop_record(thread, "spins");
+    thread_charge(thread, ns);
+    thread_sleep(thread, ns);
+}
+
+/* Runs a thread through a stretch (threads.h). */
+static void thread_compute(struct thread *thread)
+{
+    struct stop *const stop = &thread->call;
+
+    for (loops_begin(thread);;) {
+        tracer_run(thread->tracee, stop);
+        if (stop->kind == STOP_ENDLESS && loop_learn(thread))
+            continue;
+        struct breakpoint *const breakpoint = breakpoint_reached(thread);
+        const bool watched = stop->kind == STOP_FAULT && stop->signal.si_signo == SIGTRAP &&
+                             stop->signal.si_code == TRAP_HWBKPT;
+        if (breakpoint == NULL && !watched)
+            break;
+        if ((watched || (breakpoint->owners & FOR_LOOP) != 0) && loop_reached(thread)) {
+            tracer_jump(thread->tracee, stop->address);
+            stop->kind = STOP_SPIN;
+            break;
+        }
+        if (!watched && breakpoint->owners != 0)
+            (void)thread_execute(thread);
+    }
+    loops_end(thread);
+}
+
 /* Runs a thread to its next stop. It returns false unless that is a system call. */
 static bool thread_advance(struct thread *thread)
 {
     struct computer *const computer = thread->computer;
     struct stop *const stop = &thread->call;
+    char place[PLACE_BYTES];
 
     pages_guard(thread);
-    tracer_run(thread->tracee, stop);
+    thread_compute(thread);
+    thread->spins = stop->kind == STOP_SPIN ? thread->spins : 0;
     processor_gap_report(thread);
     thread->steps++;
     thread_charge(thread, CALL_CPU_NS);
@@ -138,6 +189,7 @@ static bool thread_advance(struct thread *thread)
         stop_record(thread, "reads the time-stamp counter");
         computer->clock->monotonic_ns += TRACER_READING_NS;
         tracer_counter(thread->tracee, TICKS_PER_NS * computer->clock->monotonic_ns);
+        thread_pace(thread, 1);
         break;
     case STOP_FAULT:
         stop_record(thread, "faults");
@@ -145,13 +197,17 @@ static bool thread_advance(struct thread *thread)
             signal_fault(thread, &stop->signal);
         break;
     case STOP_SPIN:
-        stop_record(thread, "spins");
-        thread_charge(thread, SPIN_NS);
-        thread_sleep(thread, SPIN_NS);
+        thread_spin(thread);
         break;
     case STOP_ENDLESS:
-        (void)model_undecided(thread, "computes for %u s without a system call; it is at %#" PRIx64,
-                              TRACER_ENDLESS_SECONDS, stop->address);
+        loop_report(thread, stop->loop.address != 0 ? stop->loop.address : stop->address);
+        break;
+    case STOP_SLOW:
+        (void)model_undecided(thread,
+                              "computes for %u s in one second of virtual time, lately in %s; give "
+                              "it less work, or let it sleep while it waits",
+                              TRACER_SLOW_SECONDS,
+                              place_name(thread->process, stop->address, place));
         break;
     case STOP_MEMORY:
         (void)model_undecided(thread, "uses more than %u MiB of memory", TRACER_MEMORY_MIB);
@@ -196,15 +252,31 @@ static void thread_preempt_maybe(struct thread *thread)
         thread_sleep(thread, 1 + octo_range(octo_mix(bits), PREEMPTION_NS));
 }
 
-/* Time passes ever faster for a thread that only polls, or a second would take a million calls. */
-static void thread_pace(struct thread *thread, int64_t result)
+/* A call that only asks for the time, or about the thread itself, counts as a poll that finds
+ * nothing. */
+static void call_pace(struct thread *thread, int64_t result, bool waited)
 {
-    thread->idle_polls = thread->found_nothing || result == -EAGAIN ? thread->idle_polls + 1 : 0;
-    if (thread->idle_polls <= POLLS_FREE)
+    switch (thread->call.number) {
+    case SYS_sched_yield:
+        thread_pace(thread, YIELD_POLLS);
         return;
-    const uint64_t ns = octo_min_u64(thread->idle_polls * POLL_NS, POLL_MOST_NS);
-    thread_charge(thread, ns);
-    thread_sleep(thread, ns);
+    case SYS_clock_gettime:
+    case SYS_gettimeofday:
+    case SYS_getrusage:
+    case SYS_times:
+    case SYS_getpid:
+    case SYS_getppid:
+    case SYS_gettid:
+    case SYS_rt_sigprocmask:
+        thread_pace(thread, 1);
+        return;
+    default:
+        if (!waited && (thread->found_nothing || result == -EAGAIN || result == -ENOENT ||
+                        result == -ETIMEDOUT || (thread->call.number == SYS_wait4 && result == 0)))
+            thread_pace(thread, 1);
+        else
+            thread->idle_polls = 0;
+    }
 }
 
 /* Takes a thread through one stop. */
@@ -228,12 +300,11 @@ static void thread_step(struct thread *thread)
     if (thread->retry)
         return;
     call_finish(thread, result);
-    if (waited || thread->process == NULL) {
-        thread->idle_polls = 0;
+    if (thread->process == NULL)
         return;
-    }
-    thread_preempt_maybe(thread);
-    thread_pace(thread, result);
+    if (!waited)
+        thread_preempt_maybe(thread);
+    call_pace(thread, result, waited);
 }
 
 static void thread_run(struct thread *thread)
@@ -242,7 +313,8 @@ static void thread_run(struct thread *thread)
 
     thread->wake = OCTO_NEVER;
     (void)computer_wall(thread->computer); /* This sets the clocks that programs read. */
-    thread->computer->clock->budget = READINGS;
+    thread->computer->clock->budget =
+        thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;
     for (uint32_t steps = 0; steps < STREAK_STEPS; steps++) {
         if (thread->process->stopped)
             return;

@@ -9,8 +9,14 @@
 
 /* ---- functions.c ---- */
 
-/* A visitor gets a range of offsets that lies in the file. */
-typedef void range_visitor(void *context, size_t from, size_t to);
+#define NAME_BYTES_MAX 4096u
+
+/* This is a range of offsets that lies in the file. */
+struct code_function {
+    size_t from, to;
+    const char *name; /* in the file, and terminated there; NULL: it has none */
+};
+typedef void range_visitor(void *context, const struct code_function *range);
 
 /* elf_code visits the executable sections or, if the file has no sections, segments. It returns
  * false if the file is not a 64-bit ELF file. */
@@ -18,6 +24,29 @@ bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *cont
 /* elf_functions visits the functions that the unwind table, the symbols or Go's table name. It may
  * visit one twice. */
 void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void *context);
+
+/* ---- symbols.c ---- */
+
+/* array_grown makes space for one more item in an array of `count`, which it alone has grown. */
+void *array_grown(void *items, size_t count, size_t item_bytes);
+
+struct functions {
+    struct code_function *items; /* They are sorted, and do not overlap. The caller frees them. */
+    size_t count;
+};
+
+struct functions functions_list(const uint8_t *file, size_t size);
+/* function_name writes the readable name of the function that has an offset. False: it has none. */
+bool function_name(const uint8_t *file, size_t size, size_t offset, char *name, size_t capacity);
+
+/* ---- atomics.c ---- */
+
+struct offsets {
+    size_t *items; /* They ascend. The caller frees them. */
+    size_t count;
+};
+
+struct offsets pauses_find(const uint8_t *file, size_t size);
 
 /* ---- sites.c ---- */
 

@@ -10,6 +10,10 @@
 #define INSTRUCTION_BYTES_MAX 15u
 #define OPCODE_ESCAPE         0x0fu /* the first byte of an opcode of two or three bytes */
 #define OPCODE_HALT           0xf4u
+#define OPCODE_BREAKPOINT     0xccu
+#define PAUSE_FIRST           0xf3u /* the two bytes of `pause` */
+#define PAUSE_PATCH           0x6eu /* replaces the first. It is `outsb`, which faults as `hlt` does. */
+#define PAUSE_SECOND          0x90u
 
 enum flow {
     FLOW_NEXT = 0,

@@ -73,7 +73,7 @@ void vectors_load(const struct tracee *tracee, struct vectors *vectors)
         memset(vectors->bytes + vectors->size, 0, VECTOR_BYTES - vectors->size);
 }
 
-static bool vectors_store(const struct tracee *tracee, const struct vectors *vectors)
+bool vectors_store(const struct tracee *tracee, const struct vectors *vectors)
 {
     struct iovec part = {(void *)vectors->bytes, vectors->size};
 

@@ -4,8 +4,10 @@
 #include <elf.h>
 #include <string.h>
 
-#define SEGMENTS_MAX 32u
-#define PC_RELATIVE  0x1bu /* DW_EH_PE_pcrel | DW_EH_PE_sdata4 */
+#define SEGMENTS_MAX     32u
+#define GO_MODULE_LOWEST 160u
+#define GO_MODULE_START  176u
+#define PC_RELATIVE      0x1bu /* DW_EH_PE_pcrel | DW_EH_PE_sdata4 */
 
 struct elf {
     const uint8_t *bytes;
@@ -95,14 +97,27 @@ static bool elf_open(struct elf *elf)
     return true;
 }
 
-/* Visits a range of addresses, if it lies in an executable segment. */
-static bool range_visit(const struct elf *elf, uint64_t address, uint64_t size)
+/* Returns the string at an offset, or NULL if it is empty or has no end. */
+static const char *name_at(const struct elf *elf, uint64_t offset)
+{
+    if (offset == 0 || offset >= elf->size || elf->bytes[offset] == '\0')
+        return NULL;
+    const char *const name = (const char *)elf->bytes + offset;
+    const size_t most = elf->size - offset < NAME_BYTES_MAX ? elf->size - offset : NAME_BYTES_MAX;
+    return strnlen(name, most) < most ? name : NULL;
+}
+
+/* Visits a range of addresses, if it lies in an executable segment. Its name is at an offset, or
+ * that is 0. */
+static bool range_visit(const struct elf *elf, uint64_t address, uint64_t size, uint64_t name)
 {
     for (uint32_t i = 0; i < elf->code_count && size > 0; i++) {
         const Elf64_Phdr *const segment = &elf->code[i];
         const uint64_t at = address - segment->p_vaddr;
         if (at < segment->p_filesz && size <= segment->p_filesz - at) {
-            elf->visit(elf->context, segment->p_offset + at, segment->p_offset + at + size);
+            elf->visit(elf->context,
+                       &(struct code_function){segment->p_offset + at,
+                                               segment->p_offset + at + size, name_at(elf, name)});
             return true;
         }
     }
@@ -119,11 +134,11 @@ bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *cont
     for (uint32_t i = 0; i < elf.header.e_shnum; i++) {
         const Elf64_Shdr section = section_at(&elf, i);
         if ((section.sh_flags & SHF_EXECINSTR) != 0 && section.sh_addr >= end &&
-            range_visit(&elf, section.sh_addr, section.sh_size))
+            range_visit(&elf, section.sh_addr, section.sh_size, 0))
             end = section.sh_addr + section.sh_size;
     }
     for (uint32_t i = 0; end == 0 && i < elf.code_count; i++)
-        (void)range_visit(&elf, elf.code[i].p_vaddr, elf.code[i].p_filesz);
+        (void)range_visit(&elf, elf.code[i].p_vaddr, elf.code[i].p_filesz, 0);
     return true;
 }
 
@@ -171,29 +186,43 @@ static void unwind_table_visit(const struct elf *elf)
             return;
         if (to_cie != 0 && is_usual(elf, record + 4 - to_cie))
             (void)range_visit(elf, table.sh_addr + at + 8 + get_distance(elf, record + 8),
-                              get32(elf, record + 12));
+                              get32(elf, record + 12), 0);
     }
 }
 
 static void symbols_visit(const struct elf *elf, const char *name)
 {
     const Elf64_Shdr table = section_named(elf, name);
+    const uint64_t names = section_at(elf, table.sh_link).sh_offset;
 
     for (uint64_t at = 0; at + sizeof(Elf64_Sym) <= table.sh_size; at += sizeof(Elf64_Sym)) {
         Elf64_Sym symbol;
         get(elf, table.sh_offset + at, &symbol, sizeof symbol);
         if (ELF64_ST_TYPE(symbol.st_info) == STT_FUNC && symbol.st_shndx != SHN_UNDEF)
-            (void)range_visit(elf, symbol.st_value, symbol.st_size);
+            (void)range_visit(elf, symbol.st_value, symbol.st_size, names + symbol.st_name);
     }
 }
 
+/* The description of the module has the lowest address of a function, and later the same again as
+ * the start of the code. */
+static uint64_t go_start(const struct elf *elf)
+{
+    const Elf64_Shdr module = section_named(elf, ".go.module");
+    const uint64_t start = get64(elf, module.sh_offset + GO_MODULE_START);
+
+    return module.sh_size > 0 && start == get64(elf, module.sh_offset + GO_MODULE_LOWEST) ? start
+                                                                                          : 0;
+}
+
 /* Since Go 1.18, the table of functions has this header, and then a pair of 32-bit numbers for each
- * function and for the end. The first of a pair is the distance from the start of the code.
+ * function and for the end. The first of a pair is the distance from the start of the code, and the
+ * second leads from the pairs to a record, whose second number is the offset of the name.
  *
  *     offset   contents
  *     0        0xfffffff0 or 0xfffffff1; two zeros; 1 and 8
  *     8        the number of functions
- *     24       the start of the code
+ *     24       the start of the code; since Go 1.26, 0
+ *     32       the offset of the names
  *     64       the offset of the pairs
  */
 static void go_table_visit(const struct elf *elf, const char *name)
@@ -206,11 +235,14 @@ static void go_table_visit(const struct elf *elf, const char *name)
     if (found == NULL || found == elf->bytes || (found[-1] & 0xfe) != 0xf0)
         return;
     const uint64_t header = (uint64_t)(found - 1 - elf->bytes);
-    const uint64_t start = get64(elf, header + 24), count = get64(elf, header + 8);
+    const uint64_t count = get64(elf, header + 8), names = header + get64(elf, header + 32);
+    const uint64_t start = get64(elf, header + 24) != 0 ? get64(elf, header + 24) : go_start(elf);
     const uint64_t pairs = header + get64(elf, header + 64);
     for (uint64_t i = 0; start != 0 && i < count && holds(elf, pairs + 8 * i, 12); i++) {
         const uint64_t from = get32(elf, pairs + 8 * i), to = get32(elf, pairs + 8 * i + 8);
-        if (!range_visit(elf, start + from, to - from) && to != from)
+        const uint64_t record = pairs + get32(elf, pairs + 8 * i + 4);
+        if (!range_visit(elf, start + from, to - from, names + get32(elf, record + 4)) &&
+            to != from)
             return;
     }
 }

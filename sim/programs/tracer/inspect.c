@@ -62,9 +62,10 @@ bool region_next(struct memory *memory, struct region *region)
 
 typedef void page_visitor(void *context, uint64_t address, const uint8_t *page);
 
-/* This visits the pages of a region that are not all zeros. Unless `all` is set, it skips those
- * that the process has not written: the real kernel decides which of those are resident. */
-static void region_visit(const struct memory *memory, const struct region *region, bool all,
+/* The real kernel decides which of the pages that a process has not written are resident. */
+enum pages { PAGES_WRITTEN, PAGES_WRITTEN_NONZERO, PAGES_NONZERO };
+
+static void region_visit(const struct memory *memory, const struct region *region, enum pages which,
                          page_visitor *visit, void *context)
 {
     static const uint8_t zeros[PAGE_BYTES];
@@ -80,8 +81,8 @@ static void region_visit(const struct memory *memory, const struct region *regio
             (ssize_t)(8 * count))
             return;
         for (size_t first = 0, end = 0; first < count; first = ++end) {
-            while (end < count &&
-                   (all || ((entries[end] & PAGE_PRESENT) != 0 && (entries[end] & skipped) == 0)))
+            while (end < count && (which == PAGES_NONZERO || ((entries[end] & PAGE_PRESENT) != 0 &&
+                                                              (entries[end] & skipped) == 0)))
                 end++;
             const uint64_t address = at + first * PAGE_BYTES;
             const struct iovec here = {bytes, (end - first) * PAGE_BYTES};
@@ -89,7 +90,7 @@ static void region_visit(const struct memory *memory, const struct region *regio
             const ssize_t size =
                 end > first ? process_vm_readv(memory->pid, &here, 1, &there, 1, 0) : 0;
             for (size_t i = 0; (ssize_t)i < size; i += PAGE_BYTES) {
-                if (memcmp(bytes + i, zeros, PAGE_BYTES) != 0)
+                if (which == PAGES_WRITTEN || memcmp(bytes + i, zeros, PAGE_BYTES) != 0)
                     visit(context, address + i, bytes + i);
             }
         }
@@ -110,7 +111,7 @@ uint64_t memory_hash(pid_t pid, bool shared_too)
 
     for (struct region region; region_next(&memory, &region);) {
         if (region.rights[1] == 'w' && (shared_too || region.rights[3] == 'p'))
-            region_visit(&memory, &region, false, page_hash, &hash);
+            region_visit(&memory, &region, PAGES_WRITTEN_NONZERO, page_hash, &hash);
     }
     memory_close(&memory);
     return hash;
@@ -119,6 +120,44 @@ uint64_t memory_hash(pid_t pid, bool shared_too)
 uint64_t tracer_memory_hash(const struct tracee *tracee)
 {
     return memory_hash(tracee->tid, false);
+}
+
+struct copying {
+    const struct tracee *to;
+    pid_t from;
+    bool failed;
+};
+
+/* A page of code cannot be written as a whole. */
+static void page_copy(void *context, uint64_t address, const uint8_t *page)
+{
+    struct copying *const copying = context;
+    uint8_t wanted[PAGE_BYTES];
+    const struct iovec here = {wanted, sizeof wanted}, there = {(void *)address, sizeof wanted};
+
+    copying->failed |= process_vm_readv(copying->from, &here, 1, &there, 1, 0) != PAGE_BYTES;
+    if (copying->failed || memcmp(page, wanted, sizeof wanted) == 0 ||
+        tracer_write(copying->to, address, wanted, sizeof wanted))
+        return;
+    for (uint32_t i = 0; i < PAGE_BYTES; i++)
+        copying->failed |=
+            page[i] != wanted[i] && !code_replace(copying->to, address + i, page[i], wanted[i]);
+}
+
+bool memory_copy(const struct tracee *tracee, pid_t from)
+{
+    struct memory memory = memory_open(tracee->tid, true);
+    struct copying copying = {tracee, from, memory.maps == NULL || memory.pages < 0};
+
+    for (struct region region; !copying.failed && region_next(&memory, &region);) {
+        if ((region.rights[1] != 'w' && region.rights[2] != 'x') ||
+            region.from - AREA_ADDRESS < AREA_BYTES)
+            continue;
+        copying.failed = region.to - region.from > SHADOW_BYTES;
+        region_visit(&memory, &region, PAGES_WRITTEN, page_copy, &copying);
+    }
+    memory_close(&memory);
+    return !copying.failed;
 }
 
 uint64_t memory_resident(pid_t pid)
@@ -195,7 +234,8 @@ bool tracer_core(const struct tracee *tracee, const char *path)
         segments[count++] =
             (Elf64_Phdr){PT_LOAD, rights, offset, region.from, 0, size, size, PAGE_BYTES};
         core.shift = offset - region.from;
-        region_visit(&memory, &region, region.of_file, page_write, &core);
+        region_visit(&memory, &region, region.of_file ? PAGES_NONZERO : PAGES_WRITTEN_NONZERO,
+                     page_write, &core);
         offset += size;
     }
     memory_close(&memory);

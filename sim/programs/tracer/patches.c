@@ -1,6 +1,7 @@
 /* This applies the sites of a file (code.h) to a process that has mapped its code. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/code.h"
+#include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -22,14 +23,29 @@ static bool is_same_version(const struct stat *a, const struct stat *b)
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-static struct sites sites_read(int handle, size_t size)
+struct file_view view_open(int handle)
 {
-    void *const bytes = mmap(NULL, size, PROT_READ, MAP_PRIVATE, handle, 0);
+    struct stat facts;
+    void *const bytes = fstat(handle, &facts) == 0
+                            ? mmap(NULL, (size_t)facts.st_size, PROT_READ, MAP_PRIVATE, handle, 0)
+                            : MAP_FAILED;
 
-    if (bytes == MAP_FAILED)
-        return (struct sites){.is_elf = false};
-    const struct sites sites = sites_find(bytes, size);
-    (void)munmap(bytes, size);
+    return bytes == MAP_FAILED ? (struct file_view){(const uint8_t *)"", 0}
+                               : (struct file_view){bytes, (size_t)facts.st_size};
+}
+
+void view_close(struct file_view view)
+{
+    if (view.size > 0)
+        (void)munmap((void *)view.bytes, view.size);
+}
+
+static struct sites sites_read(int handle)
+{
+    const struct file_view file = view_open(handle);
+    const struct sites sites = sites_find(file.bytes, file.size);
+
+    view_close(file);
     return sites;
 }
 
@@ -42,22 +58,46 @@ static const struct sites *sites_known(int handle, const struct stat *facts)
     if (file == NULL) {
         file = malloc(sizeof *file);
         octo_assert(file != NULL);
-        *file =
-            (struct known_file){known_files, *facts, sites_read(handle, (size_t)facts->st_size)};
+        *file = (struct known_file){known_files, *facts, sites_read(handle)};
         known_files = file;
     }
     return &file->sites;
 }
 
 /* ptrace can write to a private copy of a page that the program itself cannot write. */
-static void byte_replace(const struct tracee *tracee, uint64_t address, const struct site *site)
+bool code_replace(const struct tracee *tracee, uint64_t address, uint8_t before, uint8_t after)
 {
     const uint64_t aligned = address - address % 8, shift = 8 * (address % 8);
     const uint64_t word = (uint64_t)ptrace(PTRACE_PEEKTEXT, tracee->tid, aligned, NULL);
 
-    if ((uint8_t)(word >> shift) == site->before)
-        (void)ptrace(PTRACE_POKETEXT, tracee->tid, aligned,
-                     word ^ (uint64_t)(site->before ^ site->after) << shift);
+    return (uint8_t)(word >> shift) == before &&
+           ptrace(PTRACE_POKETEXT, tracee->tid, aligned,
+                  word ^ (uint64_t)(before ^ after) << shift) == 0;
+}
+
+bool tracer_breakpoint_set(const struct tracee *tracee, uint64_t address, uint8_t *before)
+{
+    const uint64_t aligned = address - address % 8, shift = 8 * (address % 8);
+    const uint64_t word = (uint64_t)ptrace(PTRACE_PEEKTEXT, tracee->tid, aligned, NULL);
+
+    *before = (uint8_t)(word >> shift);
+    return *before != OPCODE_BREAKPOINT &&
+           ptrace(PTRACE_POKETEXT, tracee->tid, aligned,
+                  word ^ (uint64_t)(*before ^ OPCODE_BREAKPOINT) << shift) == 0;
+}
+
+void tracer_breakpoint_clear(const struct tracee *tracee, uint64_t address, uint8_t before)
+{
+    (void)code_replace(tracee, address, OPCODE_BREAKPOINT, before);
+}
+
+bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
+{
+    const struct file_view file = view_open(handle);
+    const bool named = function_name(file.bytes, file.size, offset, name, capacity);
+
+    view_close(file);
+    return named;
 }
 
 static void sites_apply(struct tracee *tracee, const struct sites *sites,
@@ -77,7 +117,7 @@ static void sites_apply(struct tracee *tracee, const struct sites *sites,
             watch_add(tracee->process, WATCH_DOUBTFUL,
                       &(struct code_range){page, page + PAGE_BYTES, range->rights});
         else if (site->kind == SITE_ALWAYS || !traps)
-            byte_replace(tracee, address, site);
+            (void)code_replace(tracee, address, site->before, site->after);
     }
 }
 
@@ -92,7 +132,7 @@ void patches_apply(struct tracee *tracee, const struct code_range *range, int ha
     } else if (storage_is_fixed(handle)) {
         sites_apply(tracee, sites_known(handle, &facts), range, offset);
     } else { /* A simulated program may change this file at any time. */
-        const struct sites sites = sites_read(handle, (size_t)facts.st_size);
+        const struct sites sites = sites_read(handle);
         sites_apply(tracee, &sites, range, offset);
         free(sites.items);
     }

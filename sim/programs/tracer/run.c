@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -15,6 +16,7 @@
 #define NO_CALL       UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
 #define CALL_BYTES    2u         /* of the instruction `syscall` */
 #define PROBE_MOST_NS 320000000u /* The time between two probes doubles up to this. */
+#define THOROUGH_NS   200000000u /* Until a process has spun, probes are short for this long. */
 #define MEMORY_TICKS  8u         /* of the watchdog, between two looks at a process's size */
 #define PUSH_FLAGS    0x9cu      /* the opcode of pushf */
 
@@ -108,6 +110,29 @@ void tracer_counter(struct tracee *tracee, uint64_t ticks)
     tracer_return(tracee, (uint32_t)ticks);
 }
 
+uint64_t tracer_address(const struct tracee *tracee)
+{
+    return tracee->registers.rip;
+}
+
+void tracer_jump(struct tracee *tracee, uint64_t address)
+{
+    tracee->registers.rip = address;
+    tracee->registers.eflags &= ~(uint64_t)RESUME_FLAG;
+    tracee->changed = true;
+}
+
+void tracer_watch(struct tracee *tracee, uint64_t address)
+{
+    if (address == tracee->watched)
+        return;
+    if (address != 0)
+        (void)ptrace(PTRACE_POKEUSER, tracee->tid, offsetof(struct user, u_debugreg[0]), address);
+    (void)ptrace(PTRACE_POKEUSER, tracee->tid, offsetof(struct user, u_debugreg[7]),
+                 (long)(address != 0));
+    tracee->watched = address;
+}
+
 /* A trapped or patched instruction causes a general protection fault. */
 static bool is_protection_fault(const siginfo_t *signal)
 {
@@ -123,6 +148,8 @@ static bool signal_describe(struct tracee *tracee, struct stop *stop)
 
     stop->kind = STOP_FAULT;
     if (is_protection_fault(&stop->signal) && processor_fetch(tracee, &instruction, &opcode)) {
+        if (opcode == PAUSE_PATCH && pause_answer(tracee))
+            return false;
         if (instruction.query != QUERY_RDTSC && instruction.query != QUERY_RDTSCP)
             return !processor_answer(tracee, &instruction);
         stop->kind = STOP_COUNTER;
@@ -162,8 +189,11 @@ bool tracee_step(struct tracee *tracee)
     siginfo_t signal;
     const bool known = processor_fetch(tracee, &instruction, &opcode);
 
-    if (known && instruction.flow == FLOW_KERNEL)
+    if ((known && instruction.flow == FLOW_KERNEL) ||
+        (tracee->registers.rip == tracee->watched && (tracee->registers.eflags & RESUME_FLAG) == 0))
         return false;
+    if (opcode == PAUSE_PATCH && pause_answer(tracee))
+        return true;
     const uint64_t address = tracee->registers.rip;
     const int status = tracee_resume(tracee, PTRACE_SINGLESTEP, 0);
     tracee_load(tracee);
@@ -187,6 +217,20 @@ bool tracee_step(struct tracee *tracee)
     return true;
 }
 
+/* The first step after a system call only leaves the kernel, and must not count. */
+bool tracer_step(struct tracee *tracee)
+{
+    const struct user_regs_struct before = tracee->registers;
+
+    if (!tracee_step(tracee))
+        return false;
+    if (tracee->registers.rip == before.rip && tracee->registers.rcx == before.rcx &&
+        !tracee_step(tracee))
+        return false;
+    tracer_jump(tracee, tracee->registers.rip);
+    return true;
+}
+
 /* The watchdog's signal has raced with another stop. This undoes that stop, which will then occur
  * again, and takes the signal. */
 static void race_undo(struct tracee *tracee, int status)
@@ -194,22 +238,37 @@ static void race_undo(struct tracee *tracee, int status)
     if (status_is(status, PTRACE_EVENT_SECCOMP)) {
         tracer_repeat(tracee, tracee->registers.orig_rax);
     } else if (WSTOPSIG(status) == SIGTRAP) {
-        tracee->registers.rip--; /* int3 */
-        tracee->changed = true;
+        siginfo_t signal = {.si_code = 0};
+        (void)ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &signal);
+        tracer_jump(tracee, tracee->registers.rip - (signal.si_code != TRAP_HWBKPT)); /* int3 */
     }
     (void)tracee_resume(tracee, PTRACE_CONT, 0);
     tracee_load(tracee);
 }
 
-static bool is_too_large(const struct tracee *tracee)
+static bool is_too_slow(struct traced_process *process)
+{
+    const uint64_t cpu_ns = process_cpu_ns(process->pid), now = clock_of(process)->monotonic_ns;
+
+    if (now - process->marked_clock_ns >= OCTO_SECOND || cpu_ns < process->marked_cpu_ns) {
+        process->marked_clock_ns = now;
+        process->marked_cpu_ns = cpu_ns;
+    }
+    return cpu_ns - process->marked_cpu_ns > TRACER_SLOW_SECONDS * OCTO_SECOND;
+}
+
+static bool limit_is_met(const struct tracee *tracee, struct stop *stop)
 {
     struct tracer *const tracer = tracee->process->tracer;
     const uint64_t tick = watchdog_ticks();
 
-    if (tick < tracer->memory_tick)
-        return false;
+    stop->kind = STOP_LOST;
+    if (tracee->lost || tick < tracer->memory_tick)
+        return tracee->lost;
     tracer->memory_tick = tick + MEMORY_TICKS;
-    return memory_resident(tracee->tid) > (uint64_t)TRACER_MEMORY_MIB << 20;
+    const bool large = memory_resident(tracee->tid) > (uint64_t)TRACER_MEMORY_MIB << 20;
+    stop->kind = large ? STOP_MEMORY : STOP_SLOW;
+    return large || is_too_slow(tracee->process);
 }
 
 /* Runs a thread until it stops for the model, and returns 0, or until the watchdog stops it, and
@@ -220,10 +279,8 @@ static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct sto
         const int status = tracee_resume(tracee, PTRACE_CONT, 0);
         const uint64_t used_ns = watchdog_end();
         tracee_load(tracee);
-        if (tracee->lost || is_too_large(tracee)) {
-            stop->kind = tracee->lost ? STOP_LOST : STOP_MEMORY;
+        if (limit_is_met(tracee, stop))
             return 0;
-        }
         if (used_ns != 0 && WSTOPSIG(status) != SIGSTOP)
             race_undo(tracee, status);
         if (used_ns != 0 || stop_describe(tracee, status, stop))
@@ -231,19 +288,52 @@ static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct sto
     }
 }
 
-void tracer_run(struct tracee *tracee, struct stop *stop)
+/* The thread may still reach another stop between two samples. */
+static void run_sampled(struct tracee *tracee, struct stop *stop)
+{
+    struct loop_samples *samples = NULL;
+    uint32_t count = 0;
+
+    for (uint32_t tries = 0; tries < 2 * LOOP_SAMPLES && count < LOOP_SAMPLES; tries++) {
+        if (run_watched(tracee, watchdog_first_limit(), stop) == 0) {
+            free(samples);
+            return;
+        }
+        count = loop_sample(tracee, &samples);
+    }
+    stop->kind = STOP_ENDLESS;
+    stop->loop.address = 0;
+    if (count == LOOP_SAMPLES)
+        loop_describe(tracee, samples, &stop->loop);
+    free(samples);
+}
+
+/* Returns true if the thread spins, and otherwise describes its stop. */
+static bool run_probed(struct tracee *tracee, struct stop *stop)
 {
     uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0;
 
-    octo_assert(tracee->length == 0);
-    watches_arm(tracee);
     for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
         computed_ns += used_ns;
-        const bool spins = spin_probe(tracee);
-        stop->kind = spins ? STOP_SPIN : STOP_ENDLESS;
-        if (spins || computed_ns >= TRACER_ENDLESS_SECONDS * OCTO_SECOND)
+        if (spin_probe(tracee, tracee->process->has_spun || computed_ns >= THOROUGH_NS))
+            return true;
+        if (computed_ns >= TRACER_ENDLESS_SECONDS * OCTO_SECOND) {
+            run_sampled(tracee, stop);
             break;
+        }
         limit_ns *= limit_ns < PROBE_MOST_NS ? 2 : 1;
+    }
+    return false;
+}
+
+void tracer_run(struct tracee *tracee, struct stop *stop)
+{
+    octo_assert(tracee->length == 0);
+    watches_arm(tracee);
+    tracee->spins = (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, stop);
+    if (tracee->spins) {
+        stop->kind = STOP_SPIN;
+        tracee->process->has_spun = true;
     }
     stop->address = tracee->registers.rip;
 }

@@ -31,15 +31,6 @@ struct search {
     struct sites sites;
 };
 
-/* Makes space for one more item in an array of `count`. */
-static void *grown(void *items, size_t count, size_t item_bytes)
-{
-    if ((count & (count - 1)) == 0)
-        items = realloc(items, (count == 0 ? 1 : 2 * count) * item_bytes);
-    octo_assert(items != NULL);
-    return items;
-}
-
 /* ---- Candidates ------------------------------------------------------------------------------ */
 
 static void candidate_add(struct search *search, size_t offset, size_t end)
@@ -52,7 +43,7 @@ static void candidate_add(struct search *search, size_t offset, size_t end)
         return;
     if (search->count > 0 && offset <= search->candidates[search->count - 1].offset)
         return; /* The headers are not in order. */
-    search->candidates = grown(search->candidates, search->count, sizeof *search->candidates);
+    search->candidates = array_grown(search->candidates, search->count, sizeof *search->candidates);
     search->candidates[search->count++] = (struct candidate){.offset = offset};
 }
 
@@ -62,10 +53,11 @@ static __m128i equals(__m128i bytes, uint8_t value)
 }
 
 /* Every run reads tens of megabytes here, so this compares 16 positions at once. */
-static void candidates_find(void *context, size_t from, size_t to)
+static void candidates_find(void *context, const struct code_function *range)
 {
     struct search *const search = context;
-    size_t at = from;
+    const size_t to = range->to;
+    size_t at = range->from;
 
     for (; at + 17 <= to; at += 16) {
         const __m128i first = _mm_loadu_si128((const void *)(search->file + at));
@@ -199,9 +191,10 @@ static enum finding finding_of(const struct function *function, size_t at, bool 
     return (known & REACHED) != 0 || function->has_table ? FOUND_INSTRUCTION : FOUND_DOUBT;
 }
 
-static void function_judge(void *context, size_t from, size_t to)
+static void function_judge(void *context, const struct code_function *range)
 {
     struct search *const search = context;
+    const size_t from = range->from, to = range->to;
     struct function function = {.code = search->file + from, .size = to - from};
     size_t index = candidate_from(search, from);
 
@@ -248,7 +241,7 @@ static void site_add(struct search *search, size_t offset, enum site_kind kind, 
     octo_assert(offset < search->size);
     if (kind != SITE_DOUBTFUL && search->file[offset] == after)
         return;
-    sites->items = grown(sites->items, sites->count, sizeof *sites->items);
+    sites->items = array_grown(sites->items, sites->count, sizeof *sites->items);
     sites->items[sites->count++] = (struct site){offset, kind, search->file[offset], after};
 }
 
@@ -300,5 +293,9 @@ struct sites sites_find(const uint8_t *file, size_t size)
     for (size_t i = 0; i < search.count; i++)
         candidate_settle(&search, &search.candidates[i]);
     free(search.candidates);
+    const struct offsets pauses = pauses_find(file, size);
+    for (size_t i = 0; i < pauses.count; i++)
+        site_add(&search, pauses.items[i], SITE_ALWAYS, PAUSE_PATCH);
+    free(pauses.items);
     return search.sites;
 }

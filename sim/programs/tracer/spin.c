@@ -5,6 +5,7 @@
  * Real time chooses the moment of that stop, so a probe must leave no mark, and its result must not
  * depend on the moment. */
 #include "kernel/kernel.h"
+#include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
 
 #include <errno.h>
@@ -12,11 +13,14 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define FIRST_LIMIT_US  10000u
-#define LIMIT_VARIABLE  "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
-#define STEPS_MAX       1000u
-#define STATUS_FLAGS    0xcd5u /* carry, parity, adjust, zero, sign, direction and overflow */
-#define WATCHDOG_SIGNAL (SIGRTMIN + 3)
+#define FIRST_LIMIT_US     10000u
+#define LIMIT_VARIABLE     "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
+#define STEPS_MAX          1000u
+#define STEPS_SHORT        32u
+#define PAUSE_NS           250u
+#define PAUSES_MAX         512u /* at one address */
+#define PAUSES_PER_READING 8u   /* These do not count. */
+#define WATCHDOG_SIGNAL    (SIGRTMIN + 3)
 
 static struct {
     timer_t timer;
@@ -26,7 +30,7 @@ static struct {
     volatile uint64_t limit_ns, since_ns, used_ns, ticks;
 } watchdog;
 
-static uint64_t cpu_ns(pid_t pid)
+uint64_t process_cpu_ns(pid_t pid)
 {
     struct timespec time = {0};
     clockid_t clock;
@@ -44,7 +48,7 @@ static void watchdog_look(int signal)
     watchdog.ticks++;
     if (watchdog.tid == 0 || watchdog.used_ns != 0)
         return;
-    const uint64_t now = cpu_ns(watchdog.pid);
+    const uint64_t now = process_cpu_ns(watchdog.pid);
     if (watchdog.since_ns == 0) {
         watchdog.since_ns = now;
     } else if (now >= watchdog.since_ns + watchdog.limit_ns) {
@@ -118,40 +122,73 @@ static uint64_t registers_hash(const struct tracee *tracee)
     return octo_hash(&registers, sizeof registers, 0);
 }
 
-static uint64_t rest_hash(const struct tracee *tracee)
+static uint64_t rest_hash(const struct tracee *tracee, bool memory_too)
 {
+    const struct traced_process *const process = tracee->process;
     struct vectors vectors;
 
     vectors_load(tracee, &vectors);
-    return octo_hash(vectors.bytes, vectors_normalize(tracee->process->tracer, &vectors),
-                     memory_hash(tracee->tid, true) ^ tracee->process->random);
+    return octo_hash(vectors.bytes, vectors_normalize(process->tracer, &vectors),
+                     (memory_too ? memory_hash(tracee->tid, true) : 0) ^ process->random ^
+                         octo_mix(clock_of(process)->monotonic_ns));
 }
 
 /* If registers and memory return to the same values, only another thread can end the loop. The
- * thread then moves to the state of the cycle with the least hash, wherever it was stopped. */
-bool spin_probe(struct tracee *tracee)
+ * thread then moves to the state of the cycle with the least hash, wherever it was stopped. Reading
+ * all memory is slow, so it is done once for each cycle of instructions. */
+bool spin_probe(struct tracee *tracee, bool thorough)
 {
     const uint64_t first = registers_hash(tracee);
-    uint64_t least = first;
+    uint64_t least = first, cycle = 0;
     uint32_t length = 0;
 
     do {
-        if (++length > STEPS_MAX || !tracee_step(tracee))
+        if (++length > (thorough ? STEPS_MAX : STEPS_SHORT) || !tracee_step(tracee))
             return false;
         least = octo_min_u64(least, registers_hash(tracee));
+        cycle += octo_mix(tracee->registers.rip);
     } while (registers_hash(tracee) != first);
-    const uint64_t before = rest_hash(tracee);
+    uint64_t *const known = &tracee->process->cycles[cycle % CYCLES_KEPT];
+    const uint64_t before = rest_hash(tracee, *known != cycle);
     for (uint32_t i = 0; i < length; i++) {
         if (!tracee_step(tracee))
             return false;
     }
-    if (registers_hash(tracee) != first || rest_hash(tracee) != before)
+    if (registers_hash(tracee) != first || rest_hash(tracee, *known != cycle) != before)
         return false;
+    *known = cycle;
     while (registers_hash(tracee) != least) {
         if (length-- == 0 || !tracee_step(tracee))
             return false;
     }
     tracee->registers.eflags &= ~(uint64_t)RESUME_FLAG;
     tracee->changed = true;
+    return true;
+}
+
+/* ---- pause ----------------------------------------------------------------------------------- */
+
+/* Runtimes measure `pause` against the clock, and would never end if it took no time. Others run
+ * thousands in a row, and a trap is slow, so an instruction that is not timed loses its patch. */
+bool pause_answer(struct tracee *tracee)
+{
+    struct pauses *const pauses = &tracee->process->pauses;
+    struct shared_clock *const clock = clock_of(tracee->process);
+    const uint64_t address = tracee->registers.rip;
+    uint16_t *const spent = &pauses->spent[address % PAUSE_SLOTS];
+    uint8_t code[2];
+
+    if (!tracer_read(tracee, address, code, sizeof code) || code[0] != PAUSE_PATCH ||
+        code[1] != PAUSE_SECOND)
+        return false;
+    if (clock->budget != pauses->budget)
+        *spent -= (uint16_t)octo_min_u64(*spent, PAUSES_PER_READING);
+    pauses->budget = clock->budget;
+    if (++*spent == PAUSES_MAX) {
+        (void)code_replace(tracee, address, PAUSE_PATCH, PAUSE_FIRST);
+        *spent = 0;
+    }
+    clock->monotonic_ns += PAUSE_NS;
+    tracer_jump(tracee, address + sizeof code);
     return true;
 }

@@ -28,8 +28,9 @@
 #define PAGE_BYTES 4096u
 #define SIGNALS    64
 
-#define TRAP_FLAG   0x100u
-#define RESUME_FLAG 0x10000u
+#define TRAP_FLAG    0x100u
+#define RESUME_FLAG  0x10000u
+#define STATUS_FLAGS 0xcd5u /* carry, parity, adjust, zero, sign, direction and overflow */
 
 /* The simulated processor has the x87, SSE and AVX. */
 #define VECTOR_COMPONENTS 7u
@@ -63,6 +64,14 @@ struct watches {
     bool gap_told;
 };
 
+#define CYCLES_KEPT 16u
+#define PAUSE_SLOTS 61u
+
+struct pauses {
+    uint16_t spent[PAUSE_SLOTS]; /* by the address of the instruction */
+    int64_t budget;              /* of the clock, at the latest one */
+};
+
 struct area {
     struct area *next;
     int descriptor;
@@ -83,16 +92,27 @@ struct traced_process {
     uint8_t first_random[TRACER_RANDOM_BYTES];
     uint64_t auxiliary[21][2]; /* the vector that its program began with */
     struct watches watches;
+    struct pauses pauses;
+    bool has_spun;
+    uint64_t cycles[CYCLES_KEPT];            /* hashes of the loops in which it has spun */
+    uint64_t marked_cpu_ns, marked_clock_ns; /* for STOP_SLOW */
 };
+
+static inline struct shared_clock *clock_of(const struct traced_process *process)
+{
+    return (struct shared_clock *)(void *)(process->area->bytes + AREA_CLOCK);
+}
 
 struct tracee {
     struct tracee *next;
     struct traced_process *process;
     pid_t tid;
-    bool changed;   /* `registers` must be stored before the thread runs. */
-    bool lost;      /* It has ended unexpectedly. */
-    uint8_t length; /* of the instruction that reads the counter */
-    bool asks_core; /* That instruction is rdtscp. */
+    bool changed;     /* `registers` must be stored before the thread runs. */
+    bool lost;        /* It has ended unexpectedly. */
+    uint8_t length;   /* of the instruction that reads the counter */
+    uint64_t watched; /* the address of its debug register, or 0 */
+    bool spins;       /* Its latest stop was STOP_SPIN. */
+    bool asks_core;   /* That instruction is rdtscp. */
     struct user_regs_struct registers;
     struct alternate_stack stack;
 };
@@ -153,6 +173,18 @@ uint32_t processor_capabilities(void); /* for AT_HWCAP */
 /* patches_apply follows a private map of the file `handle`, from `offset` on. */
 void patches_apply(struct tracee *tracee, const struct code_range *range, int handle,
                    uint64_t offset);
+/* code_replace changes a byte of code, if it is `before`. */
+bool code_replace(const struct tracee *tracee, uint64_t address, uint8_t before, uint8_t after);
+
+/* A view has the contents of a file of storage.h, and is empty if that cannot be read. */
+struct file_view {
+    const uint8_t *bytes;
+    size_t size;
+};
+
+struct file_view view_open(int handle);
+void view_close(struct file_view view);
+
 /* watch_add does nothing if the process traps cpuid. The watch takes effect with watches_arm.
  * watches_drop must precede any call that changes the maps or the rights of a range. */
 void watch_add(struct traced_process *process, enum watch_kind kind,
@@ -165,6 +197,7 @@ bool watch_enter(struct tracee *tracee, const siginfo_t *fault);
 /* ---- frames.c ---- */
 
 void vectors_load(const struct tracee *tracee, struct vectors *vectors);
+bool vectors_store(const struct tracee *tracee, const struct vectors *vectors);
 /* vectors_normalize removes what depends on the host, and returns how many bytes matter. */
 size_t vectors_normalize(const struct tracer *tracer, struct vectors *vectors);
 
@@ -187,8 +220,23 @@ void watchdog_begin(const struct tracee *tracee, uint64_t limit_ns);
 uint64_t watchdog_end(void);
 void watchdog_continue(const struct tracee *tracee);
 uint64_t watchdog_ticks(void);
-/* spin_probe returns true if a thread is in a loop that changes nothing. */
-bool spin_probe(struct tracee *tracee);
+uint64_t process_cpu_ns(pid_t pid);
+/* spin_probe returns true if a thread is in a loop that changes nothing. Unless it is `thorough`,
+ * it finds only short ones. */
+bool spin_probe(struct tracee *tracee, bool thorough);
+/* pause_answer performs a thread's next instruction, if that is a patched `pause`. */
+bool pause_answer(struct tracee *tracee);
+
+/* ---- loops.c ---- */
+
+#define LOOP_SAMPLES 4u
+struct loop_samples;
+
+/* loop_sample steps a thread for a while, and returns how many samples are complete. They are NULL
+ * at first, and the caller frees them. loop_describe needs LOOP_SAMPLES of them. */
+uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples);
+void loop_describe(const struct tracee *tracee, const struct loop_samples *samples,
+                   struct loop *loop);
 
 /* ---- inspect.c ---- */
 
@@ -213,6 +261,8 @@ struct memory memory_open(pid_t pid, bool pages_too);
 bool region_next(struct memory *memory, struct region *region);
 void memory_close(const struct memory *memory);
 uint64_t memory_hash(pid_t pid, bool shared_too);
+/* memory_copy makes the memory of a process equal to that of another with the same maps. */
+bool memory_copy(const struct tracee *tracee, pid_t from);
 uint64_t memory_resident(pid_t pid); /* in bytes */
 
 #endif

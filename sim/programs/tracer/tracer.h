@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #define TRACER_ENDLESS_SECONDS 2u    /* of CPU time without a system call */
+#define TRACER_SLOW_SECONDS    60u   /* of a process's CPU time, in one second of its clock */
 #define TRACER_MEMORY_MIB      4096u /* that one process may keep resident */
 #define TRACER_STACK_BYTES     (8u << 20)
 #define TRACER_STACK_END       0x7ffffffff000ull
@@ -53,9 +54,21 @@ enum stop_kind {
     STOP_COUNTER, /* It reads the time-stamp counter; answer with tracer_counter. */
     STOP_FAULT,   /* signal */
     STOP_SPIN,    /* It is in a loop that only another thread can end. */
-    STOP_ENDLESS, /* It has computed for TRACER_ENDLESS_SECONDS. */
+    STOP_ENDLESS, /* loop; it has computed for TRACER_ENDLESS_SECONDS. */
+    STOP_SLOW,    /* Its process has exceeded TRACER_SLOW_SECONDS. */
     STOP_MEMORY,  /* Its process exceeds TRACER_MEMORY_MIB. */
     STOP_LOST,    /* Something outside the simulator has killed it. */
+};
+
+#define LOOP_REGISTERS 6u
+
+/* This describes a loop in a way that does not depend on when it was looked at. */
+struct loop {
+    uint64_t address; /* of an instruction that it runs in every turn; 0: none was found */
+    uint8_t code[8];  /* that is there */
+    uint64_t registers[LOOP_REGISTERS];
+    uint32_t varying; /* These of the registers, as bits, differ between turns. */
+    bool only_waits;  /* None of its jumps tests anything that it changes. */
 };
 
 struct stop {
@@ -63,6 +76,7 @@ struct stop {
     uint64_t address; /* of the next instruction */
     uint64_t number, arguments[6];
     siginfo_t signal;
+    struct loop loop;
 };
 
 /* tracer_run lets a thread run until its next stop. */
@@ -79,6 +93,35 @@ bool tracer_write(const struct tracee *tracee, uint64_t address, const void *byt
 
 /* tracer_call_name returns the name of a system call, valid until the next call. */
 const char *tracer_call_name(uint64_t number);
+
+/* ---- Breakpoints ---- */
+
+/* A thread that reaches a breakpoint stops with SIGTRAP and SI_KERNEL, one byte after it.
+ * tracer_breakpoint_set returns false if the code cannot be changed. */
+bool tracer_breakpoint_set(const struct tracee *tracee, uint64_t address, uint8_t *before);
+void tracer_breakpoint_clear(const struct tracee *tracee, uint64_t address, uint8_t before);
+/* tracer_watch has the processor stop a thread before it executes an address, whatever code is
+ * there by then: with SIGTRAP and TRAP_HWBKPT. The thread then passes it, unless it gets
+ * tracer_jump. The address 0 ends that. It does nothing on a host without debug registers. */
+void tracer_watch(struct tracee *tracee, uint64_t address);
+/* These get and set the address of a thread's next instruction. */
+uint64_t tracer_address(const struct tracee *tracee);
+void tracer_jump(struct tracee *tracee, uint64_t address);
+/* tracer_step executes that instruction. It returns false if that would cause a stop. */
+bool tracer_step(struct tracee *tracee);
+/* tracer_in_loop says whether a thread is at the address of a loop, with its registers. */
+bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop);
+
+/* tracer_rewind undoes what a thread has computed since its last stop. It calls `repeat` in a copy
+ * of this process, which must make the same run up to that stop, and call tracer_hand_over there.
+ * False: the two hashes differ, or the host lacks resources; the thread cannot run on then. */
+bool tracer_rewind(struct tracee *tracee, uint64_t hash, void (*repeat)(void *context),
+                   void *context);
+_Noreturn void tracer_hand_over(struct tracee *tracee, uint64_t hash);
+
+/* tracer_function writes the name of the function at an offset of a file of storage.h. False: the
+ * file has no name for it. */
+bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity);
 
 /* ---- Processes ---- */
 

@@ -1,0 +1,113 @@
+/* The breakpoints of an address space, in a table that is sorted by address. */
+#include "sim/programs/linux/threads.h"
+
+static uint32_t index_from(const struct address_space *space, uint64_t address)
+{
+    uint32_t low = 0;
+
+    for (uint32_t high = space->breakpoint_count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (space->breakpoints[middle].address < address)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct breakpoint *breakpoint_find(const struct address_space *space, uint64_t address)
+{
+    const uint32_t at = index_from(space, address);
+
+    return at < space->breakpoint_count && space->breakpoints[at].address == address
+               ? &space->breakpoints[at]
+               : NULL;
+}
+
+/* Gives a space a new table, with a copy of another's breakpoints and capacity for more. */
+static void table_make(struct address_space *space, const struct address_space *from)
+{
+    const uint32_t capacity = 2 * from->breakpoint_count + 16;
+    struct breakpoint *const table = model_alloc(space->computer->model, capacity * sizeof *table);
+
+    if (from->breakpoint_count > 0)
+        memcpy(table, from->breakpoints, from->breakpoint_count * sizeof *table);
+    model_free(space->computer->model, space->breakpoints);
+    space->breakpoints = table;
+    space->breakpoint_count = from->breakpoint_count;
+    space->breakpoint_capacity = capacity;
+}
+
+struct breakpoint *breakpoint_add(struct address_space *space, uint64_t address)
+{
+    const uint32_t at = index_from(space, address);
+
+    if (at < space->breakpoint_count && space->breakpoints[at].address == address)
+        return &space->breakpoints[at];
+    if (space->breakpoint_count == space->breakpoint_capacity)
+        table_make(space, space);
+    struct breakpoint *const added = &space->breakpoints[at];
+    memmove(added + 1, added, (space->breakpoint_count++ - at) * sizeof *added);
+    *added = (struct breakpoint){.address = address};
+    return added;
+}
+
+void breakpoints_forget(struct address_space *space, struct span span)
+{
+    const uint32_t from = index_from(space, span.start), to = index_from(space, span.end);
+
+    if (from == to)
+        return;
+    memmove(space->breakpoints + from, space->breakpoints + to,
+            (space->breakpoint_count - to) * sizeof *space->breakpoints);
+    space->breakpoint_count -= to - from;
+}
+
+void breakpoints_inherit(struct address_space *child, const struct address_space *parent)
+{
+    if (parent->breakpoint_count > 0)
+        table_make(child, parent);
+}
+
+void breakpoint_arm(const struct thread *thread, struct breakpoint *breakpoint, unsigned owner)
+{
+    if (breakpoint->owners != 0 ||
+        tracer_breakpoint_set(thread->tracee, breakpoint->address, &breakpoint->before))
+        breakpoint->owners |= (uint8_t)owner;
+}
+
+void breakpoint_disarm(const struct thread *thread, struct breakpoint *breakpoint, unsigned owners)
+{
+    if (breakpoint->owners != 0 && (breakpoint->owners & ~owners) == 0)
+        tracer_breakpoint_clear(thread->tracee, breakpoint->address, breakpoint->before);
+    breakpoint->owners &= (uint8_t)~owners;
+}
+
+struct breakpoint *breakpoint_reached(struct thread *thread)
+{
+    struct stop *const stop = &thread->call;
+
+    if (stop->kind != STOP_FAULT || stop->signal.si_signo != SIGTRAP ||
+        stop->signal.si_code != SI_KERNEL)
+        return NULL;
+    struct breakpoint *const breakpoint =
+        breakpoint_find(thread->process->space, stop->address - 1);
+    if (breakpoint == NULL || breakpoint->owners == 0)
+        return NULL;
+    tracer_jump(thread->tracee, --stop->address);
+    return breakpoint;
+}
+
+bool thread_execute(struct thread *thread)
+{
+    struct breakpoint *const breakpoint =
+        breakpoint_find(thread->process->space, tracer_address(thread->tracee));
+    const unsigned owners = breakpoint != NULL ? breakpoint->owners : 0;
+
+    if (owners != 0)
+        breakpoint_disarm(thread, breakpoint, owners);
+    const bool executed = tracer_step(thread->tracee);
+    if (owners != 0 && executed)
+        breakpoint_arm(thread, breakpoint, owners);
+    return executed;
+}

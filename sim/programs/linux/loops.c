@@ -1,0 +1,168 @@
+/* A thread may wait in a loop that changes its state, such as `while not stop: turns += 1`. Alone
+ * it never ends, which real time discovers. The thread is then put back to the start of its
+ * stretch, and from there on a breakpoint in the loop counts its turns. So real time does not
+ * choose where it stops.
+ *
+ * A computation that is only long would never end at that pace. A run in which it has not ended is
+ * undecided, so that no verdict depends on the speed of the host. */
+#include "sim/programs/linux/threads.h"
+
+#define LOOPS_MAX    16u /* Each costs a repetition of the run so far. */
+#define TURNS        16u /* of a loop in one stretch */
+/* A stretch may pass the address of a loop so often for other work. Then it runs unwatched. */
+#define MISSES       64u
+#define MISSES_FIRST 100000u /* in the stretch that has shown the loop */
+
+struct known_loop {
+    struct loop loop;
+    uint64_t space; /* its ID */
+    uint64_t event; /* The stretch after this event of the world has shown it. */
+};
+
+struct loops {
+    struct known_loop items[LOOPS_MAX];
+    uint32_t count, known; /* A run that repeats another has the loops before it knows them. */
+    bool repeats;
+    uint32_t turns, misses_left; /* in the present stretch */
+};
+
+static struct loops *loops_of(struct linux_model *model)
+{
+    if (model->loops == NULL)
+        model->loops = model_alloc(model, sizeof *model->loops);
+    return model->loops;
+}
+
+void linux_repeats(struct linux_model *model, const struct linux_model *original)
+{
+    *loops_of(model) = *original->loops;
+    model->loops->known = 0;
+    model->loops->repeats = true;
+}
+
+/* ---- Stretches ------------------------------------------------------------------------------- */
+
+/* Generated code cannot hold a breakpoint, because the program may write it at any time. There the
+ * processor watches the latest loop, while its code is there or is about to be generated. */
+static void loops_arm(const struct thread *thread, const struct loops *loops)
+{
+    struct address_space *const space = thread->process->space;
+
+    for (const struct known_loop *known = loops->items; known < loops->items + loops->known;
+         known++) {
+        const struct loop *const loop = &known->loop;
+        const struct map *const map = maps_find(space, loop->address);
+        uint8_t code[sizeof loop->code];
+        if (known->space != space->id || map == NULL)
+            continue;
+        if (map->inode != NULL && !map->shared)
+            breakpoint_arm(thread, breakpoint_add(space, loop->address), FOR_LOOP);
+        else if (known->event == model_of(thread)->world->events ||
+                 (guest_read(thread, loop->address, code, sizeof code) == 0 &&
+                  memcmp(code, loop->code, sizeof code) == 0))
+            tracer_watch(thread->tracee, loop->address);
+    }
+}
+
+void loops_end(struct thread *thread)
+{
+    const struct loops *const loops = model_of(thread)->loops;
+
+    tracer_watch(thread->tracee, 0);
+    for (uint32_t i = 0; loops != NULL && i < loops->known; i++) {
+        struct breakpoint *const breakpoint =
+            breakpoint_find(thread->process->space, loops->items[i].loop.address);
+        if (breakpoint != NULL)
+            breakpoint_disarm(thread, breakpoint, FOR_LOOP);
+    }
+}
+
+void loops_begin(struct thread *thread)
+{
+    struct linux_model *const model = model_of(thread);
+    struct loops *const loops = model->loops;
+
+    thread->loop = NULL;
+    if (loops == NULL)
+        return;
+    loops->turns = 0;
+    loops->misses_left = MISSES;
+    if (loops->known < loops->count && loops->items[loops->known].event == model->world->events) {
+        loops->misses_left = MISSES_FIRST;
+        if (++loops->known == loops->count && loops->repeats)
+            tracer_hand_over(thread->tracee, model->world->hash);
+    }
+    loops_arm(thread, loops);
+}
+
+bool loop_reached(struct thread *thread)
+{
+    struct loops *const loops = model_of(thread)->loops;
+
+    for (const struct known_loop *known = loops->items; known < loops->items + loops->known;
+         known++) {
+        if (known->space == thread->process->space->id &&
+            tracer_in_loop(thread->tracee, &known->loop)) {
+            thread->loop = ++loops->turns > TURNS ? &known->loop : NULL;
+            return thread->loop != NULL;
+        }
+    }
+    if (--loops->misses_left == 0)
+        loops_end(thread);
+    return false;
+}
+
+static void repeat(void *context)
+{
+    const struct linux_model *const model = context;
+
+    model->settings.observer->repeat(model->world);
+}
+
+bool loop_learn(struct thread *thread)
+{
+    struct linux_model *const model = model_of(thread);
+    struct loops *const loops = loops_of(model);
+    const uint64_t event = model->world->events;
+
+    if (thread->call.loop.address == 0 || loops->repeats || loops->count == LOOPS_MAX ||
+        (loops->count > 0 && loops->items[loops->count - 1].event == event))
+        return false;
+    loops_end(thread);
+    loops->items[loops->count++] =
+        (struct known_loop){thread->call.loop, thread->process->space->id, event};
+    if (!tracer_rewind(thread->tracee, model->world->hash, repeat, model))
+        return false;
+    loops_begin(thread);
+    return true;
+}
+
+/* ---- Verdicts -------------------------------------------------------------------------------- */
+
+void loop_report(const struct thread *thread, uint64_t address)
+{
+    char place[PLACE_BYTES];
+
+    (void)model_undecided(thread,
+                          "computes for %u s without a system call in %s, and nothing ends that; "
+                          "give it less work, or let the loop sleep or call sched_yield",
+                          TRACER_ENDLESS_SECONDS, place_name(thread->process, address, place));
+}
+
+void loops_judge(const struct process *process, bool all)
+{
+    for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+        if (thread->loop != NULL && (all || !thread->loop->only_waits))
+            loop_report(thread, thread->loop->address);
+    }
+}
+
+void linux_loops_judge(const struct linux_model *model, bool all)
+{
+    for (uint32_t i = 0; model->loops != NULL && i < LINUX_COMPUTERS; i++) {
+        for (const struct process *process =
+                 model->computers[i] != NULL ? model->computers[i]->processes : NULL;
+             process != NULL; process = process->next)
+            loops_judge(process, all);
+    }
+}

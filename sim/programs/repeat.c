@@ -1,0 +1,30 @@
+/* A copy of the simulator repeats a run from its start, for linux/loops.c. */
+#include "sim/plan/table.h"
+#include "sim/programs/state.h"
+#include "sim/world/sampler.h"
+
+#include <sys/mman.h>
+
+void run_repeat(const struct octo_world *original)
+{
+    const struct octo_plan *const plan = original->plan != NULL ? &original->plan->source : NULL;
+    const size_t size =
+        octo_world_bytes(&original->options) +
+        (plan != NULL ? octo_plan_room(plan->count) + octo_align_up(plan->data_size, 4096) : 0);
+    void *const block = mmap(NULL, size, PROT_READ | PROT_WRITE,
+                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+    if (block == MAP_FAILED)
+        return;
+    programs_inspection.keep = programs_inspection.history = NULL;
+    world_sampler = (struct world_sampler){.due = OCTO_NEVER};
+    octo_plan_record(NULL);
+    struct octo_world *const world =
+        plan != NULL ? octo_world_create_planned(block, size, plan, original->machine)
+                     : octo_world_create(block, size, &original->options, original->machine);
+    if (world == NULL)
+        return;
+    linux_repeats(run_of(world)->model, run_of(original)->model);
+    octo_world_run(world, UINT64_MAX);
+    octo_world_destroy(world);
+}

@@ -1,0 +1,100 @@
+/* This lists the functions of an ELF file by their place, and makes their names readable. */
+#include "kernel/kernel.h"
+#include "sim/main/isolation/rust_names.h"
+#include "sim/programs/tracer/code.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+void *array_grown(void *items, size_t count, size_t item_bytes)
+{
+    if ((count & (count - 1)) == 0)
+        items = realloc(items, (count == 0 ? 1 : 2 * count) * item_bytes);
+    octo_assert(items != NULL);
+    return items;
+}
+
+static void function_add(void *context, const struct code_function *function)
+{
+    struct functions *const functions = context;
+
+    functions->items = array_grown(functions->items, functions->count, sizeof *function);
+    functions->items[functions->count++] = *function;
+}
+
+/* Of those with one start, a function with a name comes first. */
+static int by_start(const void *left, const void *right)
+{
+    const struct code_function *const a = left, *const b = right;
+
+    if (a->from != b->from)
+        return a->from < b->from ? -1 : 1;
+    if (a->name != b->name)
+        return (uintptr_t)a->name > (uintptr_t)b->name ? -1 : 1;
+    return (a->to > b->to) - (a->to < b->to);
+}
+
+struct functions functions_list(const uint8_t *file, size_t size)
+{
+    struct functions all = {NULL, 0};
+    size_t kept = 0;
+
+    elf_functions(file, size, function_add, &all);
+    if (all.count > 0)
+        qsort(all.items, all.count, sizeof *all.items, by_start);
+    for (size_t i = 0; i < all.count; i++) {
+        if (kept == 0 || all.items[i].from >= all.items[kept - 1].to)
+            all.items[kept++] = all.items[i];
+    }
+    all.count = kept;
+    return all;
+}
+
+/* Writes the path of a mangled C++ name, up to its first template argument. */
+static bool cxx_name(const char *symbol, char *name, size_t capacity)
+{
+    size_t used = 0;
+
+    if (strncmp(symbol, "_Z", 2) != 0)
+        return false;
+    symbol += 2 + strspn(symbol + 2, "ZNKLRO");
+    if (strncmp(symbol, "St", 2) == 0) {
+        used = (size_t)snprintf(name, capacity, "std");
+        symbol += 2;
+    }
+    while (isdigit((unsigned char)*symbol) && used < capacity) {
+        char *word;
+        const size_t size = strtoul(symbol, &word, 10);
+        if (size > NAME_BYTES_MAX || strnlen(word, size) < size)
+            return false;
+        used += (size_t)snprintf(name + used, capacity - used, "%s%.*s", used > 0 ? "::" : "",
+                                 (int)size, word);
+        symbol = word + size + (word[size] == 'L');
+    }
+    return used > strlen("std");
+}
+
+static void function_match(void *context, const struct code_function *function)
+{
+    struct code_function *const wanted = context;
+
+    if (function->name != NULL && function->from <= wanted->from && wanted->from < function->to)
+        wanted->name = function->name;
+}
+
+bool function_name(const uint8_t *file, size_t size, size_t offset, char *name, size_t capacity)
+{
+    struct code_function wanted = {.from = offset};
+
+    elf_functions(file, size, function_match, &wanted);
+    if (wanted.name == NULL)
+        return false;
+    if (!sim_rust_name(wanted.name, name, capacity) && !cxx_name(wanted.name, name, capacity))
+        (void)snprintf(name, capacity, "%s", wanted.name);
+    for (; *name != '\0'; name++) {
+        if (*name <= ' ' || *name > '~')
+            *name = '?';
+    }
+    return true;
+}

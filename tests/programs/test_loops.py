@@ -1,0 +1,130 @@
+"""Threads that wait by computing or polling. Each loop that changes its state costs seconds, so most are in Long."""
+import json
+import unittest
+
+from scenario import BUILD, Case, execute
+
+LOOPS = BUILD / "tests/thread-loops"
+SOON = {"OCTO_PROBE_MICROSECONDS": "300"}
+
+
+class Loops(Case):
+    def ends(self, check, seed=1):
+        """The command passes, and real time has no influence on the run."""
+        self.scenario(check=check, time="100ms", recovery="10s")
+        runs = [self.run_seed("--memory-hash", seed=seed, env=env) for env in ({}, SOON)]
+        self.assertEqual(runs[0]["verdict"], "ok", runs[0]["why"])
+        for key in ("hash", "memory_hash"):
+            self.assertEqual(runs[0][key], runs[1][key])
+        return runs[0]
+
+
+class Short(Loops):
+    def test_polling_lets_time_pass_quickly(self):
+        for way in ("reading", "stamping", "yielding", "spinning", "calibrating"):
+            with self.subTest(way):
+                self.assertLess(self.ends(f"{LOOPS} {way}")["events"], 15000)
+
+    def test_a_long_computation_is_not_interrupted(self):
+        self.ends(f"{LOOPS} computing")
+
+    def test_a_counting_loop_ends(self):
+        self.scenario(check=f"{LOOPS} counting", time="100ms")
+        turns = [int(line.split()[-1]) for line in self.output().splitlines()]
+        self.assertEqual(len(turns), 3)
+        self.assertLess(max(turns), 1000)  # Real time would give billions.
+
+
+class Long(Loops):
+    def source(self, name, text):
+        (self.folder / name).write_text(text)
+        return f"$OCTO_FILES/{name}"
+
+    def test_c(self):
+        for way in ("counting", "irregular"):
+            with self.subTest(way):
+                self.ends(f"{LOOPS} {way}")
+
+    def test_ranges_and_replays_agree(self):
+        self.scenario(check=f"{LOOPS} counting; {LOOPS} irregular", time="100ms")
+        alone = self.run_seed("--check-determinism", seed=2)
+        self.assertEqual(alone["verdict"], "ok", alone["why"])
+        lines = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--json", status=0).stdout
+        self.assertIn(alone["hash"], [json.loads(line).get("hash") for line in lines.splitlines()])
+
+    def test_an_endless_computation_is_named(self):
+        self.scenario(check=f"{LOOPS} overworking", time="100ms", recovery="2s")
+        run = self.run_seed()
+        self.assertEqual(run["verdict"], "undecided")
+        self.assertRegex(run["why"], r"in (overworking|computing_for)\S* \(thread-loops\), and nothing ends that")
+
+    def test_python(self):
+        self.ends("python3 " + self.source("wait.py", """
+import threading, time
+stop, turns = False, 0
+def later():
+    global stop
+    for _ in range(20):
+        time.sleep(0.01)
+    stop = True
+threading.Thread(target=later).start()
+while not stop:
+    turns += 1
+print(turns, sum(range(10 ** 6)))
+"""))
+
+    def test_go(self):
+        self.needs("go")
+        self.source("wait.go", """
+package main
+import ("sync/atomic"; "time")
+func main() {
+    var stop atomic.Bool
+    time.AfterFunc(100*time.Millisecond, func() { stop.Store(true) })
+    turns := 0
+    for !stop.Load() { turns++ }
+    println(turns)
+}""")
+        built = execute("go", "build", "wait.go", cwd=self.folder)
+        self.assertEqual(built.returncode, 0, built.stderr)
+        self.ends("$OCTO_FILES/wait")
+
+    def test_java(self):
+        self.needs("javac")
+        self.source("Wait.java", """
+public class Wait {
+    static volatile boolean stop;
+    public static void main(String[] words) {
+        new Thread() { public void run() {
+            try { sleep(100); } catch (InterruptedException e) { }
+            stop = true;
+        } }.start();
+        long turns = 0;
+        while (!stop) turns++;
+        System.out.println(turns);
+    }
+}""")
+        built = execute("javac", "Wait.java", cwd=self.folder)
+        self.assertEqual(built.returncode, 0, built.stderr)
+        for flags in ("", "-Xbatch"):  # With that, the loop is compiled before it runs on.
+            with self.subTest(flags):
+                self.ends(f"java {flags} -cp $OCTO_FILES Wait")
+
+    def test_node(self):
+        self.needs("node")
+        self.ends("node " + self.source("wait.js", """
+const {Worker, isMainThread, workerData} = require("worker_threads");
+if (isMainThread) {
+    const stop = new Int32Array(new SharedArrayBuffer(4));
+    new Worker(__filename, {workerData: stop}).on("online", () => {
+        let turns = 0;
+        while (!Atomics.load(stop, 0)) turns++;
+        console.log(turns);
+    });
+} else {
+    setTimeout(() => Atomics.store(workerData, 0, 1), 100);
+}"""))
+
+
+if __name__ == "__main__":
+    unittest.main()

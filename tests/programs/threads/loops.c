@@ -1,0 +1,145 @@
+/* Threads that wait without sleeping. The argument names the way. Each prints what depends on where
+ * it was stopped. */
+#include <pthread.h>
+#include <sched.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+#include <x86intrin.h>
+
+#define ROUNDS 3
+
+static atomic_int round_ended;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+static long now(void)
+{
+    struct timespec time;
+
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    return time.tv_sec * 1000000000 + time.tv_nsec;
+}
+
+static void *rounds_end(void *unused)
+{
+    for (int round = 1; round <= ROUNDS; round++) {
+        usleep(30000);
+        round_ended = round;
+    }
+    return unused;
+}
+
+static unsigned long counting(int round)
+{
+    unsigned long turns = 0;
+
+    while (round_ended < round)
+        turns++;
+    return turns;
+}
+
+/* No two turns take the same path. */
+static unsigned long irregular(int round)
+{
+    unsigned long random = 1, sum = 0;
+
+    while (round_ended < round) {
+        random = random * 6364136223846793005u + 1;
+        if (random >> 63 != 0) {
+            pthread_mutex_lock(&lock);
+            sum += random >> 60;
+            pthread_mutex_unlock(&lock);
+        }
+    }
+    return sum;
+}
+
+static unsigned long spinning(int round)
+{
+    while (round_ended < round)
+        _mm_pause();
+    return 0;
+}
+
+static unsigned long reading(int round)
+{
+    unsigned long turns = 0;
+
+    for (const long end = now() + round * 100000000L; now() < end;)
+        turns++;
+    return turns;
+}
+
+static unsigned long stamping(int round)
+{
+    unsigned long turns = 0;
+
+    for (const unsigned long long end = __rdtsc() + (unsigned)round * 200000000ull;
+         __rdtsc() < end;)
+        turns++;
+    return turns;
+}
+
+static unsigned long yielding(int round)
+{
+    unsigned long turns = 0;
+
+    for (const long end = now() + round * 100000000L; now() < end; turns++)
+        sched_yield();
+    return turns;
+}
+
+/* This doubles the number of pauses until they take a microsecond. */
+static unsigned long calibrating(int round)
+{
+    unsigned long count = (unsigned)round;
+
+    for (const long start = now(); now() - start < 1000; count *= 2) {
+        for (unsigned long i = 0; i < count; i++)
+            _mm_pause();
+    }
+    return count;
+}
+
+static unsigned long computing_for(unsigned long steps)
+{
+    unsigned long value = 1;
+
+    for (unsigned long i = 0; i < steps; i++)
+        value = value * 6364136223846793005u + (value >> 32);
+    return value + (unsigned)round_ended;
+}
+
+static unsigned long computing(int round)
+{
+    return computing_for((unsigned)round * 10000000ul);
+}
+
+static unsigned long overworking(int round)
+{
+    return computing_for((unsigned)round * 1000000000000ul);
+}
+
+int main(int count, char **words)
+{
+    static const struct {
+        const char *name;
+        unsigned long (*wait)(int round);
+    } ways[] = {
+        {"counting", counting},       {"irregular", irregular}, {"spinning", spinning},
+        {"reading", reading},         {"stamping", stamping},   {"yielding", yielding},
+        {"calibrating", calibrating}, {"computing", computing}, {"overworking", overworking}};
+    pthread_t other;
+
+    for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {
+        if (strcmp(words[1], ways[i].name) != 0 ||
+            pthread_create(&other, NULL, rounds_end, NULL) != 0)
+            continue;
+        for (int round = 1; round <= ROUNDS; round++)
+            printf("round %d: %lu\n", round, ways[i].wait(round));
+        return 0;
+    }
+    return 2;
+}
