@@ -11,6 +11,7 @@ complete -c octo-min -l file-system -x -a 'posix sqlite atomic-sectors ext4 xfs 
 complete -c octo-min -l machine-memory -x -d 'as octo-sim has it'
 complete -c octo-min -l unbounded -d 'as octo-sim has it'
 complete -c octo-min -l html -r -F -d 'write the shortest run as a page'
+complete -c octo-min -l pack -r -F -d 'also write the result as a bundle'
 complete -c octo-min -l same-seed -d 'never move to another run'
 complete -c octo-min -l jobs -x -d 'processes'
 complete -c octo-min -l for -x -d 'stop after so long'

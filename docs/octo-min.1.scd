@@ -60,7 +60,12 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	a plan. The minimized run has the same engine as the given one.
 
 *-o*, *--output* _PLAN_
-	Write the plan to this file instead of standard output.
+	Write the plan to this file instead of standard output. If the given plan is a
+	bundle, this acts as *--pack*, unless the name ends in _.plan_.
+
+*--pack* _FILE_
+	Programs: also write the minimized plan as a bundle, with the files that it
+	needs (@manual@/docs/bundles.md).
 
 *--html* _FILE_
 	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).

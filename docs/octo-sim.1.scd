@@ -164,12 +164,19 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	*octo-min*(1)). If _PLAN_ is _-_, the plan goes to standard output and the report
 	to standard error.
 
-*--replay* _PLAN_
-	Run a plan instead of a seed. The plan defines the cluster, the operations and
-	the faults. If _PLAN_ is _-_, it is read from standard input.
+*--pack* _FILE_
+	Programs: write a _bundle_, which holds the plan and every file that the run
+	has read. The files from outside the system's folders are listed
+	(@manual@/docs/bundles.md).
 
-	If _PLAN_ is a folder, every file \*.plan in and below it is replayed, and reported
-	as _passed_, _failed_, _known_, _stale_, _undecided_ or _invalid_.
+*--replay* _PLAN_
+	Run a plan or a bundle instead of a seed. A bundle runs the programs in it, so
+	replay only those that you trust. The plan defines the cluster, the operations
+	and the faults. If _PLAN_ is _-_, it is read from standard input.
+
+	If _PLAN_ is a folder, every file \*.plan and \*.bundle in and below it is
+	replayed, and reported as _passed_, _failed_, _known_, _stale_, _undecided_ or
+	_invalid_.
 
 	Replaying a recording reproduces the trace hash of the recorded run. A replay
 	fails the property _non-vacuous_ only if it misses one of the plan's *marks*.
@@ -179,7 +186,14 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	A plan is _stale_ if the replay does not do what the plan says: a line never
 	matches, a fault has no effect, or a leader, a result or the meaning of a
 	command differs from the recorded one. The report then has a line that starts
-	with _stale_.
+	with _stale_. A bundle is also stale if its trace hash differs. If a plan of
+	programs has lost its failure, the report begins with a warning that this shows
+	nothing about a fix.
+
+*--near* _N_
+	Programs, with *--replay*: run the plan's faults under _N_ other schedules, 1 to
+	100000, and count the tries that show its failure. *--record* and *--pack* save
+	the first of them. The exit status is 1 if any try fails.
 
 *--strict*
 	With *--replay*: if the plan is stale and no property was violated, give the
@@ -281,6 +295,10 @@ _complete_
 
 _replay_
 	The command that reproduces the run.
+
+_caveat_
+	Only in a replay of programs: why a run that passed shows nothing about a fix,
+	or null.
 
 _stale_
 	Only in a replay: why the plan is stale, or null.

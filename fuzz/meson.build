@@ -29,6 +29,10 @@ endif
 if host_machine.system() == 'linux'
   fuzzers += {'diagnosis': files('fuzz_diagnosis.c', 'replay.c', '../sim/programs/linux/diagnosis_filter.c')}
 endif
+if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
+  fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c')}
+  fuzz_needs += programs_engine
+endif
 quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])
 if has_quic
   quic_network = declare_dependency(dependencies: quic_network, link_whole: static_library('quic-network',

@@ -344,6 +344,8 @@ test('programs-assertions', python, args: [runner, files('programs/test_assertio
   'Lines', 'Searches', 'Setup'], depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-loops', python, args: [runner, files('programs/test_loops.py'), meson.project_build_root(), 'Short'],
   depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
+test('programs-bundles', python, args: [runner, files('programs/test_bundles.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

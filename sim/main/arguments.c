@@ -94,9 +94,17 @@ static const struct command_flag flags[] = {
      "write everything that was done to the cluster as a plan, a text to read, change and replay; "
      "- is standard output (the report then goes to standard error)",
      COMMAND_TEXT, INTO(record), .wants = OUTPUT},
+    {"pack", 0, "FILE",
+     "programs: write a bundle, which has the plan and every file that the run has read",
+     COMMAND_TEXT, INTO(pack)},
     {"replay", 0, "PLAN",
-     "run what a plan says, instead of a seed; - is standard input; a folder: all its plans",
+     "run what a plan or a bundle says, instead of a seed; - is standard input; a folder: all its "
+     "plans",
      COMMAND_TEXT, INTO(replay), .wants = "the name of a file, or - for standard input"},
+    {"near", 0, "N",
+     "programs, with --replay: try the plan's faults under N other schedules, and count the "
+     "failures: 1 to 100000",
+     COMMAND_NUMBER, INTO(near), 1, 100000},
     {"strict", 0, "", "with --replay: exit with status 5 if the plan is stale", COMMAND_SWITCH,
      INTO(strict)},
     {"branch", 0, "TIME:SEED",
@@ -207,8 +215,8 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
 static bool files_differ(const struct sim_program *program)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    const char *const files[] = {arguments->replay, arguments->record, arguments->trace,
-                                 arguments->html, arguments->history};
+    const char *const files[] = {arguments->replay, arguments->record,  arguments->trace,
+                                 arguments->html,   arguments->history, arguments->pack};
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         for (size_t j = 0; j < i; j++) {
@@ -239,6 +247,25 @@ static const char *sweep_flaw(const struct sim_arguments *arguments)
     return NULL;
 }
 
+/* Returns why --pack or --near does not go with the other flags, or NULL. */
+static const char *bundle_flaw(const struct sim_arguments *arguments)
+{
+    const bool folder = sim_is_folder(arguments->replay);
+
+    if (arguments->pack != NULL && (arguments->many || arguments->sweep != NULL || folder))
+        return "--pack is for one run: give --seed or --replay PLAN";
+    if (arguments->pack != NULL && (arguments->until != UINT64_MAX || arguments->check_determinism))
+        return "--pack stores one whole run: it goes without --until and --check-determinism";
+    if (arguments->near != 0 && (arguments->replay == NULL || folder))
+        return "--near is for one plan or bundle: give --replay PLAN";
+    if (arguments->near != 0 &&
+        (arguments->trace != NULL || arguments->html != NULL || arguments->until != UINT64_MAX ||
+         arguments->dump != 0 || arguments->branches || arguments->history != NULL ||
+         arguments->keep != NULL))
+        return "--near makes many runs: to inspect one, save it with --record or --pack";
+    return NULL;
+}
+
 static bool is_consistent(const struct sim_program *program, uint32_t given)
 {
     const struct sim_arguments *arguments = &program->arguments;
@@ -248,6 +275,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
 
     if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
         text = sweep_flaw(arguments);
+    else if (bundle_flaw(arguments) != NULL)
+        text = bundle_flaw(arguments);
     else if (arguments->many && (given & SIM_GIVEN_SEED) != 0)
         text = "--seed and --seeds exclude each other: give one run or a range";
     else if (arguments->replay != NULL &&
@@ -292,7 +321,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     if (!files_differ(program))
         return false;
     struct octo_plan plan;
-    if ((arguments->record != NULL || arguments->check_determinism || arguments->sweep != NULL) &&
+    if ((arguments->record != NULL || arguments->pack != NULL || arguments->check_determinism ||
+         arguments->sweep != NULL) &&
         arguments->scenario_name != NULL && !octo_plan_named(&plan, arguments->scenario_name)) {
         sim_complain(program, OCTO_PLAN_NAMED_WANTS ", not '%s'",
                      quote(arguments->scenario_name).text);

@@ -19,6 +19,8 @@ struct sim_arguments {
     const char *known;           /* NULL: none */
     const char *trace, *html;    /* NULL: none; "-": standard output */
     const char *record, *replay; /* NULL: none */
+    const char *pack;            /* NULL: none */
+    uint32_t near;               /* the number of tries; 0: one replay */
     const char *sweep;           /* the folder for its plans; NULL: no sweep */
     uint64_t until;              /* UINT64_MAX: to the end */
     bool branches;               /* --branch branch_ns:branch_seed */

@@ -21,6 +21,9 @@ static const struct command_flag flags[] = {
     SIM_RUN_FLAGS,
     {"output", 'o', "PLAN", "write the plan there, not to standard output", COMMAND_TEXT,
      INTO(output)},
+    {"pack", 0, "FILE",
+     "programs: also write it as a bundle, as -o does for a bundle unless the name ends in .plan",
+     COMMAND_TEXT, INTO(pack)},
     {"html", 0, "FILE", "write the shortest plan's run as a page to look at", COMMAND_TEXT,
      INTO(html)},
     {"same-seed", 0, "",
@@ -114,6 +117,10 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
         ((arguments->output != NULL && command_same_file(arguments->html, arguments->output)) ||
          (arguments->plan != NULL && command_same_file(arguments->html, arguments->plan))))
         refuse("--html wants a file of its own, not '%.60s'", arguments->html);
+    if (arguments->pack != NULL &&
+        ((arguments->output != NULL && command_same_file(arguments->pack, arguments->output)) ||
+         (arguments->html != NULL && command_same_file(arguments->pack, arguments->html))))
+        refuse("--pack wants a file of its own, not '%.60s'", arguments->pack);
     char error[OCTO_SCENARIO_ERROR_BYTES];
     if (arguments->scenario != NULL) {
         struct octo_scenario scenario;

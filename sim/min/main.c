@@ -2,7 +2,9 @@
  * any state machine. */
 #include "sim/engine/registry.h"
 #include "sim/main/run/confirm.h"
+#include "sim/main/run/pack.h"
 #include "sim/min/program.h"
+#include "sim/plan/bundle.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -295,20 +297,52 @@ static void plan_finish(const struct program *program, struct min_search *search
     summary->seconds = (double)(clock_ms() - program->began_ms) / 1000.0;
 }
 
-static int minimize(const struct arguments *arguments, const struct octo_machine *machine)
+/* The result of minimizing a bundle travels as well, unless the user asks for a plan. Only the
+ * inputs of the given run and of the last one are logged. */
+static bool bundle_begin(struct arguments *arguments, const struct octo_sim_options *options,
+                         struct min_output *bundle)
+{
+    const char *const dot = arguments->output != NULL ? strrchr(arguments->output, '.') : ".plan";
+
+    if (arguments->pack == NULL && plan_packed_run(options) != NULL &&
+        (dot == NULL || strcmp(dot, ".plan") != 0)) {
+        arguments->pack = arguments->output;
+        arguments->output = NULL;
+    }
+    const bool begun =
+        arguments->pack == NULL || sim_pack_begin(min_called, options, arguments->pack, bundle);
+    (void)plan_watch(false);
+    return begun;
+}
+
+static bool bundle_end(const struct min_search *search, struct min_output *bundle)
+{
+    struct octo_sim_result result;
+
+    if (plan_watch(true) && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
+        return sim_pack_end(min_called, &search->best, result.hash, bundle, stderr);
+    min_complain("no memory for another replay: there is no bundle");
+    return false;
+}
+
+static int minimize(struct arguments *arguments, const struct octo_machine *machine)
 {
     struct program program = {arguments, clock_ms(), isatty(STDERR_FILENO) == 1};
     struct min_search search = {.machine = machine, .progress = progress, .context = &program};
     struct summary summary = {.lines = 0};
-    struct min_output output = {.path = NULL}, page = {.path = NULL};
+    struct min_output output = {.path = NULL}, page = {.path = NULL}, bundle = {.path = NULL};
 
+    if (arguments->pack != NULL || arguments->output != NULL)
+        (void)plan_watch(true);
     const uint64_t core_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
     int status = take_run(arguments, &search, &summary.replay);
     summary.seed = search.best.options.seed;
     summary.lines = min_lines(&search.best);
     summary.operations = min_operations(&search.best);
     /* Open the outputs before the search, so that a bad path does not waste it. */
-    if (status == EXIT_OK && !min_output_open(&output, arguments->output))
+    if (status == EXIT_OK && !bundle_begin(arguments, &search.best.options, &bundle))
+        status = EXIT_USAGE;
+    else if (status == EXIT_OK && !min_output_open(&output, arguments->output))
         status = min_cannot_write(&output);
     else if (status == EXIT_OK && !min_output_open(&page, arguments->html))
         status = min_cannot_write(&page);
@@ -317,8 +351,11 @@ static int minimize(const struct arguments *arguments, const struct octo_machine
     if (status == EXIT_OK) {
         plan_finish(&program, &search, &summary);
         status = min_result_write(arguments, &output, &search, &summary);
+        if (arguments->pack != NULL && !bundle_end(&search, &bundle))
+            status = status == EXIT_OK ? EXIT_USAGE : status;
         if (arguments->html != NULL &&
-            !min_picture(&search.best, machine, arguments->output, &page))
+            !min_picture(&search.best, machine,
+                         arguments->output != NULL ? arguments->output : arguments->pack, &page))
             status = status == EXIT_OK ? min_cannot_write(&page) : status;
         if (status == EXIT_OK && arguments->users && !min_repeats(&search))
             status = EXIT_HARNESS;
@@ -326,6 +363,7 @@ static int minimize(const struct arguments *arguments, const struct octo_machine
         min_output_drop(&output);
         min_output_drop(&page);
     }
+    min_output_drop(&bundle);
     min_pool_destroy(search.pool);
     octo_plan_free(&search.best);
     return status;

@@ -66,7 +66,7 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
         setting_escape(vary_setting(options, i), path);
         fprintf(file, "vary %s\n", path);
     }
-    if (programs->folder != NULL && strpbrk(programs->folder, "#\n\r") == NULL)
+    if (programs->folder != NULL && !programs->packs && strpbrk(programs->folder, "#\n\r") == NULL)
         fprintf(file, "folder %s\n", programs->folder);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     for (const char *line = programs->inputs; line != NULL && *line != '\0';
@@ -147,14 +147,22 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
 
 const char *plan_programs_lost(const struct octo_plan *plan)
 {
+    static char error[OCTO_SCENARIO_ERROR_BYTES];
     const struct programs *const programs = programs_of(&plan->options);
 
-    for (size_t i = 0; programs != NULL && programs->folder == NULL && i < PROGRAMS_TEXT_COUNT;
-         i++) {
-        if (programs->texts[i] != NULL && (strstr(programs->texts[i], "OCTO_FILES") != NULL ||
-                                           strstr(programs->texts[i], "/octo/files") != NULL))
+    if (programs == NULL || programs->bundle != NULL)
+        return NULL;
+    uint32_t at = 0;
+    for (const char *text;
+         programs->folder == NULL && (text = programs_command(programs, &at)) != NULL;) {
+        if (strstr(text, "OCTO_FILES") != NULL || strstr(text, "/octo/files") != NULL)
             return "the programs need the folder of their scenario: put the plan there, or correct "
                    "its line 'folder'";
+    }
+    for (octo_node_id id = 0; id <= plan->options.node_count; id++) {
+        const char *const root = programs_root(programs, id);
+        if (root != NULL && !programs_root_exists(programs, root, error))
+            return error;
     }
     return NULL;
 }

@@ -1,5 +1,6 @@
 /* Reads plans from text: docs/failures.md. */
 #include "common/text/text.h"
+#include "sim/plan/bundle.h"
 #include "sim/plan/parse.h"
 
 #include <unistd.h>
@@ -393,6 +394,7 @@ static bool line_add(struct octo_plan *plan, struct octo_plan_line *line, uint32
 /* The reader's state between lines. */
 struct reading {
     struct named named;
+    struct programs_origin *origin;
     uint32_t operations;
     octo_time_ns no_return; /* This header becomes the last line of the plan. */
 };
@@ -411,6 +413,10 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         *number = named->line;
         return false;
     }
+    if (is_header(text, "bundle"))
+        return plan->scenario[0] == '\0' && reading->origin->bundle == NULL && text[6] == ' '
+                   ? plan_bundle_open(reading->origin, text + 7, named->folder, reason)
+                   : plan_refuse(reason, text, "bundle wants a file, once, and before 'scenario'");
     const int header = plan->count == 0 ? header_parse(text, plan, &reading->no_return, reason) : 0;
     named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;
     if (named->waits)
@@ -431,17 +437,16 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     return line_add(plan, &line, &reading->operations, reason);
 }
 
-static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
-                      char error[OCTO_PLAN_ERROR_BYTES])
+static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
+                      struct programs_origin *origin, char error[OCTO_PLAN_ERROR_BYTES])
 {
     char text[TEXT_BYTES];
     char why[OCTO_PLAN_ERROR_BYTES - 16] = "";
     char reason[OCTO_PLAN_ERROR_BYTES] = "";
     struct source source = {.file = file};
-    struct reading reading = {.named.folder = folder, .no_return = OCTO_NEVER};
+    struct reading reading = {.named.folder = folder, .origin = origin, .no_return = OCTO_NEVER};
     uint32_t number = 0;
 
-    *plan = (struct octo_plan){.options = octo_sim_options_default()};
     while (line_read(&source, text, why, sizeof why)) {
         number++;
         line_trim(text);
@@ -472,9 +477,44 @@ static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
     return false;
 }
 
+static bool packed_read(struct octo_plan *plan, struct programs_origin *origin,
+                        char error[OCTO_PLAN_ERROR_BYTES])
+{
+    char *const text = programs_support()->bundles->run_of(origin->bundle)->plan;
+    FILE *const file = text[0] != '\0' ? fmemopen(text, strlen(text), "r") : NULL;
+
+    origin->packed = true;
+    const bool read = file != NULL && text_read(plan, file, "", origin, error);
+    if (file != NULL)
+        (void)fclose(file);
+    if (file != NULL && (!read || programs_of(&plan->options) != NULL))
+        return read;
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "the bundle has no plan of programs");
+    return false;
+}
+
+/* The file is a plan or a bundle. `path` may be NULL. */
+static bool plan_read(struct octo_plan *plan, FILE *file, const char *path, const char *folder,
+                      char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct programs_origin origin = {.bundle = NULL};
+    const bool is_bundle = ungetc(getc(file), file) == (uint8_t)BUNDLE_MAGIC[0];
+
+    *plan = (struct octo_plan){.options = octo_sim_options_default()};
+    programs_origin_use(&origin);
+    const bool read =
+        is_bundle ? plan_unpack(&origin, file, path, error) && packed_read(plan, &origin, error)
+                  : text_read(plan, file, folder, &origin, error);
+    programs_origin_use(NULL);
+    plan_origin_release(&origin);
+    if (read)
+        plan_bundle_compare(&plan->options);
+    return read;
+}
+
 bool octo_plan_read(struct octo_plan *plan, FILE *file, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    return plan_read(plan, file, "", error);
+    return plan_read(plan, file, NULL, "", error);
 }
 
 bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
@@ -491,10 +531,11 @@ bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PL
         free(folder);
         return false;
     }
-    const bool read = plan_read(plan, file, folder, why);
+    const bool read = plan_read(plan, file, file != stdin ? path : NULL, folder, why);
     if (!read)
-        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.100s:%.*s", path,
-                       (int)OCTO_PLAN_ERROR_BYTES - 110, why);
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.100s:%s%.*s", path,
+                       why[0] >= '0' && why[0] <= '9' ? "" : " ", (int)OCTO_PLAN_ERROR_BYTES - 110,
+                       why);
     if (file != stdin)
         (void)fclose(file);
     free(folder);

@@ -1,4 +1,5 @@
 /* Writes plans as text: docs/failures.md. */
+#include "sim/plan/bundle.h"
 #include "sim/plan/parse.h"
 
 static void probes_write(const struct octo_plan *plan, FILE *file)
@@ -122,6 +123,7 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
     fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
     if (plan->machine[0] != '\0')
         fprintf(file, "machine %s\n", plan->machine);
+    plan_bundle_header(options, file);
     if (plan->scenario[0] != '\0')
         scenario_write(plan->scenario, file);
     if (names_host(plan))

@@ -3,15 +3,13 @@
 #include "sim/faults/claim.h"
 #include "sim/faults/exempt.h"
 #include "sim/files/volume.h"
+#include "sim/programs/inputs/sources.h"
 #include "sim/programs/state.h"
-#include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
 #include "sim/world/socket.h"
 
 #include <inttypes.h>
-#include <limits.h>
-#include <sys/stat.h>
 
 #define ITEMS_MAX  (1ull << 40) /* The model limits the number of system calls instead. */
 #define POOL_BYTES (2ull << 30) /* The disks of all nodes share this much address space. */
@@ -146,54 +144,15 @@ static void input(struct octo_world *world, const char *path)
         programs_add_line(&run_of(world)->programs->inputs, path);
 }
 
-static void shown_add(struct programs_run *run, const char *path)
-{
-    const size_t used = strlen(run->shown);
-
-    if (path != NULL && strncmp(path, "/tmp/", 5) == 0)
-        (void)snprintf(run->shown + used, sizeof run->shown - used, "/%.*s/",
-                       (int)strcspn(path + 5, "/"), path + 5);
-}
-
-/* Programs and their environments are often unpacked in /tmp. A directory that a command names may
- * be one for data, which the programs have to make themselves. */
-static void shown_find(struct programs_run *run, const char *command)
-{
-    struct storage_facts facts;
-    char path[PATH_MAX];
-
-    for (const char *at = command; at != NULL && (at = strstr(at, "/tmp/")) != NULL; at++) {
-        (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(at, " \t\n'\":;&|()"), at);
-        if (storage_examine(path, true, &facts) == 0 && S_ISREG(facts.mode) &&
-            ((facts.mode & S_IXUSR) != 0 || strchr(path + 5, '/') != NULL))
-            shown_add(run, path);
-    }
-}
-
-static void shown_choose(struct programs_run *run)
-{
-    const struct programs_cluster *const cluster = &run->programs->cluster;
-
-    shown_add(run, run->programs->folder);
-    for (enum programs_text text = 0; text < PROGRAMS_LEADER; text++) {
-        shown_find(run, run->programs->texts[text]);
-        for (uint32_t i = 0; i < cluster->role_count; i++)
-            shown_find(run, cluster->roles[i].texts[text]);
-    }
-    for (uint32_t i = 0; i < cluster->action_count; i++)
-        shown_find(run, cluster->actions[i].command);
-}
-
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,      command_exited, input,           node_power_fails,
-        service_received, file_is_output, service_refused, service_unwatched,
-        assertions_line,  run_repeat};
+        output_line,     command_exited,    input,           node_power_fails, service_received,
+        service_refused, service_unwatched, assertions_line, run_repeat};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,
-                                      .folder = run->programs->folder,
+                                      .inputs = run->programs,
                                       .shown = run->shown,
                                       .clients = run->clients,
                                       .traces_calls = programs_inspection.calls,
@@ -217,7 +176,7 @@ static bool create(struct octo_world *world)
         settings.disks_fail = programs_disks_fail(&world->options);
     }
     world->items_max = ITEMS_MAX;
-    shown_choose(run);
+    inputs_shown(run->programs, run->shown);
     if (has(world, PROGRAMS_SETUP_ONCE))
         setup_begin(world);
     if (!clients_create(world, 1, 1) || (run->model = linux_create(world, &settings)) == NULL)
@@ -317,47 +276,6 @@ static void rot_inject(struct octo_world *world, const struct octo_plan_line *li
         (void)linux_rot(run_of(world)->model, line);
 }
 
-/* ---- Inputs ---------------------------------------------------------------------------------- */
-
-struct folder_digest {
-    const char *path;
-    uint64_t sum;
-};
-
-static void name_add(void *context, const char *name)
-{
-    struct folder_digest *const folder = context;
-    char path[2 * PATH_MAX + NAME_MAX + 1];
-
-    (void)snprintf(path, sizeof path, "%s/%s", folder->path, name);
-    if (strcmp(name, LINUX_CACHE) != 0 && !file_is_output(path))
-        folder->sum += octo_hash(name, strlen(name), 0);
-}
-
-static bool digest(const struct programs *programs, const char *path, uint64_t *out)
-{
-    const char *const folders[][2] = {{LINUX_FILES, programs->folder},
-                                      {LINUX_TOOLS, storage_own_folder()}};
-    struct storage_facts facts;
-    char real[2 * PATH_MAX];
-    struct folder_digest folder = {.path = real};
-
-    (void)snprintf(real, sizeof real, "%s", path);
-    for (size_t i = 0; i < 2; i++) {
-        const size_t size = strlen(folders[i][0]);
-        if (strncmp(path, folders[i][0], size) != 0 || folders[i][1] == NULL)
-            continue;
-        (void)snprintf(real, sizeof real, "%s%s", folders[i][1], path + size);
-    }
-    if (storage_examine(real, true, &facts) != 0)
-        return false;
-    if (S_ISREG(facts.mode))
-        return storage_digest(real, out);
-    const bool listed = storage_list(real, name_add, &folder) == 0;
-    *out = folder.sum;
-    return listed;
-}
-
 #define CHECKS_MEMBERS                                                                        \
     .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
     .healing_began = healing_began, .result = result
@@ -394,8 +312,8 @@ void programs_use(void)
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
     static const struct programs_support support = {
-        tracer_unsupported, &plain,          &led,    digest, tracer_processor,
-        setup_prepare,      service_observe, evidence};
+        tracer_unsupported, &plain,          &led,     inputs_digest,  tracer_processor,
+        setup_prepare,      service_observe, evidence, &bundle_support};
 
     programs_support_use(&support);
 }

@@ -13,9 +13,10 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/signals.c', 'linux/sockets.c', 'linux/timers.c', 'linux/transfers.c', 'linux/tree.c',
     'linux/advice.c', 'linux/maps.c', 'linux/pages.c', 'linux/segments.c',
     'linux/inotify.c',
-    'linux/open.c', 'linux/paths.c', 'own_files.c',
+    'linux/open.c', 'linux/paths.c',
     'linux/splice.c', 'linux/ipc.c', 'linux/pidfds.c', 'linux/semaphores.c', 'linux/xattrs.c',
     'linux/kill.c', 'linux/ptys.c', 'linux/waits.c',
+    'inputs/bundle.c', 'inputs/host.c', 'inputs/inputs.c', 'inputs/outputs.c', 'inputs/pack.c', 'inputs/private_files.c',
     'linux/processor.c', 'tracer/decode.c', 'tracer/frames.c', 'tracer/functions.c', 'tracer/patches.c',
     'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c',
     'linux/ancillary.c', 'linux/multicast.c', 'linux/netlink.c', 'linux/ports.c', 'linux/unix.c',
@@ -34,6 +35,6 @@ else
   programs_sources = files('unsupported.c')
 endif
 programs_lib = static_library('octo-programs', programs_sources, include_directories: root,
-  dependencies: dependency('jansson'), c_args: strict + ['-D_GNU_SOURCE'])
+  dependencies: [dependency('jansson'), lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
 programs_engine = declare_dependency(link_with: programs_lib,
   dependencies: [history, sim, cc.find_library('rt', required: false)])

@@ -1,6 +1,7 @@
 /* The engine that runs unmodified Linux programs (docs/programs.md).
  *
  * - tracer/ controls real processes and files. It is the only part that makes system calls.
+ * - inputs/ has the read-only files that programs see: those of the host, a root or a bundle.
  * - linux/ is a model of Linux, which answers the programs' system calls.
  * - The files here start the scenario's commands, read what they print, and give the verdict.
  */

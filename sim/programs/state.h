@@ -123,7 +123,7 @@ struct programs_run {
     octo_node_id leader;
     uint32_t checks; /* bits of enum programs_check */
     uint64_t output_bytes;
-    char shown[2048];                    /* as in struct linux_settings */
+    char shown[INPUTS_SHOWN_BYTES];      /* as in struct linux_settings */
     uint64_t probes[OCTO_OWN_MARKS_MAX]; /* those that the scenario requires */
     struct observations reached;         /* what is noted while it runs */
     char last_error[COMPLAINT_BYTES];    /* of an operation, as service_complaint returns it */
@@ -347,10 +347,5 @@ void operations_end(struct octo_world *world);
 
 /* operations_judge returns false if it has ended the run. */
 bool operations_judge(struct octo_world *world);
-
-/* ---- own_files.c ---- */
-
-/* file_is_output says whether Octo has written a file or folder of the host, or is writing it. */
-bool file_is_output(const char *path);
 
 #endif

@@ -18,6 +18,7 @@ struct programs_inspection programs_inspection;
 static const struct programs_support *registered;
 static struct programs **sections;
 static size_t section_count;
+static struct programs_origin *origin;
 
 void programs_support_use(const struct programs_support *support)
 {
@@ -45,11 +46,30 @@ enum generated_kind programs_workload(const struct octo_sim_options *options)
     return programs != NULL ? programs->workload : GENERATED_NONE;
 }
 
+const char *programs_command(const struct programs *programs, uint32_t *at)
+{
+    const struct programs_cluster *const cluster = &programs->cluster;
+    const uint32_t texts = (1 + cluster->role_count) * PROGRAMS_LEADER;
+
+    while (*at < texts) {
+        const uint32_t role = *at / PROGRAMS_LEADER, text = (*at)++ % PROGRAMS_LEADER;
+        char *const *const own = role == 0 ? programs->texts : cluster->roles[role - 1].texts;
+        if (own[text] != NULL)
+            return own[text];
+    }
+    return *at - texts < cluster->action_count ? cluster->actions[(*at)++ - texts].command : NULL;
+}
+
+void programs_origin_use(struct programs_origin *used)
+{
+    origin = used;
+}
+
 void programs_locate(struct programs *programs, const char *path)
 {
     const char *const slash = strrchr(path, '/');
 
-    if (programs->folder != NULL || access(path, F_OK) != 0)
+    if (programs->folder != NULL || programs->bundle != NULL || access(path, F_OK) != 0)
         return;
     char *const folder = slash == NULL ? strdup(".") : strndup(path, (size_t)(slash - path) + 1);
     programs->folder = folder != NULL ? realpath(folder, NULL) : NULL;
@@ -128,6 +148,12 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
     if (longer == NULL || !assertions_prepare() ||
         (sections[section_count] = calloc(1, sizeof **sections)) == NULL)
         return entries_refuse(entries, 0, "no memory for a scenario");
+    if (origin != NULL) {
+        sections[section_count]->bundle = origin->bundle;
+        sections[section_count]->bundle_path = origin->path;
+        sections[section_count]->packed = origin->packed;
+        origin->taken = true;
+    }
     programs_locate(sections[section_count], entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;
     scenario->options.node_count = 3;
@@ -210,6 +236,17 @@ bool programs_read(const struct apply *apply, size_t number)
     return programs_text_read(apply, (enum programs_text)number, &programs->texts[number]);
 }
 
+/* The folder of a plan's scenario is known only after its last header. */
+static bool root_check(const struct apply *apply)
+{
+    char error[OCTO_SCENARIO_ERROR_BYTES];
+
+    return origin != NULL ||
+           programs_root_exists(programs_of(&apply->scenario->options), entry_text(apply->entry),
+                                error) ||
+           entries_refuse(apply->entries, apply->entry->line, "%s", error);
+}
+
 bool programs_text_read(const struct apply *apply, enum programs_text number, char **to)
 {
     struct programs *const programs = programs_of(&apply->scenario->options);
@@ -225,6 +262,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return false;
     if (text[strspn(text, " \t\n")] == '\0')
         return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");
+    if (number == PROGRAMS_ROOT && !root_check(apply))
+        return false;
     *to = strdup(text);
     return (*to != NULL && (!prepares || registered->prepare(programs))) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");

@@ -8,6 +8,7 @@
 
 #include "sim/faults/roles.h"
 #include "sim/scenario.h"
+#include "sim/scenario/bundles.h"
 #include "sim/scenario/vary.h"
 #include "sim/workload/generated/operation.h"
 #include "sim/workload/observations.h"
@@ -36,7 +37,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") \
-    T(EXCUSED_SIGNALS, "excused-signals")
+    T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root")
 /* clang-format on */
 
 enum programs_text {
@@ -159,6 +160,10 @@ struct programs {
     char *folder;                     /* of the scenario, absolute; NULL: it was not found */
     char *inputs;  /* the paths that runs in this process have depended on, one per line, or NULL */
     char *changes; /* how the host differs from the plan's, one difference per line, or NULL */
+    struct bundle *bundle; /* All inputs come from it. NULL: they come from the host. */
+    char *bundle_path;     /* absolute, or NULL */
+    bool packed;           /* The plan is the bundle's own. */
+    bool packs;            /* The plan is being written into a bundle, so it names no files. */
     bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these disk errors and permanent faults. */
     bool excuses_sigsegv, excuses_sigfpe; /* after a disk error */
     int images;                           /* an in-memory file for the output of `setup-once` */
@@ -202,6 +207,27 @@ uint32_t programs_spared(const struct octo_sim_options *options);
 struct programs_counts programs_counts(const struct octo_sim_options *options, octo_node_id id);
 /* programs_fault_text (actions.c) returns the name of a kind. */
 const char *programs_fault_text(enum programs_fault fault);
+/* programs_command returns the next of all commands, or NULL. *at is 0 at first. */
+const char *programs_command(const struct programs *programs, uint32_t *at);
+
+/* This is where the programs of a plan that is being read get their files. */
+struct programs_origin {
+    struct bundle *bundle; /* NULL: from the host */
+    char *path;
+    bool packed;
+    bool taken; /* A scenario now owns the bundle and its path. */
+};
+
+/* programs_origin_use applies to the scenarios that are read until it is called with NULL. */
+void programs_origin_use(struct programs_origin *origin);
+
+/* These are in roots.c. programs_root returns the `root` of a node, or of all other computers if
+ * `id` is 0; NULL is the host's. programs_root_path returns where the host has it, which the caller
+ * frees, or NULL. programs_root_exists says why if it returns false. */
+const char *programs_root(const struct programs *programs, octo_node_id id);
+char *programs_root_path(const struct programs *programs, const char *root);
+bool programs_root_exists(const struct programs *programs, const char *root,
+                          char error[OCTO_SCENARIO_ERROR_BYTES]);
 
 /* programs_locate takes the folder from a scenario file, if that exists and there is none yet. */
 void programs_locate(struct programs *programs, const char *path);
@@ -245,7 +271,7 @@ struct programs_support {
     /* This returns why the system cannot run programs, or NULL. */
     const char *(*unsupported)(void);
     const struct world_engine *engine, *engine_led;
-    /* This hashes a file or folder that programs see at `path`. False: it cannot be read. */
+    /* This hashes a file or folder that is an input. False: it cannot be read. */
     bool (*digest)(const struct programs *programs, const char *path, uint64_t *digest);
     uint64_t (*processor)(void);
     /* This creates `images`, before any process is forked. It may be NULL. */
@@ -255,6 +281,7 @@ struct programs_support {
     /* This returns indented lines about the operations that show the anomaly of its verdict, or "".
      * They have less than PROGRAMS_EVIDENCE_BYTES. */
     const char *(*evidence)(const struct octo_world *world);
+    const struct bundle_support *bundles;
 };
 
 void programs_support_use(const struct programs_support *support);

@@ -28,6 +28,7 @@ static const char *foreign(const char *bytes, size_t size)
         {"\xfe\xff", "it is UTF-16: iconv -f UTF-16 -t UTF-8 FILE | octo-view -"},
         {"<!doctype html>", "it is a page already: open it in a browser"},
         {"octo-plan ", "it is a plan: octo-sim --replay FILE --html PAGE shows its run"},
+        {"\x89octo-bundle", "it is a bundle: octo-sim --replay FILE --html PAGE shows its run"},
         {"octo-history ", "it is a history: octo-check --html PAGE FILE shows it"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

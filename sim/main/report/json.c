@@ -132,6 +132,8 @@ static void put_verdict(struct octo_json *object, const struct sim_program *prog
         octo_json_text(object, "memory_hash", outcome->memory_hash != 0 ? text : NULL);
     }
     octo_json_bool(object, "complete", !outcome->stopped);
+    if (program->arguments.replay != NULL && outcome->options.host == OCTO_SIM_HOST_PROGRAMS)
+        octo_json_text(object, "caveat", outcome->caveat[0] != '\0' ? outcome->caveat : NULL);
     if (program->arguments.replay != NULL)
         octo_json_text(object, "stale", outcome->stale[0] != '\0' ? outcome->stale : NULL);
 }

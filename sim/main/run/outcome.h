@@ -37,6 +37,7 @@ struct sim_outcome {
     /* Why a replay did not follow its plan. It is empty if it did, or if the run is not a
      * replay. */
     char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
+    char caveat[OCTO_WHY_BYTES]; /* why a replay of programs that passed shows nothing, or "" */
     enum sim_repeats repeats;
     bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */
 };

@@ -40,6 +40,13 @@ static bool plans_add(struct sim_plans *plans, const char *path)
     return paths[plans->count++] != NULL;
 }
 
+static bool is_plan(const char *name)
+{
+    const char *const dot = strrchr(name, '.');
+
+    return dot != NULL && dot != name && (strcmp(dot, ".plan") == 0 || strcmp(dot, ".bundle") == 0);
+}
+
 bool sim_plans_find(struct sim_plans *plans, const char *folder)
 {
     char *const roots[] = {(char *)(uintptr_t)folder, NULL};
@@ -48,12 +55,10 @@ bool sim_plans_find(struct sim_plans *plans, const char *folder)
 
     *plans = (struct sim_plans){.count = 0};
     for (FTSENT *file; walk != NULL && problem == 0 && (file = fts_read(walk)) != NULL;) {
-        const size_t size = file->fts_namelen;
         if (file->fts_info == FTS_DNR || file->fts_info == FTS_ERR || file->fts_info == FTS_NS)
             problem = file->fts_errno;
-        else if ((file->fts_info == FTS_F || file->fts_info == FTS_SLNONE) && size > 5 &&
-                 strcmp(file->fts_name + size - 5, ".plan") == 0 &&
-                 !plans_add(plans, file->fts_path))
+        else if ((file->fts_info == FTS_F || file->fts_info == FTS_SLNONE) &&
+                 is_plan(file->fts_name) && !plans_add(plans, file->fts_path))
             problem = ENOMEM;
     }
     if (walk != NULL)
@@ -106,6 +111,7 @@ static enum sim_exit attempt_run(void *context)
     sim_replay_judge(&attempt->program, world, plan, &outcome);
     const struct octo_verdict *const verdict = &outcome.result.verdict;
     const enum sim_exit status = sim_outcome_exit(&outcome);
+    memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
     if (status == SIM_EXIT_BROKEN) {
         const struct verdict_finding finding = verdict_finding(verdict);
         memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);
@@ -220,13 +226,18 @@ static void trial_print(const struct sim_program *program, const char *path,
         octo_json_text(&object, "result", result_texts[result]);
         octo_json_text(&object, "signature", trial->signature[0] != 0 ? trial->signature : NULL);
         octo_json_text(&object, "why", result != PASSED ? trial->why : NULL);
+        if (trial->caveat[0] != '\0')
+            octo_json_text(&object, "caveat", trial->caveat);
         octo_json_text(&object, "replay", replay);
         octo_json_line(&object);
         return;
     }
-    if (program->arguments.quiet && (result == PASSED || result == KNOWN))
+    if (program->arguments.quiet && (result == PASSED || result == KNOWN) &&
+        trial->caveat[0] == '\0')
         return;
     line_print(program->out, result_texts[result], path);
+    if (trial->caveat[0] != '\0')
+        line_print(program->out, "  warning", trial->caveat);
     if (trial->signature[0] != '\0')
         line_print(program->out, "  failure", trial->signature);
     if (result == PASSED || result == KNOWN)

@@ -22,7 +22,8 @@ struct sim_trial {
     enum sim_exit status;
     char signature[OCTO_SIGNATURE_BYTES]; /* with SIM_EXIT_BROKEN */
     char former[OCTO_SIGNATURE_BYTES];
-    char why[OCTO_WHY_BYTES]; /* empty if it passed */
+    char why[OCTO_WHY_BYTES];    /* empty if it passed */
+    char caveat[OCTO_WHY_BYTES]; /* as in struct sim_outcome */
 };
 
 /* sim_plan_try replays a plan in a silent child process, so that no plan affects another. */

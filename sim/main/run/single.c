@@ -5,6 +5,8 @@
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/report/json.h"
+#include "sim/main/run/near.h"
+#include "sim/main/run/pack.h"
 #include "sim/main/run/replay.h"
 #include "sim/main/report/report.h"
 #include "sim/main/run/trace_output.h"
@@ -54,11 +56,6 @@ static bool plan_load(struct sim_program *program, struct octo_plan *plan)
                      plan->options.node_count, program->arguments.dump);
         return false;
     }
-    const struct programs *const programs = programs_of(&plan->options);
-    for (const char *line = programs != NULL ? programs->changes : NULL;
-         line != NULL && *line != '\0'; line = strchr(line, '\n') + 1)
-        sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
-                     line);
     return sim_inspection_fits(program);
 }
 
@@ -111,10 +108,40 @@ static bool is_expected(const struct octo_plan *plan, const struct sim_outcome *
     return plan != NULL && sim_crash_expected(&outcome->result.verdict, plan->expect);
 }
 
-static enum sim_exit run(const struct sim_program *program, const struct sim_block *block,
-                         struct sim_watching *watching, const struct octo_plan *plan,
-                         struct octo_plan *recording)
+struct single {
+    const struct sim_program *program;
+    const struct sim_block *block;
+    struct sim_watching *watching;
+    const struct octo_plan *plan;
+    struct octo_plan *recording;
+    struct min_output *bundle;
+};
+
+static void recording_end(const struct single *single, const struct octo_world *world)
 {
+    const struct sim_arguments *const arguments = &single->program->arguments;
+    const struct octo_plan *const plan = single->plan;
+    struct octo_plan *const recording = single->recording;
+
+    octo_plan_record_end(recording, world);
+    if (plan != NULL) {
+        memcpy(recording->bug, plan->bug, sizeof plan->bug);
+        memcpy(recording->marks, plan->marks, sizeof plan->marks);
+    }
+    const bool named =
+        octo_plan_named(recording, arguments->replay != NULL && plan != NULL ? plan->scenario
+                                   : arguments->scenario_name != NULL ? arguments->scenario_name
+                                                                      : "");
+    octo_assert(named); /* the arguments and the plan were validated */
+}
+
+static enum sim_exit run(const struct single *single)
+{
+    const struct sim_program *const program = single->program;
+    const struct sim_block *const block = single->block;
+    struct sim_watching *const watching = single->watching;
+    const struct octo_plan *const plan = single->plan;
+    struct octo_plan *const recording = single->recording;
     const struct sim_arguments *arguments = &program->arguments;
     struct sim_outcome outcome;
 
@@ -144,26 +171,23 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
         sim_replay_judge(program, world, plan, &outcome);
     if (!sim_watching_close(program, watching, &outcome))
         return SIM_EXIT_USAGE;
-    if (recording != NULL) {
-        octo_plan_record_end(recording, world);
-        if (plan != NULL) {
-            memcpy(recording->bug, plan->bug, sizeof plan->bug);
-            memcpy(recording->marks, plan->marks, sizeof plan->marks);
-        }
-        const bool named =
-            octo_plan_named(recording, arguments->replay != NULL && plan != NULL ? plan->scenario
-                                       : arguments->scenario_name != NULL ? arguments->scenario_name
-                                                                          : "");
-        octo_assert(named); /* the arguments and the plan were validated */
-        if (!plan_save(program, recording))
-            return SIM_EXIT_USAGE;
-    }
+    if (recording != NULL)
+        recording_end(single, world);
+    if (arguments->record != NULL && !plan_save(program, recording))
+        return SIM_EXIT_USAGE;
+    sim_replay_warn(program, &outcome);
     report(program, &outcome);
+    if (plan != NULL)
+        sim_replay_notes(program, plan);
     if (plan != NULL && !arguments->branches)
         plan_report(program, world, plan, &outcome);
     if (arguments->dump != 0)
         dump(program, world);
     octo_world_destroy(world);
+    if (arguments->pack != NULL &&
+        !sim_pack_end(program->name, recording, outcome.result.hash, single->bundle,
+                      arguments->json ? stderr : program->out))
+        return SIM_EXIT_USAGE;
     if (programs_inspection.error[0] != '\0') {
         sim_complain(program, "%s", programs_inspection.error);
         return SIM_EXIT_USAGE;
@@ -191,22 +215,34 @@ static enum sim_exit run_compared(const struct sim_program *program, const struc
     return difference.found ? SIM_EXIT_HARNESS : sim_outcome_exit(&outcome);
 }
 
-struct single {
-    const struct sim_program *program;
-    const struct sim_block *block;
-    struct sim_watching *watching;
-    const struct octo_plan *plan;
-    struct octo_plan *recording;
-};
-
 static enum sim_exit run_supervised(void *context)
 {
     const struct single *const single = context;
 
     return single->program->arguments.check_determinism
                ? run_compared(single->program, single->block)
-               : run(single->program, single->block, single->watching, single->plan,
-                     single->recording);
+               : run(single);
+}
+
+/* After --near, the first try that has shown the failure runs again if it is to be saved. */
+static enum sim_exit single_run(struct single *single, struct octo_plan *plan)
+{
+    const struct sim_program *const program = single->program;
+    const struct sim_arguments *const arguments = &program->arguments;
+    enum sim_exit status = SIM_EXIT_OK;
+    bool found = false;
+
+    if (arguments->pack != NULL &&
+        !sim_pack_begin(program->name, &arguments->options, arguments->pack, single->bundle))
+        return SIM_EXIT_USAGE;
+    if (arguments->near != 0)
+        status = sim_near(program, single->block, plan, &found);
+    if (arguments->near == 0 || (found && single->recording != NULL))
+        status = sim_crash_supervise(program, run_supervised, single);
+    else
+        sim_replay_notes(program, plan);
+    min_output_drop(single->bundle);
+    return status;
 }
 
 enum sim_exit sim_single(struct sim_program *program)
@@ -215,8 +251,9 @@ enum sim_exit sim_single(struct sim_program *program)
     struct octo_plan plan = {0};
     struct octo_plan recording = {0};
     struct sim_watching watching;
+    struct min_output bundle = {.path = NULL};
     const bool replay = program->arguments.replay != NULL;
-    const bool record = program->arguments.record != NULL;
+    const bool record = program->arguments.record != NULL || program->arguments.pack != NULL;
     const bool branches = program->arguments.branches;
     octo_sim_options_seed(&program->arguments.options, program->arguments.options.seed);
     if (replay && !plan_load(program, &plan)) {
@@ -239,9 +276,10 @@ enum sim_exit sim_single(struct sim_program *program)
         sim_complain(program, "no address space for a world: %s", strerror(errno));
         return SIM_EXIT_HARNESS;
     }
-    struct single single = {program, &block, &watching, replay || branches ? &plan : NULL,
-                            record ? &recording : NULL};
-    const enum sim_exit status = sim_crash_supervise(program, run_supervised, &single);
+    struct single single = {
+        program, &block, &watching, replay || branches ? &plan : NULL, record ? &recording : NULL,
+        &bundle};
+    const enum sim_exit status = single_run(&single, &plan);
     sim_block_unmap(&block);
     octo_plan_free(&plan);
     octo_plan_free(&recording);

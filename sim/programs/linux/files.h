@@ -269,10 +269,10 @@ struct inode {
     uint64_t additions;   /* A directory has got this many names. */
     char *target;         /* of a symbolic link */
 
-    char *host_path; /* NULL: the host does not have it */
-    bool listed;     /* All of the host's entries have been looked up. */
-    bool users;      /* It is in a folder of the user's, not of the system. */
-    bool hidden;   /* Listings leave it out: it is an output of Octo there, or a number in /proc. */
+    char *input; /* its key in inputs/inputs.h, or NULL */
+    bool listed; /* All of its inputs have been looked up. */
+    bool users;  /* It is in a folder of the user's, not of the system. */
+    bool hidden; /* Listings leave it out: the inputs do not list it, or it is a number in /proc. */
     bool reported; /* to the observer */
 
     int handle; /* of its contents */
@@ -351,7 +351,7 @@ void inode_close(struct linux_model *model, struct inode *inode);
  * `stores` says that the program may change the file through the map. */
 void inode_map(struct inode *inode, bool stores);
 void inode_unmap(struct computer *computer, struct inode *inode, bool stores);
-/* inode_report tells the observer that the run depends on a file, if it is the host's. */
+/* inode_report tells the observer that the run depends on a file, if it is an input. */
 void inode_report(struct linux_model *model, struct inode *inode);
 /* inode_path writes an absolute path. False: it has none, or that is too long. */
 bool inode_path(const struct inode *inode, char path[PATH_BYTES]);
@@ -364,7 +364,7 @@ int name_change(struct linux_model *model, enum octo_fs_op op, struct inode *ino
 int name_create(struct linux_model *model, struct inode *inode, const struct place *place);
 
 struct inode *directory_find(struct linux_model *model, struct inode *directory, const char *name);
-/* directory_complete looks up all entries that the host has, and returns 0 or a negative errno. */
+/* directory_complete looks up all inputs in a directory, and returns 0 or a negative errno. */
 int directory_complete(struct linux_model *model, struct inode *directory);
 /* directory_keep makes a directory a root, which needs no name. */
 void directory_keep(struct linux_model *model, struct inode *directory);
@@ -423,7 +423,7 @@ void notify_release(struct computer *computer, const struct inode *inode);
 
 /* ---- root.c ---- */
 
-/* root_create makes the tree that all computers share, or returns false if the host lacks
+/* root_create makes the trees that the computers share, or returns false if the host lacks
  * resources. root_mount gives one computer empty directories. */
 bool root_create(struct linux_model *model);
 void root_mount(struct computer *computer);

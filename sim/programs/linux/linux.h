@@ -1,6 +1,6 @@
 /* This is a model of Linux for the programs of one world: computers with processes, clocks, files
  * and sockets. It makes no system call. It reaches real processes and files only through
- * sim/programs/tracer/, and time, links and faults only through the world.
+ * tracer/ and inputs/, and time, links and faults only through the world.
  *
  * The order of threads, the latency of the network and all random bytes follow from the seed and
  * the plan's schedule seed. They are not lines of a plan, because they shift when a fault is
@@ -10,6 +10,7 @@
 #define OCTO_SIM_PROGRAMS_LINUX_LINUX_H
 
 #include "vfs/files/files.h"
+#include "sim/programs/inputs/inputs.h"
 #include "sim/world/world.h"
 
 #define LINUX_CLIENTS_MAX   64u
@@ -18,16 +19,11 @@
 #define LINUX_VARIABLES_MAX 24u
 #define LINUX_LINE_MIB      64u /* A longer line of output makes the run undecided. */
 #define LINUX_ITEMS         8u  /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
-#define LINUX_FILES         "/octo/files" /* Programs see the scenario's folder here. */
-#define LINUX_TOOLS         "/octo/bin" /* They see the folder of the simulator's own program here. */
 #define LINUX_OUTPUT        "/octo/output" /* A node finds the lines of linux_output_add here. */
 /* Each computer has this folder and file for Antithesis's SDKs. */
 #define LINUX_SDK_FOLDER    "/octo/antithesis"
 #define LINUX_SDK_NAME      "sdk.jsonl"
 #define LINUX_SDK_FILE      LINUX_SDK_FOLDER "/" LINUX_SDK_NAME
-/* Programs never see this name in a folder of the user's. Python would find its cache stale or not,
- * depending on what the user has run before. */
-#define LINUX_CACHE         "__pycache__"
 
 #define LINUX_ITEM_TIMER  OCTO_ITEM_ENGINE /* the engine's timer_kind */
 #define LINUX_STREAMS_MIB 256u /* The world's streams may take this much of its arena. */
@@ -55,14 +51,13 @@ struct linux_observer {
     void (*line)(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);
     /* A process has ended, other than by linux_kill. */
     void (*exited)(struct octo_world *world, const struct linux_exit *exit);
-    /* The run depends on this file of the host: a program, a library, or a file of the scenario. */
+    /* The run depends on the input with this key: a program, a library, or a file of the scenario.
+     */
     void (*input)(struct octo_world *world, const char *path);
     /* The power of a node fails at a file operation. Nothing runs there until linux_power_off. */
     void (*power_fails)(struct octo_world *world, octo_node_id id, octo_time_ns down);
     /* Bytes from another computer have reached a socket. */
     void (*received)(struct octo_world *world, uint32_t computer, uint32_t sender);
-    /* This says whether Octo has written a file of the host, which listings then leave out. */
-    bool (*is_output)(const char *path);
     /* A program has got the error of a Linux that lacks the call or option `what`. */
     void (*refused)(struct octo_world *world, const char *what, const char *program);
     /* A program has code in which cpuid would show the host's processor. */
@@ -76,8 +71,8 @@ struct linux_observer {
 
 struct linux_settings {
     const struct linux_observer *observer;
-    const char *folder; /* of the scenario, on the host; NULL: none */
-    const char *shown;  /* the names in the host's /tmp that programs see, each between slashes */
+    const struct programs *inputs; /* for the functions of inputs/inputs.h */
+    const char *shown; /* the names in the host's /tmp that programs see, each between slashes */
     /* Every command also gets these, which have the form NAME=VALUE, up to the first NULL. */
     const char *environment[LINUX_VARIABLES_MAX];
     char hosts[LINUX_CLIENT + 1][LINUX_HOST_BYTES]; /* Nodes have these names, and "nN" too. */

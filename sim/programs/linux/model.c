@@ -13,7 +13,7 @@
 #define CLIENT_NETWORK 0x0a000100u                   /* 10.0.1.C */
 #define ACTION_NETWORK 0x0a000300u                   /* 10.0.3.A */
 #define NO_LEAK_CHECK  "LSAN_OPTIONS=detect_leaks=0" /* That check needs ptrace. */
-#define SHELL_SEARCHES "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" LINUX_TOOLS
+#define SHELL_SEARCHES "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" INPUTS_TOOLS
 
 /* ---- Memory ---------------------------------------------------------------------------------- */
 
@@ -300,7 +300,7 @@ static struct tracee *shell_spawn(struct computer *computer, const char *command
                                                    "TERM=dumb",
                                                    "NO_COLOR=1",
                                                    NO_LEAK_CHECK,
-                                                   ("OCTO_FILES=" LINUX_FILES),
+                                                   ("OCTO_FILES=" INPUTS_FILES),
                                                    own,
                                                    address,
                                                    count,

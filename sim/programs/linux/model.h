@@ -104,6 +104,7 @@ struct computer {
     uint32_t address;
     uint32_t incarnation; /* This counts the calls of linux_start. */
     uint64_t draws;
+    struct inode *root, *mount_points[MOUNTS]; /* Computers with the same `root` share these. */
     struct shared_clock *clock;
     uint64_t clock_base_ns;     /* The monotonic clock is so much behind the host's, modulo 2^64. */
     uint32_t clock_incarnation; /* of the host, when that was set */
@@ -294,7 +295,8 @@ struct linux_model {
     struct thread *threads[THREADS_MAX];
     uint64_t serial; /* This orders waiters, and identifies items. */
     struct tree *tree;
-    struct inode *root, *inodes, *mount_points[MOUNTS];
+    struct inode *inodes;
+    struct inode *root; /* the one that root_create is making; see computer->root */
     uint64_t own_inodes, stored_bytes;
     uint64_t file_numbers; /* the latest of struct file */
     uint64_t memory_hash;

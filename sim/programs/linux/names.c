@@ -161,7 +161,7 @@ int64_t call_unlinkat(struct thread *thread, int base, guest_ptr path, uint32_t 
     if (strcmp(place.name, "..") == 0)
         return -ENOTEMPTY;
     if (strcmp(place.name, ".") == 0)
-        return place.inode == model_of(thread)->root ? -EBUSY : -EINVAL;
+        return place.inode == thread->computer->root ? -EBUSY : -EINVAL;
     if (place.inode == NULL)
         return -ENOENT;
     if (place.slash && !directory)

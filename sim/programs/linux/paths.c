@@ -6,13 +6,14 @@
 #define LINKS_MAX 40u
 
 /* A computer's own /tmp hides the host's, but for some names. A listing does not have those. */
-static struct inode *shown_find(struct linux_model *model, const char *name)
+static struct inode *shown_find(const struct computer *computer, const char *name)
 {
+    struct linux_model *const model = computer->model;
     char enclosed[260];
 
     (void)snprintf(enclosed, sizeof enclosed, "/%s/", name);
     return strstr(model->settings.shown, enclosed) != NULL
-               ? directory_find(model, model->mount_points[MOUNT_TMP], name)
+               ? directory_find(model, computer->mount_points[MOUNT_TMP], name)
                : NULL;
 }
 
@@ -29,7 +30,7 @@ static void place_look(const struct thread *thread, struct place *place, bool fo
     } else {
         place->inode = directory_find(model_of(thread), directory, place->name);
         if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
-            place->inode = shown_find(model_of(thread), place->name);
+            place->inode = shown_find(thread->computer, place->name);
     }
     if (place->inode != NULL && place->inode->mount_point)
         place->inode = thread->computer->mounts[place->inode->mount];
@@ -63,7 +64,7 @@ static int walk(struct walk *state, struct inode *start, const char *path, int h
 {
     struct place *const place = state->place;
 
-    place->inode = place->directory = path[0] == '/' ? model_of(state->thread)->root : start;
+    place->inode = place->directory = path[0] == '/' ? state->thread->computer->root : start;
     memcpy(place->name, ".", sizeof ".");
     for (path += strspn(path, "/"); *path != '\0';) {
         const size_t size = strcspn(path, "/");

@@ -27,7 +27,7 @@ static const char *const mount_paths[MOUNTS] = {
     "octo/work", &LINUX_SDK_FOLDER[1], "tmp",       "var/tmp",
     "dev/shm",   "etc/hostname",       "etc/hosts", &LINUX_OUTPUT[1]};
 
-/* Adds an inode. The directories above it are the host's if it has them, and otherwise new. */
+/* Adds an inode. The directories above it are inputs if there are such, and otherwise new. */
 static struct inode *add(struct linux_model *model, const char *path, uint32_t mode)
 {
     struct inode *const inode = inode_create(model, mode);
@@ -36,7 +36,10 @@ static struct inode *add(struct linux_model *model, const char *path, uint32_t m
 
     for (size_t size; path[size = strcspn(path, "/")] != '\0'; path += size + 1) {
         (void)snprintf(name, sizeof name, "%.*s", (int)size, path);
-        if (directory_find(model, directory, name) == NULL)
+        const struct inode *const found = directory_find(model, directory, name);
+        if (found != NULL && !S_ISDIR(found->mode))
+            directory_remove(model, directory, name);
+        if (found == NULL || !S_ISDIR(found->mode))
             directory_add(model, directory, name, inode_create(model, S_IFDIR | 0755));
         directory = directory_find(model, directory, name);
     }
@@ -54,16 +57,17 @@ static bool text_fill(struct inode *inode, const char *text)
     return handle >= 0 && storage_write(handle, 0, text, inode->size) == (int64_t)inode->size;
 }
 
-static void folder_add(struct linux_model *model, const char *path, const char *host_path)
+static void folder_add(struct linux_model *model, const char *key)
 {
-    struct inode *const folder = add(model, path, S_IFDIR | 0755);
+    struct inode *const folder = add(model, key + 1, S_IFDIR | 0755);
 
-    folder->host_path = host_path != NULL ? model_string(model, host_path) : NULL;
+    folder->input = model_string(model, key);
     folder->users = true;
 }
 
-static void specials_add(struct linux_model *model)
+static void specials_add(struct computer *computer)
 {
+    struct linux_model *const model = computer->model;
     static const char *const replaced[] = {"dev", "run", "octo"};
 
     for (size_t i = 0; i < sizeof replaced / sizeof replaced[0]; i++)
@@ -84,11 +88,12 @@ static void specials_add(struct linux_model *model)
             add(model, mount_paths[mount], mount >= MOUNT_HOST_NAME ? S_IFREG : S_IFDIR);
         point->mount_point = true;
         point->mount = (uint8_t)mount;
-        model->mount_points[mount] = point;
+        computer->mount_points[mount] = point;
     }
-    model->mount_points[MOUNT_TMP]->host_path = model_string(model, "/tmp");
-    folder_add(model, &LINUX_FILES[1], model->settings.folder);
-    folder_add(model, &LINUX_TOOLS[1], storage_own_folder());
+    if (model->root->input[0] == '\0')
+        computer->mount_points[MOUNT_TMP]->input = model_string(model, "/tmp");
+    folder_add(model, INPUTS_FILES);
+    folder_add(model, INPUTS_TOOLS);
 }
 
 void root_mount(struct computer *computer)
@@ -103,7 +108,7 @@ void root_mount(struct computer *computer)
         top->writable = true;
         top->mount = (uint8_t)mount;
         top->top = top;
-        top->covers = model->mount_points[mount];
+        top->covers = computer->mount_points[mount];
         computer->mounts[mount] = top;
     }
     if (computer->number > LINUX_CLIENT + 1)
@@ -153,22 +158,45 @@ bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *nam
     return text_fill(file, text);
 }
 
-bool root_create(struct linux_model *model)
+/* A computer shares the tree of an earlier one with the same root. */
+static bool root_give(struct computer *computer)
 {
-    model->root = inode_create(model, S_IFDIR | 0755);
+    struct linux_model *const model = computer->model;
+    char key[INPUTS_ROOT_BYTES];
+    bool made = true;
+
+    inputs_root(model->settings.inputs, computer->node, key);
+    for (uint32_t i = 0; i < computer->number; i++) {
+        const struct computer *const other = model->computers[i];
+        if (other != NULL && strcmp(other->root->input, key) == 0) {
+            computer->root = other->root;
+            memcpy(computer->mount_points, other->mount_points, sizeof other->mount_points);
+            return true;
+        }
+    }
+    computer->root = model->root = inode_create(model, S_IFDIR | 0755);
     model->root->above = model->root;
-    model->root->host_path = model_string(model, "");
+    model->root->input = model_string(model, key);
     model->root->number = ++model->own_inodes;
     directory_keep(model, model->root);
-    specials_add(model);
-    bool made = true;
+    specials_add(computer);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         made = made && text_fill(add(model, texts[i][0], S_IFREG | 0644), texts[i][1]);
+    model->root = NULL;
+    return made;
+}
+
+bool root_create(struct linux_model *model)
+{
+    bool made = true;
+
     for (uint32_t i = 0; made && i < LINUX_COMPUTERS; i++) {
         struct computer *const computer = model->computers[i];
         char line[sizeof computer->name + 1];
         if (computer == NULL)
             continue;
+        if (!root_give(computer))
+            return false;
         root_mount(computer);
         (void)snprintf(line, sizeof line, "%s\n", computer->name);
         made = text_mount(computer, MOUNT_HOST_NAME, line) && hosts_mount(computer) &&

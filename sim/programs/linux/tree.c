@@ -1,9 +1,9 @@
 /* Inodes and directories. Their names are in the file systems of vfs/files/, and nowhere else: in
  * that of a node's disk, or else in one without a durable state.
  *
- * Outside of a computer's own directories, the tree shows the host's files, read-only. Such a file
- * gets an inode when a program first looks at its name. Inode numbers, link counts and the times of
- * directories never come from the host. */
+ * Outside of a computer's own directories, the tree shows the inputs, which are read-only. An input
+ * gets an inode when a program first looks at its name. Inode numbers, owners, link counts and the
+ * times of directories never come from the host. */
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -149,11 +149,21 @@ bool inode_path(const struct inode *inode, char path[PATH_BYTES])
 
 void inode_report(struct linux_model *model, struct inode *inode)
 {
-    char path[PATH_BYTES];
-
-    if (inode->host_path != NULL && !inode->reported && inode_path(inode, path))
-        model->settings.observer->input(model->world, path);
+    if (inode->input != NULL && !inode->reported)
+        model->settings.observer->input(model->world, inode->input);
     inode->reported = true;
+}
+
+/* Returns the negative errno of a call that is never answered. */
+static int input_lacks(const struct linux_model *model, const char *verb, const char *key)
+{
+    char why[OCTO_WHY_BYTES];
+
+    (void)snprintf(why, sizeof why,
+                   "the run %s %.160s, which the bundle lacks, because its own run never did", verb,
+                   key[0] != '\0' ? key : "/");
+    model->world->engine->checks->undecided(model->world, why);
+    return -EIO;
 }
 
 /* ---- Contents -------------------------------------------------------------------------------- */
@@ -188,7 +198,10 @@ int64_t inode_open(const struct thread *thread, struct inode *inode)
     if (inode->disk != NULL && inode_attach(model_of(thread), inode) != 0)
         return CALL_SETTLED;
     if (handle == NO_HANDLE)
-        handle = inode->writable ? storage_create() : storage_open(inode->host_path);
+        handle = inode->writable ? storage_create()
+                                 : inputs_open(model_of(thread)->settings.inputs, inode->input);
+    if (handle == INPUTS_UNKNOWN)
+        return input_lacks(model_of(thread), "opens", inode->input);
     if (handle == -EMFILE || handle == -ENFILE || handle == -ENOMEM)
         return model_undecided(
             thread, "needs more files than the host lets the simulator open (ulimit -Hn)");
@@ -317,34 +330,26 @@ void inodes_release(struct linux_model *model)
     }
 }
 
-/* ---- The host's files ------------------------------------------------------------------------ */
+/* ---- Inputs ---------------------------------------------------------------------------------- */
 
-/* In a folder of the user's, a link that would lead elsewhere for programs is followed on the host.
- * Files there have the same owner and times on every host. */
-static struct inode *host_inode(struct linux_model *model, const struct inode *directory,
-                                char *path)
+static struct inode *input_inode(struct linux_model *model, const struct inode *directory,
+                                 char *key)
 {
-    char target[PATH_BYTES];
-    struct storage_facts facts;
+    struct input_facts facts;
+    const int error = inputs_examine(model->settings.inputs, key, &facts);
 
-    if (storage_examine(path, false, &facts) != 0 ||
-        (S_ISLNK(facts.mode) && storage_link(path, target, sizeof target) < 0))
+    if (error == INPUTS_UNKNOWN)
+        (void)input_lacks(model, "looks for", key);
+    if (error != 0)
         return NULL;
-    if (directory->users && S_ISLNK(facts.mode) &&
-        (target[0] != '/' || strstr(target, "/tmp/") != NULL) &&
-        storage_examine(path, true, &facts) != 0)
-        return NULL;
-    if (!S_ISREG(facts.mode) && !S_ISDIR(facts.mode) && !S_ISLNK(facts.mode))
-        return NULL;
-    const uint32_t usual = (facts.mode & S_IFMT) | ((facts.mode & 0111) != 0 ? 0755 : 0644);
-    struct inode *const inode =
-        inode_create(model, directory->users ? usual : facts.mode & ~(uint32_t)(S_ISUID | S_ISGID));
-    inode->host_path = path;
-    inode->target = S_ISLNK(facts.mode) ? model_string(model, target) : NULL;
+    struct inode *const inode = inode_create(model, facts.mode);
+    inode->input = key;
+    inode->target = S_ISLNK(facts.mode) ? model_string(model, facts.target) : NULL;
     inode->users = directory->users;
     inode->owner = directory->users ? TRACER_USER : 0;
-    inode->size = S_ISDIR(facts.mode) ? 0 : facts.size;
-    if (S_ISREG(facts.mode) && !directory->users) /* Python compares it with that in its cache. */
+    inode->size = facts.size;
+    inode->hidden = true;
+    if (S_ISREG(facts.mode) && !directory->users)
         inode->accessed = inode->modified = inode->changed = timespec_of(facts.modified_ns);
     return inode;
 }
@@ -356,16 +361,16 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
 
     if (node != NULL)
         return inode_of(node);
-    if (directory->host_path == NULL || (directory->users && strcmp(name, LINUX_CACHE) == 0))
+    if (directory->input == NULL)
         return NULL;
-    const size_t size = strlen(directory->host_path) + strlen(name) + 2;
-    char *const path = model_alloc(model, size);
-    (void)snprintf(path, size, "%s/%s", directory->host_path, name);
-    struct inode *const inode = host_inode(model, directory, path);
+    const size_t size = strlen(directory->input) + strlen(name) + 2;
+    char *const key = model_alloc(model, size);
+    (void)snprintf(key, size, "%s/%s", directory->input, name);
+    struct inode *const inode = input_inode(model, directory, key);
     if (inode != NULL)
         directory_add(model, directory, name, inode);
     else
-        model_free(model, path);
+        model_free(model, key);
     return inode;
 }
 
@@ -379,17 +384,19 @@ static void entry_visit(void *context, const char *name)
     const struct completion *const completion = context;
     struct inode *const inode = directory_find(completion->model, completion->directory, name);
 
-    if (inode != NULL && inode->users && inode->host_path != NULL && completion->directory->users)
-        inode->hidden = completion->model->settings.observer->is_output(inode->host_path);
+    if (inode != NULL)
+        inode->hidden = false;
 }
 
 int directory_complete(struct linux_model *model, struct inode *directory)
 {
     int error = 0;
 
-    if (directory->host_path != NULL && !directory->listed)
-        error = storage_list(directory == model->root ? "/" : directory->host_path, entry_visit,
-                             &(struct completion){model, directory});
+    if (directory->input != NULL && !directory->listed)
+        error = inputs_list(model->settings.inputs, directory->input, entry_visit,
+                            &(struct completion){model, directory});
+    if (error == INPUTS_UNKNOWN)
+        return input_lacks(model, "lists", directory->input);
     directory->listed = error == 0;
     return error;
 }

@@ -4,6 +4,7 @@
  * sends no SIGCHLD to a program, and keeps no zombies for it. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/state.h"
+#include "sim/programs/tracer/storage.h"
 
 #include <asm/prctl.h>
 #include <errno.h>
@@ -360,11 +361,22 @@ void tracer_kill(struct tracee *tracee)
 
 /* ---- The tracer ------------------------------------------------------------------------------ */
 
+static bool patches_cpuid(void)
+{
+    const char *const way = getenv(CPUID_VARIABLE);
+
+    return way != NULL && strcmp(way, "patch") == 0;
+}
+
+/* Only a host that can turn the trap on accepts turning it off. */
+bool tracer_traps_cpuid(void)
+{
+    return !patches_cpuid() && syscall(SYS_arch_prctl, ARCH_SET_CPUID, 1) == 0;
+}
+
 struct tracer *tracer_create(bool first_core)
 {
     struct tracer *const tracer = calloc(1, sizeof *tracer);
-    const char *const way = getenv(CPUID_VARIABLE);
-    struct rlimit files;
     cpu_set_t one;
     int core = first_core ? 0 : sched_getcpu();
 
@@ -372,12 +384,11 @@ struct tracer *tracer_create(bool first_core)
         free(tracer);
         return NULL;
     }
-    tracer->never_traps = way != NULL && strcmp(way, "patch") == 0;
+    tracer->never_traps = patches_cpuid();
     if (!tracer->never_traps)
         processor_claim();
     /* Every file of every node is a descriptor of this process. */
-    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
-        (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
+    storage_handles_raise();
     if (sched_getaffinity(0, sizeof tracer->cores, &tracer->cores) != 0 || core < 0)
         return tracer;
     while (core < CPU_SETSIZE && !CPU_ISSET((size_t)core, &tracer->cores))

@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -116,19 +117,15 @@ int storage_open(const char *path)
     return path_open(path, O_RDONLY | O_NONBLOCK, 0);
 }
 
-bool storage_digest(const char *path, uint64_t *digest)
+bool storage_digest(int handle, uint64_t *digest)
 {
     uint8_t piece[PIECE_BYTES];
-    const int handle = storage_open(path);
     int64_t size = 0;
 
-    if (handle < 0)
-        return false;
     *digest = 0;
     for (uint64_t at = 0; (size = storage_read(handle, at, piece, sizeof piece)) > 0;
          at += (uint64_t)size)
         *digest = octo_hash(piece, (size_t)size, *digest);
-    storage_close(handle);
     return size == 0;
 }
 
@@ -170,6 +167,28 @@ bool storage_is_fixed(int handle)
 int storage_share(int handle)
 {
     return (int)or_errno(fcntl(handle, F_DUPFD_CLOEXEC, 0));
+}
+
+int storage_create_log(void)
+{
+    const int handle = (int)or_errno(memfd_create("octo-log", MFD_CLOEXEC));
+
+    if (handle >= 0)
+        (void)fcntl(handle, F_SETFL, O_APPEND);
+    return handle;
+}
+
+bool storage_append(int handle, const void *bytes, size_t size)
+{
+    return write(handle, bytes, size) == (ssize_t)size;
+}
+
+void storage_handles_raise(void)
+{
+    struct rlimit files;
+
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
+        (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
 }
 
 void storage_close(int handle)

@@ -26,7 +26,7 @@ int storage_link(const char *path, char *target, size_t size);
 int storage_list(const char *path, void (*visit)(void *context, const char *name), void *context);
 int storage_open(const char *path);
 /* storage_digest hashes the contents of a file. False: it cannot be read. */
-bool storage_digest(const char *path, uint64_t *digest);
+bool storage_digest(int handle, uint64_t *digest);
 /* storage_own_folder returns the folder of the running program, as a static string. */
 const char *storage_own_folder(void);
 
@@ -39,6 +39,11 @@ int storage_create_sealable(void);
 int storage_seal(int handle);
 bool storage_is_fixed(int handle);
 int storage_share(int handle); /* returns another handle of the same file */
+/* Processes that share a log may append to it at the same time. False: memory is exhausted. */
+int storage_create_log(void);
+bool storage_append(int handle, const void *bytes, size_t size);
+/* storage_handles_raise lets this process have as many handles as the host allows. */
+void storage_handles_raise(void);
 void storage_close(int handle);
 int64_t storage_read(int handle, uint64_t offset, void *bytes, size_t size);
 int64_t storage_write(int handle, uint64_t offset, const void *bytes, size_t size);

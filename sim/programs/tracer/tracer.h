@@ -207,6 +207,7 @@ extern const struct tracer_cache tracer_caches[TRACER_CACHES];
  * without those that the host lacks. tracer_processor hashes what cpuid says. */
 const char *tracer_features(void);
 uint64_t tracer_processor(void);
+bool tracer_traps_cpuid(void); /* False: it is patched instead. */
 /* tracer_unwatched returns, once for a program, the address of code in which a cpuid would from now
  * on reach the host's processor. Otherwise it returns 0, as always if the host can trap cpuid. */
 uint64_t tracer_unwatched(struct tracee *tracee);

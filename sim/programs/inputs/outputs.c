@@ -1,6 +1,6 @@
 /* This tells the files that Octo writes from the user's, by their content. Python lists the folder
  * of its script, so a new plan or trace there would change the run if programs saw it. */
-#include "sim/programs/state.h"
+#include "sim/programs/inputs/sources.h"
 #include "sim/programs/tracer/storage.h"
 
 #include <fnmatch.h>
@@ -10,9 +10,10 @@
 
 #define HEAD_BYTES 4096u
 
-/* An output begins like one of these patterns. NUL bytes count as spaces. */
+/* An output begins like one of these patterns. NUL and bytes beyond ASCII count as spaces. */
 static const char *const heads[] = {
     "octo-plan [0-9]*",
+    " octo-bundle*",
     "       [0-9]    *[0-9].[0-9][0-9][0-9] [-n][-1-9]*", /* a trace */
     "{:index 0, :time [0-9]*, :process [0-9]*, :type :invoke, :f :*",
     "<!doctype html>\n*\n<title>Octo: *",
@@ -73,7 +74,7 @@ static bool is_temporary(const char *path, const struct storage_facts *facts)
 
     if (dash == NULL ||
         (strcmp(dash, "-journal") != 0 && strcmp(dash, "-wal") != 0 && strcmp(dash, "-shm") != 0))
-        return facts->size == 0 && fnmatch("*.plan*.new", path, 0) == 0;
+        return facts->size == 0 && fnmatch("*.@(plan|bundle)*.new", path, FNM_EXTMATCH) == 0;
     char *const database = strndup(path, (size_t)(dash - path));
     const bool found = database != NULL && file_is_output(database);
     free(database);
@@ -90,13 +91,14 @@ struct survey {
 static void entry_survey(void *context, const char *name)
 {
     struct survey *const survey = context;
-    const bool of_computer = fnmatch("[nc]+([0-9])?(.log|.*.core)", name, FNM_EXTMATCH) == 0;
+    const bool of_computer =
+        fnmatch("[a-z]*([a-z0-9-])[0-9]?(.log|.*.core)", name, FNM_EXTMATCH) == 0;
     struct storage_facts facts;
     char *path;
 
     survey->count++;
     survey->has_clients |= strcmp(name, "clients") == 0;
-    survey->has_node |= strcmp(name, "n1") == 0;
+    survey->has_node |= fnmatch("*1", name, 0) == 0;
     survey->foreign_to_keep |= !of_computer && strcmp(name, "clients") != 0;
     if (survey->foreign_to_plans)
         return;

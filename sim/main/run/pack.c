@@ -1,0 +1,38 @@
+#include "sim/main/run/pack.h"
+
+#include "common/text/text.h"
+#include "sim/plan/bundle.h"
+
+#include <errno.h>
+
+static bool cannot_write(const char *name, const char *path, const char *why)
+{
+    octo_complain_as(name, "cannot write the bundle '%s': %s", path, why);
+    return false;
+}
+
+bool sim_pack_begin(const char *name, const struct octo_sim_options *options, const char *path,
+                    struct min_output *output)
+{
+    if (options->host != OCTO_SIM_HOST_PROGRAMS) {
+        octo_complain_as(name, "--pack is for scenarios with 'host: programs'; any other plan "
+                               "needs no files, so it travels as it is");
+        return false;
+    }
+    if (strcmp(path, "-") == 0)
+        return cannot_write(name, path, "--pack wants the name of a file");
+    if (!plan_watch(true) || !min_output_open(output, path))
+        return cannot_write(name, path, strerror(errno));
+    return true;
+}
+
+bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash,
+                  struct min_output *output, FILE *listing)
+{
+    char error[BUNDLE_ERROR_BYTES];
+    const bool packed = plan_pack(plan, hash, output->file, listing, error);
+    const bool closed = min_output_close(output, packed);
+
+    output->file = NULL;
+    return closed || cannot_write(name, output->path, packed ? strerror(errno) : error);
+}

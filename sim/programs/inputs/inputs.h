@@ -1,0 +1,50 @@
+/* The inputs of a run are the read-only files that programs see. Every look-up, listing and opening
+ * of one passes through here. The answers come from the host's files, from a folder that `root`
+ * names, or from a bundle, and they can be logged to make a bundle.
+ *
+ * An input has a key, which does not depend on the host. It is the path at which programs see it,
+ * without symbolic links, and "" for the root. In the tree of a role's `root`, it begins with
+ * INPUTS_ROOT and the number of the first node that has this root.
+ *
+ * A negative result is a negative errno, or INPUTS_UNKNOWN if a bundle lacks the answer. */
+#ifndef OCTO_SIM_PROGRAMS_INPUTS_INPUTS_H
+#define OCTO_SIM_PROGRAMS_INPUTS_INPUTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define INPUTS_FILES       "/octo/files" /* the scenario's folder */
+#define INPUTS_TOOLS       "/octo/bin"   /* the folder of the simulator's own program */
+#define INPUTS_ROOT        "/octo/root-n"
+#define INPUTS_ROOT_BYTES  32u
+#define INPUTS_SHOWN_BYTES 2048u
+#define INPUTS_UNKNOWN     INT32_MIN
+
+struct programs;
+
+/* Files of the two folders of the user's have the same modes and times on every host. */
+struct input_facts {
+    uint32_t mode; /* of a regular file, a directory or a symbolic link */
+    uint64_t size, modified_ns;
+    char target[4096]; /* of a link; otherwise "" */
+};
+
+typedef void input_visitor(void *context, const char *name);
+
+/* inputs_examine returns 0, -ENOENT or INPUTS_UNKNOWN. inputs_list names the entries of a directory
+ * in no particular order, without what Octo itself has written. inputs_open returns a new handle of
+ * tracer/storage.h. */
+int inputs_examine(const struct programs *programs, const char *key, struct input_facts *facts);
+int inputs_list(const struct programs *programs, const char *key, input_visitor *visit,
+                void *context);
+int inputs_open(const struct programs *programs, const char *key);
+
+/* inputs_root writes the key of the root of a node, or of all other computers if `node` is 0. */
+void inputs_root(const struct programs *programs, uint32_t node, char key[INPUTS_ROOT_BYTES]);
+/* inputs_shown writes the names in "/tmp" that programs see, each between slashes. */
+void inputs_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES]);
+/* inputs_digest hashes a file, or the names in a directory. False: it cannot be read. */
+bool inputs_digest(const struct programs *programs, const char *key, uint64_t *digest);
+
+#endif
