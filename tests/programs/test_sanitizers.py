@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Programs with sanitizers run, and their reports are failures.
+"""Programs with sanitizers run, and their reports are failures. A leak without end meets the limit on memory.
 
-usage: test_sanitizers.py BUILD
+usage: test_sanitizers.py BUILD [Sanitizers | Long]
 """
 import subprocess
 import unittest
@@ -32,6 +32,30 @@ Previous write at 0x620318 by main goroutine:
   main.{}()
       /src/main.go:5 +0xe4
 ==================
+"""
+RACES = """package main
+
+import ("fmt"; "os"; "time")
+
+var n int
+
+func put() { n++ }
+func main() {
+    if len(os.Args) > 1 { go put() }
+    time.Sleep(time.Millisecond)
+    fmt.Println(n)
+}
+"""
+GROWS = """#include <stdlib.h>
+int main(int count, char **words)
+{
+    const size_t size = count > 1 ? 1 << 20 : 64ull << 30;
+    for (;;) {
+        volatile char *bytes = malloc(size);
+        for (size_t i = 0; i < size; i += 256)
+            bytes[i] = 1;
+    }
+}
 """
 
 
@@ -68,6 +92,28 @@ class Sanitizers(Case):
     def test_similar_lines_are_no_reports(self):
         self.scenario(check="echo 'main.go:12: runtime error: nil map'; echo 'SUMMARY: AddressSanitizer: none'")
         self.assertEqual(self.run_seed()["verdict"], "ok")
+
+
+class Long(Case):
+    """These need 4 GiB of memory, or Go."""
+
+    def test_endless_allocation_meets_the_limit_on_memory(self):
+        self.needs("gcc")
+        (self.folder / "grow.c").write_text(GROWS)
+        subprocess.run(["gcc", "grow.c", "-o", "grow"], cwd=self.folder, check=True)
+        for how in "", "in-pieces":
+            self.scenario(node=f"exec $OCTO_FILES/grow {how}", check="true")
+            self.assertEqual(self.run_seed()["why"], "grow on n1 uses more than 4096 MiB of memory")
+
+    def test_the_race_detector_of_go(self):
+        self.needs("go")
+        (self.folder / "race.go").write_text(RACES)
+        subprocess.run(["go", "build", "-race", "race.go"], cwd=self.folder, check=True)
+        self.scenario(check="$OCTO_FILES/race")
+        self.assertEqual(self.output(), "0\n")
+        self.scenario(check="$OCTO_FILES/race bad; true")
+        self.assertEqual(self.run_seed()["signature"],
+                         "crash: Go's race detector reports data race in main.main and main.put")
 
 
 if __name__ == "__main__":

@@ -17,6 +17,8 @@ def programs(scope: Scope) -> None:
         [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True),
          Check("programs: dead peers on the real Linux",
                [*script[:2], "tests/programs/test_network.py", script[-1], "Native"]),
+         Check("programs: endless allocation, and Go's race detector",
+               [*script[:2], "tests/programs/test_sanitizers.py", script[-1], "Long"], may_skip=True),
          Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True),
          Check("programs: bugs in the shim", [*script[:2], "tests/programs/test_shim_bugs.py", script[-1], "Hunt"],
                show=True)] +

@@ -50,12 +50,12 @@ static bool view_find(struct computer *computer, const struct proc_name *name,
 {
     const int id = name->thread != 0 ? name->thread : name->process;
 
-    *view = (struct proc_view){
-        .computer = computer, .of_thread = name->thread != 0, .descriptor = name->descriptor};
+    *view = (struct proc_view){.computer = computer, .descriptor = name->descriptor};
     if (name->process == 0)
         return true;
     if ((view->process = process_named(computer, name->process)) == NULL)
         return false;
+    view->of_thread = name->thread != 0 || id != view->process->id;
     view->thread = view->process->threads;
     while (view->thread != NULL && view->thread->id != id)
         view->thread = view->thread->next;
@@ -367,6 +367,8 @@ uint32_t proc_list(struct computer *computer, struct inode *directory, int **num
     *numbers = NULL;
     if (!view_find(computer, &directory->proc, &view))
         return 0;
+    octo_assert(view.process != NULL ||
+                (own->kind != PROC_THREADS && own->kind != PROC_DESCRIPTORS));
     for (const struct proc_entry *entry = own->entries; entry != NULL && entry->name != NULL;
          entry++)
         (void)name_find(computer, directory, entry->name, &unused);

@@ -14,7 +14,7 @@ struct proc_view {
     struct computer *computer;
     struct process *process; /* NULL outside of /proc/PID */
     struct thread *thread;   /* that of /proc/PID/task/TID, or the first; NULL for a zombie */
-    bool of_thread;          /* The file is under /proc/PID/task. */
+    bool of_thread;          /* The path names the thread. */
     int descriptor;          /* in fd and fdinfo */
     struct byte_string text;
 };

@@ -222,6 +222,7 @@ const struct proc_entry proc_system_entries[] = {
     {KERNEL "random/poolsize", .number = 256},
     {KERNEL "random/uuid", .describe = uuid_describe},
     {KERNEL "randomize_va_space", .number = 0},
+    {KERNEL "sem", .text = "32000\t1024000000\t500\t32000\n"},
     {KERNEL "shmall", .number = UINT64_MAX - (1u << 24)},
     {KERNEL "shmmax", .number = UINT64_MAX - (1u << 24)},
     {KERNEL "shmmni", .number = SEGMENTS_MAX},

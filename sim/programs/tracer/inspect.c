@@ -11,6 +11,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#define GROWTH_BYTES (64u << 20)
 #define CHUNK_PAGES  512u
 #define REGIONS_MAX  16384u
 #define PAGE_PRESENT (3ull << 62) /* in memory, or in swap space */
@@ -170,6 +171,16 @@ uint64_t memory_resident(pid_t pid)
     const char *const second = read(file, text, sizeof text - 1) > 0 ? strchr(text, ' ') : NULL;
     (void)close(file);
     return second != NULL ? strtoull(second, NULL, 10) * PAGE_BYTES : 0;
+}
+
+bool memory_grows(pid_t pid, uint64_t *peak_bytes)
+{
+    const uint64_t resident = memory_resident(pid);
+
+    if (resident < *peak_bytes + GROWTH_BYTES)
+        return false;
+    *peak_bytes = resident;
+    return true;
 }
 
 /* ---- Core files ------------------------------------------------------------------------------ */

@@ -311,10 +311,10 @@ static void run_sampled(struct tracee *tracee, struct stop *stop)
 /* Returns true if the thread spins, and otherwise describes its stop. */
 static bool run_probed(struct tracee *tracee, struct stop *stop)
 {
-    uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0;
+    uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0, peak_bytes = 0;
 
     for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
-        computed_ns += used_ns;
+        computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
         if (spin_probe(tracee, tracee->process->has_spun || computed_ns >= THOROUGH_NS))
             return true;
         if (computed_ns >= TRACER_ENDLESS_SECONDS * OCTO_SECOND) {

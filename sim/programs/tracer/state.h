@@ -264,5 +264,8 @@ uint64_t memory_hash(pid_t pid, bool shared_too);
 /* memory_copy makes the memory of a process equal to that of another with the same maps. */
 bool memory_copy(const struct tracee *tracee, pid_t from);
 uint64_t memory_resident(pid_t pid); /* in bytes */
+/* memory_grows says whether a process has grown well beyond *peak_bytes, and then raises that. One
+ * that keeps growing is to meet the limit on memory, so its time does not count as computing. */
+bool memory_grows(pid_t pid, uint64_t *peak_bytes);
 
 #endif
