@@ -18,8 +18,13 @@ static void on_signal(int signal, siginfo_t *info, void *data)
 {
     const ucontext_t *const context = data;
     const uint32_t *const words = (const void *)context->uc_mcontext.fpregs;
+    _Alignas(64) uint8_t own[1024];
 
     (void)signal;
+    if (__builtin_cpu_supports("avx")) {
+        __asm__ volatile("xsave %0" : "=m"(own) : "a"(2), "d"(0));
+        printf("SSE in use %u\n", own[512] & 2u);
+    }
     printf("frame %td state %u components %u\n", (const char *)words - (const char *)info,
            words[120], words[118]);
 }

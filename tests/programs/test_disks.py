@@ -164,6 +164,29 @@ class Disks(Case):
         self.assertEqual(self.output("n1").splitlines()[0],
                          "e:drwxr-x---:2 e/a:-rw-r--r--:2 b:-rw-r--r--:2 c:lrwxrwxrwx:1 p:prw-r--r--:1 kept")
 
+    def test_flagged_writes_copies_attributes_and_semaphores_at_a_power_loss(self):
+        (self.folder / "steps.py").write_text("""
+import ctypes, os, sys, time
+semaphores = lambda flags: ctypes.CDLL(None).semget(7, 1, flags)
+a, b, c = (os.open(name, os.O_RDWR | os.O_CREAT) for name in "abc")
+if sys.argv[1] == "once":
+    os.setxattr(a, "user.x", b"set")
+elif sys.argv[1] == "node":
+    os.pwritev(a, [b"a"], 0, os.RWF_DSYNC), os.pwritev(b, [b"b"], 0, os.RWF_HIPRI), os.copy_file_range(a, c, 1)
+    assert semaphores(0o1600) >= 0
+    time.sleep(9)
+else:
+    print(os.getxattr(a, "user.x").decode(), semaphores(0), os.read(a, 1) == b"a", os.read(b, 1) == b"b",
+          os.read(c, 1) == b"a")
+""")
+        run = "exec python3 -S $OCTO_FILES/steps.py"
+        self.scenario(node=f"{run} node", time="300ms", **{"setup-once": f"{run} once", "check-node": f"{run} check"},
+                      more="steps:\n  - at 100ms power off n1\n  - at 200ms start n1\n")
+        columns = zip(*(self.output("n1", seed=seed).split()[:5] for seed in range(1, 5)))
+        attribute, semaphores, synced, written, copied = map(set, columns)
+        self.assertEqual((attribute, semaphores, synced), ({"set"}, {"-1"}, {"True"}))
+        self.assertIn("False", written & copied)
+
     def test_keep_saves_an_empty_file_that_nobody_has_opened(self):
         self.scenario(setup="echo text >z", **{"setup-once": ": >b", "check-node": "true"})
         self.output("n1")

@@ -73,6 +73,14 @@ void vectors_load(const struct tracee *tracee, struct vectors *vectors)
         memset(vectors->bytes + vectors->size, 0, VECTOR_BYTES - vectors->size);
 }
 
+/* Whether the host counts the registers of a new program as in use differs from run to run. Every
+ * handler starts with this state, and a program's xsave would show the difference. */
+void vectors_load_first(const struct tracee *tracee, struct vectors *vectors)
+{
+    vectors_load(tracee, vectors);
+    vectors->bytes[HEADER] = (uint8_t)((vectors->bytes[HEADER] | VECTOR_COMPONENTS) & ~AVX);
+}
+
 bool vectors_store(const struct tracee *tracee, const struct vectors *vectors)
 {
     struct iovec part = {(void *)vectors->bytes, vectors->size};

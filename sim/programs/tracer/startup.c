@@ -191,7 +191,7 @@ static void process_reset(struct tracee *tracee, const uint8_t *random)
         !tracer->never_traps &&
         tracee_call(tracee, SYS_arch_prctl, (const uint64_t[6]){ARCH_SET_CPUID, 0}) == 0;
     if (tracer->first_vectors.size == 0)
-        vectors_load(tracee, &tracer->first_vectors);
+        vectors_load_first(tracee, &tracer->first_vectors);
 }
 
 /* The host's vDSO lies below the area. A kernel that seals it leaves it there, above all other

@@ -198,6 +198,7 @@ bool watch_enter(struct tracee *tracee, const siginfo_t *fault);
 
 void vectors_load(const struct tracee *tracee, struct vectors *vectors);
 bool vectors_store(const struct tracee *tracee, const struct vectors *vectors);
+void vectors_load_first(const struct tracee *tracee, struct vectors *vectors);
 /* vectors_normalize removes what depends on the host, and returns how many bytes matter. */
 size_t vectors_normalize(const struct tracer *tracer, struct vectors *vectors);
 
