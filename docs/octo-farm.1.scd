@@ -91,7 +91,11 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *--memory* _MIB_
 	A run that needs more memory than this has the verdict _memory_, whatever its other
-	results. 64 to 65536. Default: 1024.
+	results. 64 to 65536. Default: 1024. The checkpoints of a worker keep at most half of it.
+
+*--no-checkpoints*
+	For programs: begin every run at the start, not at a copy of an earlier run. No result
+	changes.
 
 *--db* _FILE_
 	Store the results in this database. Without it, they are discarded after the report.

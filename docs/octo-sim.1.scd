@@ -228,6 +228,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--calls*
 	For programs: add a line to the trace for each system call.
 
+*--no-checkpoints*
+	For programs: begin every run of a range or a sweep at the start, not at a copy of an
+	earlier run. No result changes.
+
 *--memory-hash*
 	For programs: also report a hash of their writable memory at the end of the run.
 

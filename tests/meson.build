@@ -307,8 +307,8 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 # Programs in the simulator have no sanitizers, whose runtimes make calls of their own.
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
-    'linux-processor': ['programs/processor.c'],
     'thread-loops': ['programs/threads/loops.c'],
+    'linux-processor': ['programs/processor.c'], 'copied': ['programs/copied.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/resources.c', 'programs/calls/proc.c',
@@ -332,6 +332,8 @@ test('programs-processor', python, args: [runner, files('programs/test_processor
   depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+test('programs-checkpoints', python, args: [runner, files('programs/test_checkpoints.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
 test('programs-proc', python, args: [runner, files('programs/test_proc.py'), meson.project_build_root()],

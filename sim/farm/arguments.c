@@ -178,6 +178,7 @@ static const struct command_flag flags[] = {
      COMMAND_NUMBER, INTO(budget_ns), 1, 86400, .scale = OCTO_SECOND},
     {"memory", 0, "MIB", "a run that needs more is a failure: 64 to 65536 (default 1024)",
      COMMAND_NUMBER, INTO(memory_bytes), 64, 65536, .scale = 1u << 20},
+    SIM_CHECKPOINTS_FLAG,
     {"db", 0, "FILE", "store the results in this database, and resume it if it exists",
      COMMAND_TEXT, INTO(db), .wants = FILE_NAME},
     {"mended", 0, "",

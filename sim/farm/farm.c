@@ -4,6 +4,7 @@
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
+#include "sim/main/run/checkpoints.h"
 #include "sim/farm/run/minimize.h"
 #include "sim/farm/run/plans.h"
 #include "sim/farm/report/report.h"
@@ -204,6 +205,8 @@ int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
     if (!farm_arguments_parse(&arguments, argc, argv, machine))
         return SIM_EXIT_USAGE;
     arguments.simulator = arguments.relative_paths ? simulator : farm_anywhere(simulator, "/");
+    /* A copy that runs may need as much as its checkpoint. */
+    checkpoints_memory_limit(arguments.no_checkpoints ? 0 : arguments.memory_bytes / 2);
     enum sim_exit status = dispatch(&arguments, machine);
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {

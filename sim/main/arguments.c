@@ -128,6 +128,7 @@ static const struct command_flag flags[] = {
      INTO(calls)},
     {"memory-hash", 0, "", "programs: also report a hash of all their memory", COMMAND_SWITCH,
      INTO(memory_hash)},
+    SIM_CHECKPOINTS_FLAG,
     {"check-determinism", 0, "",
      "run again in another process, at another address, over other memory, saved and restored "
      "midway, and as a replay of what was recorded; compare",

@@ -16,6 +16,9 @@
 #define SIM_SEED_FLAG                                                                              \
     {"seed", 0, "N", "the run to make: 0 to 18446744073709551615 (default 1)", COMMAND_NUMBER,     \
      INTO(options.seed), 0, UINT64_MAX, .groups = SIM_GIVEN_SEED}
+#define SIM_CHECKPOINTS_FLAG /* This one needs a member `bool no_checkpoints`. */                  \
+    {"no-checkpoints", 0, "", "programs: begin every run at the start; no result changes",         \
+     COMMAND_SWITCH, INTO(no_checkpoints)}
 #define SIM_HOST_FLAG(help, into)                                                                  \
     {"host", 0, "HOST", (help), COMMAND_CUSTOM, into, .take = sim_host_take,                       \
      .wants = "kernel, server or any", .groups = SIM_GIVEN_RUN}

@@ -294,7 +294,7 @@ static const struct octo_engine_text text = {.label = label, .dump = dump};
     .destroy = destroy, .start = node_start, .stop = node_stop, .timer_kind = LINUX_ITEM_TIMER, \
     .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,     \
     .at_rest = at_rest, .may_crash = may_crash, .cluster = &programs_cluster_table,             \
-    .storage = &storage, .text = &text
+    .storage = &storage, .text = &text, .copier = &programs_copier
 
 static bool configure(struct octo_world *world)
 {

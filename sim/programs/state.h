@@ -187,6 +187,8 @@ static inline void phase_begin(struct octo_world *world, enum phase phase)
 bool programs_configure(struct octo_world *world);
 void programs_draw(struct octo_world *world);
 
+extern const struct world_copier programs_copier; /* copier.c */
+
 /* start_look follows each item of the engine, and start_item handles ITEM_START_ENDS (start.c). */
 void start_look(struct octo_world *world);
 void start_item(struct octo_world *world, const struct octo_item *item);

@@ -149,8 +149,9 @@ struct octo_engine_text {
  * copy of its world (sim/main/run/checkpoints.h). They are called between two items. A result is
  * NULL, or a static text that says why no copy is possible. */
 struct world_copier {
-    /* freeze prepares for copies, and sets *bytes to the memory that the engine's processes and
-     * files keep. If it succeeds, the world must not be stepped in this process again. */
+    /* freeze prepares for copies. *bytes is the memory that the engine's processes and files may
+     * keep, and gets what they do keep, or 0 if that is not known. If it succeeds, the world must
+     * not be stepped in this process again. */
     const char *(*freeze)(struct octo_world *world, uint64_t *bytes);
     /* split copies the processes, for a descendant of the process `owner`. The simulator then
      * forks, and the new process takes them over with `adopt`, preferably on this core. After an

@@ -2,6 +2,8 @@
 
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/isolation/isolate.h"
+#include "sim/main/run/checkpoints.h"
+#include "sim/farm/run/backlog.h"
 #include "sim/farm/run/cpus.h"
 
 #include <errno.h>
@@ -20,7 +22,9 @@ _Static_assert(FARM_JOBS_MAX <= SIM_WORKERS_MAX, "each job has a worker");
 struct worker {
     uint32_t number;
     uint64_t begin_ns;       /* when the first task of the queue began, at the latest */
-    struct farm_meter meter; /* of that task */
+    struct farm_meter meter; /* of that task, for the process that runs it now */
+    uint64_t used_ns;        /* by that task, at the last reading of the meter */
+    uint64_t carried_ns;     /* of that, by earlier processes */
     bool retried;            /* that task has already been killed once from outside */
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
@@ -42,7 +46,8 @@ struct pool {
     struct pollfd polled[FARM_JOBS_MAX];
     struct farm_result result;
     struct command_kinds *kinds; /* of each worker, in shared memory */
-    bool drained;                /* the owner has no more tasks */
+    pid_t *runners;              /* likewise; see struct checkpoint_settings */
+    struct farm_backlog backlog;
 };
 
 /* ---- In the worker --------------------------------------------------------------------------- */
@@ -90,24 +95,40 @@ static bool run_explained(const struct pool *pool, const struct sim_block *block
     *outcome = (struct sim_outcome){.options = *options};
     if (trap_get()->call.number == 0 && trap_get()->text.number == 0)
         return true;
-    const bool made = sim_outcome_make(outcome, block, options, pool->machine, NULL);
+    const bool made = sim_outcome_make(outcome, block, options, pool->machine);
     (void)sim_crash_settle(outcome);
     return made;
 }
 
+static void finish(struct octo_world *world, void *exchange)
+{
+    struct farm_result *const result = exchange;
+
+    sim_outcome_finish(&result->outcome, world, &result->pairs);
+}
+
 static bool run_task(const struct pool *pool, const struct sim_block *block,
-                     struct command_kinds *kinds, struct farm_result *result)
+                     struct checkpoints *cache, struct command_kinds *kinds,
+                     struct farm_result *result)
 {
     struct octo_sim_options options = pool->arguments->scenarios[result->task.scenario].options;
 
     octo_sim_options_seed(&options, result->task.seed);
     if (result->task.explain)
         return run_explained(pool, block, &options, &result->outcome);
+    const struct checkpoint_order order = {.source.options = &options,
+                                           .keeps_start = programs_start_is_shared(&options)};
     kinds_watch(kinds);
     do {
-        if (!sim_outcome_make(&result->outcome, block, &options, pool->machine, &result->pairs))
+        const uint64_t begin = sim_clock_ns();
+        result->outcome.options = options;
+        if (!checkpoints_run(cache, &order, result))
             return false;
+        result->outcome.wall_ns = sim_clock_ns() - begin;
     } while (kinds_broke_run(kinds));
+    const char *const note = checkpoints_note(cache);
+    if (note != NULL && !pool->arguments->quiet)
+        farm_complain("note: %s", note);
     result->kinds = *kinds;
     return true;
 }
@@ -119,11 +140,19 @@ static void work(void *context, uint32_t number, int socket)
     static struct farm_result result;
     struct sim_block block;
     const struct rlimit none = {0, 0};
+    struct checkpoints *const cache = checkpoints_create(
+        &(struct checkpoint_settings){.machine = pool->machine,
+                                      .block = &block,
+                                      .finish = finish,
+                                      .exchange_bytes = sizeof result,
+                                      .memory_bytes = checkpoints_memory(pool->arguments->jobs),
+                                      .starts = pool->arguments->scenario_count,
+                                      .runner = &pool->runners[number]});
     (void)setrlimit(RLIMIT_CORE, &none);
-    if (!map_largest(pool->arguments, &block))
+    if (cache == NULL || !map_largest(pool->arguments, &block))
         _exit(SIM_EXIT_HARNESS);
     while (sim_worker_receive(socket, &result.task, sizeof result.task)) {
-        if (!run_task(pool, &block, &pool->kinds[number], &result))
+        if (!run_task(pool, &block, cache, &pool->kinds[number], &result))
             _exit(SIM_EXIT_HARNESS);
         result.ending = ending_of(&result.outcome);
         if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
@@ -131,6 +160,7 @@ static void work(void *context, uint32_t number, int socket)
         result.worker_cpu_ns = farm_cpu_ns(0);
         sim_worker_send(socket, &result, sizeof result);
     }
+    checkpoints_destroy(cache);
 }
 
 /* ---- In the farm ----------------------------------------------------------------------------- */
@@ -139,6 +169,7 @@ static void work(void *context, uint32_t number, int socket)
 static void begin_task(const struct pool *pool, struct worker *worker, uint64_t cpu_ns)
 {
     worker->begin_ns = sim_clock_ns();
+    worker->used_ns = worker->carried_ns = 0;
     worker->meter = farm_meter_start(pool->children.processes[worker->number], cpu_ns);
 }
 
@@ -146,6 +177,7 @@ static bool start(struct pool *pool, struct worker *worker)
 {
     worker->killed_for = 0;
     worker->late = false;
+    pool->runners[worker->number] = 0;
     if (!sim_worker_start(&pool->children, worker->number)) {
         farm_complain("cannot start a worker: %s", strerror(errno));
         return false;
@@ -167,12 +199,8 @@ static void feed(struct pool *pool, struct worker *worker)
     /* Queued runs are still performed after the time of --for is over, so the queue is short with
      * --for. */
     const uint32_t length = pool->arguments->for_ns != 0 ? 2 : QUEUE_LENGTH;
-    while (!pool->drained && worker->length < length) {
-        struct farm_task task = {.explain = false};
-        if (!pool->owner->next(pool->owner->context, &task)) {
-            pool->drained = true;
-            return;
-        }
+    for (struct farm_task task;
+         worker->length < length && farm_backlog_next(&pool->backlog, worker->number, &task);) {
         if (worker->length == 0)
             begin_task(pool, worker, worker->meter.begin_cpu_ns);
         worker->queue[worker->length++] = task;
@@ -284,12 +312,18 @@ static bool hear(struct pool *pool, struct worker *worker)
 static void watch(struct pool *pool, struct worker *worker)
 {
     const pid_t process = pool->children.processes[worker->number];
+    const pid_t copy = pool->runners[worker->number], runner = copy != 0 ? copy : process;
 
     if (worker->length == 0 || worker->killed_for != 0)
         return;
-    if (farm_meter_read(&worker->meter) > pool->arguments->budget_ns)
+    if (runner != worker->meter.process) {
+        worker->carried_ns = worker->used_ns;
+        worker->meter = farm_meter_start(runner, copy != 0 ? 0 : farm_cpu_ns(process));
+    }
+    worker->used_ns = worker->carried_ns + farm_meter_read(&worker->meter);
+    if (worker->used_ns > pool->arguments->budget_ns)
         worker->killed_for = FARM_HANG;
-    else if (farm_is_too_large(process, pool->arguments->memory_bytes))
+    else if (farm_is_too_large(runner, pool->arguments->memory_bytes))
         worker->killed_for = FARM_MEMORY;
     if (worker->killed_for != 0)
         (void)kill(process, SIGKILL);
@@ -327,12 +361,15 @@ bool farm_pool_run(const struct farm_arguments *arguments, const struct octo_mac
 {
     static struct pool pool;
     bool good = true;
-    pool = (struct pool){.arguments = arguments,
-                         .machine = machine,
-                         .owner = owner,
-                         .children = {.work = work, .context = &pool}};
+    pool = (struct pool){
+        .arguments = arguments,
+        .machine = machine,
+        .owner = owner,
+        .children = {.work = work, .context = &pool},
+        .backlog = {.arguments = arguments, .owner = owner, .begin_ns = sim_clock_ns()}};
     pool.kinds = sim_shared_map(arguments->jobs * sizeof *pool.kinds);
-    if (pool.kinds == NULL) {
+    pool.runners = sim_shared_map(arguments->jobs * sizeof *pool.runners);
+    if (pool.kinds == NULL || pool.runners == NULL) {
         farm_complain("cannot map shared memory: %s", strerror(errno));
         return false;
     }
@@ -341,8 +378,14 @@ bool farm_pool_run(const struct farm_arguments *arguments, const struct octo_mac
     for (uint32_t i = 0; i < arguments->jobs && good; i++)
         good = start(&pool, &pool.workers[i]);
     good = good && serve(&pool);
-    for (uint32_t i = 0; i < arguments->jobs; i++)
+    /* An idle worker ends by itself, once it has reaped its checkpoints. */
+    for (uint32_t i = 0; i < arguments->jobs; i++) {
+        if (pool.backlog.claim_count > 0 && pool.workers[i].length == 0 &&
+            pool.children.processes[i] != 0)
+            (void)sim_worker_collect(&pool.children, i);
         (void)sim_worker_end(&pool.children, i);
+    }
+    sim_shared_unmap(pool.runners, arguments->jobs * sizeof *pool.runners);
     sim_shared_unmap(pool.kinds, arguments->jobs * sizeof *pool.kinds);
     return good;
 }

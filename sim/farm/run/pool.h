@@ -20,6 +20,7 @@ enum farm_ending {
 struct farm_task {
     uint32_t scenario; /* number in farm_arguments.scenarios */
     uint64_t seed;
+    bool retest;  /* It has failed in the baseline, so it must not wait or be dropped. */
     bool explain; /* Set by the pool: the run has killed a worker, and is repeated to learn why. */
 };
 

@@ -211,12 +211,14 @@ static bool propose(struct farm_schedule *schedule, uint64_t elapsed_ns, struct 
 {
     while (schedule->retests_taken < schedule->retest_count) {
         *task = schedule->retests[schedule->retests_taken].task;
+        task->retest = true;
         if (is_due(schedule, schedule->retests_taken++, elapsed_ns))
             return true;
     }
     if (schedule->explored && schedule->arguments->for_ns != 0 &&
         elapsed_ns >= schedule->arguments->for_ns)
         return false;
+    task->retest = false;
     do {
         task->scenario = choose(schedule);
         if (task->scenario == NONE)

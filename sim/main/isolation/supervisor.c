@@ -352,7 +352,7 @@ static void probe_run(void *context)
     struct sim_block block;
 
     if (!sim_block_map(&block, probe->options, 0, NULL) ||
-        !sim_outcome_make(&outcome, &block, probe->options, probe->machine, NULL))
+        !sim_outcome_make(&outcome, &block, probe->options, probe->machine))
         _exit(SIM_EXIT_HARNESS); /* the real run reports it */
 }
 

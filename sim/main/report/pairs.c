@@ -106,6 +106,12 @@ void sim_pairs_run(struct sim_pairs *pairs, struct octo_world *world)
     struct recorder recorder = {.pairs = pairs};
     const struct world_sampler sampler = {interval_end, &recorder, SIM_PAIRS_INTERVAL_NS};
 
+    /* A shared start does not count, because a run may begin at its end. */
+    if (world->start.shared) {
+        while (world->start.shared && octo_world_step(world)) {
+        }
+        counted_add(&recorder, world, &(struct sim_traits){{0}});
+    }
     *pairs = (struct sim_pairs){.features = sim_features(world)};
     world_run_sampled(world, &sampler);
     (void)interval_end(&recorder, world, world->now);

@@ -27,7 +27,7 @@ struct sim_pairs {
     struct sim_traits met[SIM_TRAIT_COUNT];
 };
 
-/* sim_pairs_run runs a new world to its end, and fills *pairs. */
+/* sim_pairs_run runs a world to its end, and fills *pairs. */
 void sim_pairs_run(struct sim_pairs *pairs, struct octo_world *world);
 
 #endif

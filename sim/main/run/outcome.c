@@ -23,20 +23,29 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
     memcpy(outcome->excuses, world->excuses, sizeof outcome->excuses);
 }
 
-bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
-                      const struct octo_sim_options *options, const struct octo_machine *machine,
-                      struct sim_pairs *pairs)
+void sim_outcome_finish(struct sim_outcome *outcome, struct octo_world *world,
+                        struct sim_pairs *pairs)
 {
-    const uint64_t begin = sim_clock_ns();
-    struct octo_world *world = octo_world_create(block->base, block->size, options, machine);
-    if (world == NULL)
-        return false;
+    const struct octo_sim_options options = outcome->options;
+
     if (pairs != NULL)
         sim_pairs_run(pairs, world);
     else
         octo_world_run(world, UINT64_MAX);
     octo_world_destroy(world);
-    sim_outcome_take(outcome, world, options, sim_clock_ns() - begin);
+    sim_outcome_take(outcome, world, &options, 0);
+}
+
+bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
+                      const struct octo_sim_options *options, const struct octo_machine *machine)
+{
+    const uint64_t begin = sim_clock_ns();
+    struct octo_world *world = octo_world_create(block->base, block->size, options, machine);
+    if (world == NULL)
+        return false;
+    outcome->options = *options;
+    sim_outcome_finish(outcome, world, NULL);
+    outcome->wall_ns = sim_clock_ns() - begin;
     return true;
 }
 

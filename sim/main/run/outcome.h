@@ -46,11 +46,16 @@ struct sim_outcome {
 void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,
                       const struct octo_sim_options *options, uint64_t wall_ns);
 
+/* sim_outcome_finish runs a world to its end, destroys it, and fills *outcome but for its options,
+ * which must be set, and its wall time. It also fills `pairs`, unless that is NULL. */
+void sim_outcome_finish(struct sim_outcome *outcome, struct octo_world *world,
+                        struct sim_pairs *pairs);
+
 /* sim_outcome_make performs one whole run with these options in the block. It returns false if the
- * world cannot be created. It also fills `pairs`, unless that is NULL. */
+ * world cannot be created. */
 bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
-                      const struct octo_sim_options *options, const struct octo_machine *machine,
-                      struct sim_pairs *pairs) OCTO_MUST_USE;
+                      const struct octo_sim_options *options,
+                      const struct octo_machine *machine) OCTO_MUST_USE;
 
 enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome);
 

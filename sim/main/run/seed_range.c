@@ -1,6 +1,7 @@
 #include "sim/main/run/seed_range.h"
 
 #include "sim/main/run/world_memory.h"
+#include "sim/main/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
@@ -22,6 +23,7 @@ struct many {
     uint64_t seed;
     int signal; /* the signal that killed the last run; 0: none */
     struct sim_block block;
+    struct checkpoints *cache;
     struct sim_sums sums;
     struct sim_groups groups;
     struct sim_outcome outcome;
@@ -104,17 +106,34 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
         sums->used_bytes = result->used_bytes;
 }
 
+static void finish(struct octo_world *world, void *outcome)
+{
+    sim_outcome_finish(outcome, world, NULL);
+}
+
 static bool run(struct many *many, const struct octo_sim_options *options)
 {
     const struct sim_program *program = many->program;
+    const struct checkpoint_order order = {.source.options = options,
+                                           .keeps_start = programs_start_is_shared(options) &&
+                                                          options->seed < program->arguments.last};
+    const uint64_t begin = sim_clock_ns();
+
     sim_crash_expect(program, options);
     if (program->arguments.check_determinism)
         return sim_determinism_check(program, options, &many->block, &many->outcome,
                                      &many->difference);
-    if (!sim_outcome_make(&many->outcome, &many->block, options, program->machine, NULL)) {
+    many->outcome.options = *options;
+    if (!checkpoints_run(many->cache, &order, &many->outcome)) {
         sim_complain(program, "cannot create a world for seed %llu",
                      (unsigned long long)options->seed);
         return false;
+    }
+    many->outcome.wall_ns = sim_clock_ns() - begin;
+    const char *const note = checkpoints_note(many->cache);
+    if (note != NULL) {
+        progress_clear(many);
+        sim_complain(program, "note: %s", note);
     }
     return true;
 }
@@ -246,7 +265,15 @@ static enum sim_exit run_and_sum(void *context)
 {
     struct many *const many = context;
     const struct sim_program *const program = many->program;
-    if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL)) {
+    const struct checkpoint_settings settings = {
+        .machine = program->machine,
+        .block = &many->block,
+        .finish = finish,
+        .exchange_bytes = sizeof many->outcome,
+        .memory_bytes = program->arguments.no_checkpoints ? 0 : checkpoints_memory(1)};
+
+    if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL) ||
+        (many->cache = checkpoints_create(&settings)) == NULL) {
         sim_complain(program, "no address space for a world: %s", strerror(errno));
         return SIM_EXIT_HARNESS;
     }
@@ -256,6 +283,7 @@ static enum sim_exit run_and_sum(void *context)
     const bool good = run_all(many);
     kinds_watch(NULL);
     progress_clear(many);
+    checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     if (!good)
         return SIM_EXIT_HARNESS;

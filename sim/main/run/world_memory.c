@@ -4,6 +4,7 @@
 
 #include <sys/mman.h>
 #include <time.h>
+#include <unistd.h>
 
 #define DECOY_BYTES ((size_t)7 << 20)
 #define STACK_BYTES 65536u
@@ -63,6 +64,18 @@ void sim_shared_unmap(void *memory, size_t size)
 {
     if (memory != NULL)
         (void)munmap(memory, size);
+}
+
+uint64_t sim_resident_bytes(void)
+{
+    FILE *const file = fopen("/proc/self/statm", "re");
+    unsigned long long resident = 0, shared = 0;
+
+    if (file == NULL)
+        return 0;
+    const bool known = fscanf(file, "%*u %llu %llu", &resident, &shared) == 2;
+    (void)fclose(file);
+    return known ? (resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
 }
 
 __attribute__((noinline)) void sim_stack_fill(uint8_t pattern)

@@ -25,6 +25,10 @@ void sim_block_fill(const struct sim_block *block, uint8_t pattern, size_t bytes
 void *sim_shared_map(size_t size);
 void sim_shared_unmap(void *memory, size_t size);
 
+/* sim_resident_bytes returns the private memory that this process has in use, or 0 if that is not
+ * known. */
+uint64_t sim_resident_bytes(void);
+
 /* sim_stack_fill writes pattern over the stack below the caller, where later calls will have their
  * variables. */
 void sim_stack_fill(uint8_t pattern);

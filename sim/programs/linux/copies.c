@@ -31,3 +31,8 @@ struct tracer *linux_tracer(const struct linux_model *model)
 {
     return model->tracer;
 }
+
+uint64_t linux_stored_bytes(const struct linux_model *model)
+{
+    return model->stored_bytes;
+}

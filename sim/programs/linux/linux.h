@@ -92,9 +92,11 @@ void linux_destroy(struct linux_model *model);
 /* linux_reseed lets the world's present seed decide the order of threads and the random bytes. */
 void linux_reseed(struct linux_model *model);
 /* linux_copy_obstacle returns why the processes cannot be copied at this moment, or NULL. It
- * depends only on the run. linux_tracer returns what copies them. */
+ * depends only on the run. linux_tracer returns what copies them, and linux_stored_bytes the most
+ * memory that the programs' files take. */
 const char *linux_copy_obstacle(const struct linux_model *model);
 struct tracer *linux_tracer(const struct linux_model *model);
+uint64_t linux_stored_bytes(const struct linux_model *model);
 /* linux_repeats tells a new model that it repeats the run of another. It then ends the process
  * where that run is now. */
 void linux_repeats(struct linux_model *model, const struct linux_model *original);

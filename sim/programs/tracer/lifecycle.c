@@ -3,6 +3,7 @@
  * Every one is a direct child of the tracer, whichever process has forked it. So the real kernel
  * sends no SIGCHLD to a program, and keeps no zombies for it. */
 #include "kernel/kernel.h"
+#include "sim/programs/tracer/borrowed.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -25,9 +26,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define OPTIONS                                                                                \
-    (PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | \
-     PTRACE_O_TRACEFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACEEXIT)
 #define CPUID_VARIABLE "OCTO_CPUID"
 #define WORDS_BYTES    0x8000u /* of the scratch space, before the array of arguments */
 
@@ -136,7 +134,7 @@ static struct tracee *spawn(struct tracer *tracer, struct area *area, char *cons
     if (pid < 0)
         return NULL;
     int status = tracee_wait(pid);
-    (void)ptrace(PTRACE_SETOPTIONS, pid, NULL, (long)OPTIONS);
+    (void)ptrace(PTRACE_SETOPTIONS, pid, NULL, (long)TRACE_OPTIONS);
     while (WIFSTOPPED(status) && !status_is(status, PTRACE_EVENT_EXEC)) {
         (void)ptrace(PTRACE_CONT, pid, NULL, NULL);
         status = tracee_wait(pid);
@@ -214,8 +212,10 @@ int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struc
 {
     const uint64_t size = arguments[1], rights = arguments[2], flags = arguments[3],
                    offset = arguments[5];
-    const int64_t error = file != NULL ? file_lend(tracee, file) : 0;
 
+    if (file != NULL && (flags & MAP_SHARED) != 0)
+        borrowed_change(file->handle);
+    const int64_t error = file != NULL ? file_lend(tracee, file) : 0;
     if (error != 0)
         return error;
     if ((flags & MAP_FIXED) != 0)
@@ -243,6 +243,9 @@ int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_
     if (number == SYS_mremap && (arguments[3] & MREMAP_FIXED) != 0)
         watches_drop(tracee, arguments[4], arguments[2]);
     const int64_t result = tracee_call(tracee, number, arguments);
+    /* The real kernel merges fewer maps after a fork, and mremap works only within one. */
+    if (number == SYS_mremap && result == -EFAULT)
+        borrowed_give_up("a program moves memory that it has mapped before and after the copy");
     if (number == SYS_mprotect && result == 0 && size > 0 && (arguments[2] & PROT_EXEC) != 0)
         watch_add(
             tracee->process, WATCH_GENERATED,

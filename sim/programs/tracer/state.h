@@ -25,6 +25,13 @@
 #define FILE_DESCRIPTOR 1 /* the file that was last mapped */
 #define STUB_DESCRIPTOR 2 /* the only program that the real kernel executes */
 
+/* FILE_DESCRIPTOR is open, but must not be used again. */
+#define FILE_OUTDATED UINT64_MAX
+
+#define TRACE_OPTIONS                                                                          \
+    (PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | \
+     PTRACE_O_TRACEFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACEEXIT)
+
 #define PAGE_BYTES 4096u
 #define SIGNALS    64
 

@@ -1,6 +1,7 @@
 #include "sim/programs/tracer/storage.h"
 
 #include "kernel/kernel.h"
+#include "sim/programs/tracer/borrowed.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -142,12 +143,18 @@ const char *storage_own_folder(void)
 
 int storage_create(void)
 {
-    return (int)or_errno(memfd_create("octo-file", MFD_CLOEXEC));
+    const int handle = (int)or_errno(memfd_create(STORAGE_FILE_NAME, MFD_CLOEXEC));
+
+    borrowed_created(handle);
+    return handle;
 }
 
 int storage_create_sealable(void)
 {
-    return (int)or_errno(memfd_create("octo-input", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    const int handle = (int)or_errno(memfd_create("octo-input", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+
+    borrowed_created(handle);
+    return handle;
 }
 
 int storage_seal(int handle)
@@ -203,16 +210,19 @@ int64_t storage_read(int handle, uint64_t offset, void *bytes, size_t size)
 
 int64_t storage_write(int handle, uint64_t offset, const void *bytes, size_t size)
 {
+    borrowed_change(handle);
     return or_errno(pwrite(handle, bytes, size, (off_t)offset));
 }
 
 int storage_resize(int handle, uint64_t size)
 {
+    borrowed_change(handle);
     return (int)or_errno(ftruncate(handle, (off_t)size));
 }
 
 int storage_clear(int handle, uint64_t offset, uint64_t size)
 {
+    borrowed_change(handle);
     return (int)or_errno(
         fallocate(handle, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset, (off_t)size));
 }
@@ -222,8 +232,7 @@ uint64_t storage_data(int handle, uint64_t offset)
     return (uint64_t)lseek(handle, (off_t)offset, SEEK_DATA);
 }
 
-/* Holes stay holes. */
-static int contents_copy(int from, int to)
+int storage_copy(int from, int to)
 {
     uint8_t piece[PIECE_BYTES];
 
@@ -248,6 +257,6 @@ int storage_save(const char *path, uint32_t mode, int handle, const char *target
     const int file = path_open(path, O_WRONLY | O_CREAT | O_EXCL, (mode & 0777) | S_IRUSR);
     if (file < 0)
         return file;
-    const int error = handle >= 0 ? contents_copy(handle, file) : 0;
+    const int error = handle >= 0 ? storage_copy(handle, file) : 0;
     return close(file) == 0 ? error : -errno;
 }

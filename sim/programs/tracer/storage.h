@@ -32,6 +32,7 @@ const char *storage_own_folder(void);
 
 /* ---- Contents ---- */
 
+#define STORAGE_FILE_NAME "octo-file" /* The host shows such files under this name. */
 int storage_create(void);
 /* storage_seal declares that a file of storage_create_sealable will not change any more. Like a
  * file of the host, it is then fixed: no simulated program can change it. */
@@ -49,6 +50,8 @@ int64_t storage_read(int handle, uint64_t offset, void *bytes, size_t size);
 int64_t storage_write(int handle, uint64_t offset, const void *bytes, size_t size);
 int storage_resize(int handle, uint64_t size);
 int storage_clear(int handle, uint64_t offset, uint64_t size); /* makes a hole */
+/* storage_copy fills an empty file from another. Holes stay holes. */
+int storage_copy(int from, int to);
 /* storage_data returns the first page from `offset` on that is no hole, or UINT64_MAX. */
 uint64_t storage_data(int handle, uint64_t offset);
 

@@ -145,6 +145,24 @@ bool op_lines_begin(struct op_lines *lines, const struct octo_world *world)
     return true;
 }
 
+void op_lines_move(struct op_lines *lines, const struct octo_world *world,
+                   const struct octo_world_plan *former)
+{
+    const struct octo_world_plan *const plan = world->plan;
+
+    for (uint32_t client = 0; client < GENERATOR_CLIENTS_MAX; client++) {
+        uint32_t next = line_after(plan, client, 0), running = plan->operation_count;
+        for (uint32_t old = line_after(former, client, 0); old < lines->next[client];
+             old = line_after(former, client, old + 1)) {
+            octo_assert(next < plan->operation_count);
+            running = old == lines->running[client] ? next : running;
+            next = line_after(plan, client, next + 1);
+        }
+        lines->next[client] = next;
+        lines->running[client] = running;
+    }
+}
+
 octo_time_ns op_lines_due(const struct op_lines *lines, const struct octo_world *world,
                           uint32_t client)
 {

@@ -6,6 +6,8 @@
 #include "sim/plan/values.h"
 #include "sim/workload/generated/generator.h"
 
+struct octo_world_plan;
+
 /* op_line_client returns the client of a line, from 0. */
 uint32_t op_line_client(const struct octo_plan_line *line);
 
@@ -34,6 +36,9 @@ struct op_lines {
 
 /* op_lines_begin returns false if the world has no plan with `op` lines. */
 bool op_lines_begin(struct op_lines *lines, const struct octo_world *world);
+/* op_lines_move follows a change of the world's plan. Each client has got as far in the new one. */
+void op_lines_move(struct op_lines *lines, const struct octo_world *world,
+                   const struct octo_world_plan *former);
 /* op_lines_due returns when a client's next line may begin, or OCTO_NEVER if that is not known. */
 octo_time_ns op_lines_due(const struct op_lines *lines, const struct octo_world *world,
                           uint32_t client);

@@ -1,0 +1,176 @@
+"""Shared starts and checkpoints (docs/checkpoints.md). A copy that fails leaves a note on standard error."""
+import json
+import os
+import pathlib
+import re
+import resource
+import select
+import shutil
+import signal
+import unittest
+
+from scenario import BUILD, TOOLS, Case
+from harness import WAIT_SECONDS, wait_for
+
+PAUSE = "steps:\n  - at 600ms pause n1 for 100ms\n"
+SLOW_START = "dd if=/dev/zero of=/dev/null bs=1 count={} 2>/dev/null; "
+TIMED = ("wall_ns", "events_per_second", "events_per_s")
+
+
+def cpu_seconds():
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+
+def parents():
+    found = {}
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        try:
+            found[int(name)] = int(pathlib.Path(f"/proc/{name}/stat").read_text().rsplit(")", 1)[1].split()[1])
+        except OSError:
+            pass
+    return found
+
+
+def family(first):
+    """Returns a process and its descendants, each with its parent."""
+    members, known = {first: 0}, parents()
+    while more := {child: parent for child, parent in known.items() if parent in members and child not in members}:
+        members |= more
+    return members
+
+
+class Checkpoints(Case):
+    def copied(self, mode="", **keys):
+        """If cpuid is patched, lazy binding leaves bytes on the stack that differ even between runs from the start."""
+        shutil.copy(BUILD / "tests/copied", self.folder)
+        self.scenario(**{"node": f"LD_BIND_NOW=1 exec $OCTO_FILES/copied {mode}", "check": "true", "time": "1400ms",
+                         "more": PAUSE, **keys})
+
+    def served(self, flaws="", workload="set", start=300, **keys):
+        shutil.copy(BUILD / "tests/workloads", self.folder)
+        self.scenario(**{"nodes": 3, "mix": "swarm", "workload": workload, "time": "600ms", "recovery": "2s", "clients": 2,
+                         "invoke": "exec $OCTO_FILES/workloads invoke", "more": "schedule:\n  down: 100ms\n  cut: 200ms\n",
+                         "node": SLOW_START.format(start) + f"exec $OCTO_FILES/workloads serve {workload} {flaws}", **keys})
+
+    def seeds(self, seeds, *words, program="octo-sim", note="", **how):
+        """Returns the runs of a range, without what depends on real time."""
+        done = self.tool(program, "--scenario", self.folder / "test.yaml", "--seeds", seeds, "--keep-going", "--json",
+                         "--memory-hash", *words, **how)
+        self.assertRegex(done.stderr, f"^{note}$")
+        runs = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
+        self.assertTrue(runs)
+        return [{key: value for key, value in run.items() if key not in TIMED and key != "replay"} for run in runs]
+
+    def farm(self, *words):
+        done = self.tool("octo-farm", "--scenario", "test.yaml", "--ndjson", "runs.json", *words)
+        runs = map(json.loads, (self.folder / "runs.json").read_text().splitlines())
+        return {run["seed"]: run["hash"] for run in runs if "seed" in run}, done.stderr
+
+
+class Copies(Checkpoints):
+    def test_a_copy_has_all_state_also_for_an_ordinary_user(self):
+        self.folder.chmod(0o755)
+        shutil.copy(TOOLS / "octo-sim", self.folder)
+        nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
+        for more, environment in (PAUSE, {}), (PAUSE + "disk:\n  file-system: ext4\n", {"OCTO_CPUID": "patch"}):
+            self.copied(more=more)
+            runs = self.seeds("1..3", program=self.folder / "octo-sim", env=environment, **nobody)
+            self.assertEqual([run["verdict"] for run in runs], ["ok"] * 3, runs[0]["why"])
+            self.assertEqual(len({run["memory_hash"] for run in runs}), 3)
+            self.assertEqual(runs, self.seeds("1..3", "--no-checkpoints", env=environment))
+
+    def test_a_seed_a_range_a_farm_and_a_replay_agree(self):
+        self.served()
+        runs = self.seeds("13..19")
+        self.assertEqual(runs, self.seeds("13..19", "--no-checkpoints"))
+        for jobs in 1, 3:
+            self.assertEqual(self.farm("--seeds", "13..19", "--jobs", jobs), ({run["seed"]: run["hash"] for run in runs}, ""))
+        for run in runs[1], runs[3]:
+            alone = self.run_seed("--memory-hash", "--record", "run.plan", seed=run["seed"])
+            replay = json.loads(self.tool("octo-sim", "--replay", "run.plan", "--memory-hash", "--json", "--strict").stdout)
+            for other in alone, replay:
+                self.assertEqual((other["hash"], other["memory_hash"]), (run["hash"], run["memory_hash"]))
+
+    def test_six_seeds_pay_for_one_start(self):
+        self.scenario(node=SLOW_START.format(4000) + "exec sleep 99", check="true", more=PAUSE)
+        costs = []
+        for seeds in "1..1", "1..6":
+            before = cpu_seconds()
+            self.seeds(seeds)
+            costs.append(cpu_seconds() - before)
+        self.assertLess(costs[1], 3.5 * costs[0])
+
+    def test_without_a_copy_the_runs_are_the_same_and_a_note_says_why(self):
+        for mode, why in ("vfork", "share their memory"), ("private", "mapped privately"):
+            self.copied(mode)
+            self.assertEqual(self.seeds("1..3", note=f"octo-sim: note: runs begin at the start.*{why}.*\n"),
+                             self.seeds("1..3", "--no-checkpoints"))
+
+    def test_a_farm_keeps_no_checkpoint_beyond_its_memory(self):
+        self.copied("large")
+        hashes, errors = self.farm("--seeds", "1..2", "--jobs", 1, "--memory", 128)
+        self.assertRegex(errors, "note: runs begin at the start.*more memory")
+        self.assertEqual(self.farm("--seeds", "1..2", "--jobs", 1), (hashes, ""))
+
+    def test_no_process_outlives_a_kill(self):
+        """The victim is octo-sim itself, the process that holds the checkpoint, or a farm's worker."""
+        self.copied(time="1h")
+        for program, words, depth in ("octo-sim", [], 0), ("octo-sim", [], 1), ("octo-farm", ["--jobs", 1], 1):
+            with self.subTest(program=program, depth=depth), self.spawn(
+                    TOOLS / program, "--scenario", "test.yaml", "--seeds", "1..3", "-q", *words) as first:
+                # A checkpoint and its copy have two processes each.
+                least = 7 + (program == "octo-farm")
+                wait_for(lambda: len(family(first.pid)) >= least, "a copy")
+                members = family(first.pid)
+                victim = first.pid if depth == 0 else min(child for child in members if members[child] == first.pid)
+                ends = []
+                for member in members:
+                    try:
+                        ends.append(os.pidfd_open(member))
+                    except ProcessLookupError:
+                        pass
+                os.kill(victim, signal.SIGKILL)
+                first.end()
+                for end in ends:
+                    self.assertTrue(select.select([end], [], [], WAIT_SECONDS)[0])
+                    os.close(end)
+
+
+class Starts(Checkpoints):
+    def trace(self, seed, *words):
+        self.run_seed("--trace", "run.trace", *words, seed=seed)
+        return (self.folder / "run.trace").read_text()
+
+    def test_a_group_shares_its_start_and_no_more(self):
+        self.served(start=1)
+        starts, plans = {}, {}
+        for seed in 2, 3, 8, 17:
+            starts[seed] = self.trace(seed, "--record", "run.plan").split(" serves ")[0].split("\n", 1)[1]
+            plans[seed] = (self.folder / "run.plan").read_text()
+        self.assertEqual(starts[2], starts[3])
+        self.assertEqual(len(set(starts.values())), 3)
+        self.assertEqual([re.search(r"\nstart (\w+)", plan)[1] for plan in plans.values()],
+                         ["shared", "shared", "faulty", "shared"])
+        self.assertNotEqual(*(plans[seed].count("\nop ") for seed in (2, 3)))
+        runs = self.seeds("1..7")
+        self.assertGreater(len({frozenset(kind for kind, count in run["faults"].items() if count) for run in runs}), 3)
+
+    def test_a_plan_without_the_header_starts_by_its_own_seed(self):
+        self.scenario(node="od -An -N8 -tx8 /dev/urandom; exec sleep 99", check="true", more=PAUSE)
+        printed = []
+        for header in "seed 1", "seed 2", "seed 2\nstart shared":
+            (self.folder / "hand.plan").write_text(f"octo-plan 2\nscenario test.yaml\n{header}\n")
+            printed.append(re.search(r" log +(\w{16})", self.tool("octo-sim", "--replay", "hand.plan", "--trace", "-").stdout)[1])
+        self.assertNotEqual(printed[0], printed[1])
+        self.assertEqual(printed[0], printed[2])
+        (self.folder / "hand.plan").write_text("octo-plan 2\nscenario test.yaml\nstart soon\n")
+        self.assertRegex(self.tool("octo-sim", "--replay", "hand.plan", status=2).stderr, "3.*start wants own, shared or faulty")
+
+    def test_programs_that_work_alone_share_nothing(self):
+        for keys in {"check": "true"}, {"check": "true", "mix": "swarm"}, {"check-node": "true", "more": PAUSE}:
+            self.scenario(node="od -An -N8 -tx8 /dev/urandom; exec sleep 99", **keys)
+            self.assertEqual(len({re.search(r" log +(\w{16})", self.trace(seed))[1] for seed in (1, 2, 3)}), 3, keys)
+
+
+if __name__ == "__main__":
+    unittest.main()
