@@ -207,6 +207,7 @@ sim_sources = files(
   'plan/write.c',
   'scenario/actions.c',
   'scenario/apply.c',
+  'scenario/damage.c',
   'scenario/host.c',
   'scenario/keys.c',
   'scenario/programs.c',

@@ -230,10 +230,11 @@ enum octo_sim_action {
     OCTO_SIM_UPGRADE, /* The node restarts with the current kernel; see OCTO_TUNE_RELEASE. */
     /* The node restarts without its log. At most a minority of the nodes may lose data. */
     OCTO_SIM_ERASE_LOG,
-    /* These three are only for unmodified programs (docs/clusters.md). */
+    /* These are only for unmodified programs (docs/clusters.md). */
     OCTO_SIM_TERMINATE, /* The node is stopped in good order, and stays down. */
     OCTO_SIM_ROLL_BACK, /* The node restarts with the release that it had before its upgrade. */
     OCTO_SIM_RUN,       /* An action of the operator begins. */
+    OCTO_SIM_DAMAGE,    /* Synced files are corrupted or truncated. */
     OCTO_SIM_ACTION_COUNT,
 };
 

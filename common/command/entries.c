@@ -286,6 +286,7 @@ static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)
     const char *problem = parser->problem != NULL ? parser->problem : "unreadable";
     const bool colon = strstr(problem, "mapping values") != NULL;
     const bool token = strstr(problem, "start any token") != NULL;
+    const bool alias = parser->context != NULL && strstr(parser->context, "an alias") != NULL;
     const bool address = strstr(problem, "unexpected ':'") != NULL;
 
     return entries_refuse(
@@ -293,6 +294,7 @@ static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)
         colon     ? " (is it indented as the lines above? a value with ': ' in it wants "
                     "quotes)"
         : token   ? " (tabs do not indent: use blanks; '@', '`' and '%' want quotes)"
+        : alias   ? " (a value that begins with '*' wants quotes)"
         : address ? ADDRESS_HINT
                   : "");
 }

@@ -254,9 +254,10 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
         record_fault(world, OCTO_FAULT_PARTITION_ONE_WAY, id, 0, step->until);
         return;
     case OCTO_SIM_HEAL:
-    case OCTO_SIM_TERMINATE: /* The engine performs these three. */
+    case OCTO_SIM_TERMINATE: /* The engine performs these four. */
     case OCTO_SIM_ROLL_BACK:
     case OCTO_SIM_RUN:
+    case OCTO_SIM_DAMAGE:
     case OCTO_SIM_ACTION_COUNT:
         return;
     }
@@ -266,7 +267,8 @@ static bool lasts(uint8_t action)
 {
     return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
            action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE &&
-           action != OCTO_SIM_ERASE_LOG && action != OCTO_SIM_ROLL_BACK && action != OCTO_SIM_RUN;
+           action != OCTO_SIM_ERASE_LOG && action != OCTO_SIM_ROLL_BACK && action != OCTO_SIM_RUN &&
+           action != OCTO_SIM_DAMAGE;
 }
 
 /* Returns true if the step can be applied to these nodes now. */
@@ -276,7 +278,7 @@ static bool possible(struct octo_world *world, uint32_t number, uint32_t whom)
 
     if (world->engine->cluster != NULL)
         return world->engine->cluster->step_possible(world, number, whom);
-    if (action == OCTO_SIM_TERMINATE || action == OCTO_SIM_ROLL_BACK || action == OCTO_SIM_RUN)
+    if (action >= OCTO_SIM_TERMINATE)
         return false;
     if (action == OCTO_SIM_ERASE_LOG)
         return world->engine->storage->erase_log != NULL &&

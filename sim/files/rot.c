@@ -1,14 +1,15 @@
-/* Sectors that rot or become unreadable long after they were synced. */
+/* Sectors that rot or become unreadable, and files that lose their end, long after they were
+ * synced. */
 #include "sim/files/volume.h"
 
 #include "sim/faults/schedule.h"
 
+#include <fnmatch.h>
 #include <inttypes.h>
 
-#define SECTORS (FS_BLOCK / FS_SECTOR)
-
-/* These are in the order of the words of `how=` in a plan. */
-enum rot_how { ROT_FLIP, ROT_GARBAGE, ROT_ZERO, ROT_HOW_COUNT };
+#define SECTORS     (FS_BLOCK / FS_SECTOR)
+#define USUAL_KINDS (1u << ROT_FLIP | 1u << ROT_GARBAGE | 1u << ROT_ZERO)
+#define SEPARATORS  ", \t\n"
 
 /* Returns the size that a named file has both in the cache and on the disk. */
 static uint64_t settled_size(const struct fs_inode *inode)
@@ -28,12 +29,42 @@ static bool is_clean(const struct fs_inode *inode, const struct fs_page *page, u
            memcmp(page->bytes[FS_CACHED] + at, page->bytes[FS_DURABLE] + at, FS_SECTOR) == 0;
 }
 
-static bool may_rot(const struct fs_volume *volume)
+static bool is_matched(const struct fs_inode *inode, const char *patterns)
+{
+    char text[OCTO_FS_PATH_BYTES], pattern[OCTO_FS_PATH_BYTES];
+    const char *const path =
+        inode->entry != NULL ? simfs_path_text(inode->entry->directory, inode->entry->name, text)
+                             : inode->path;
+
+    for (size_t size; *(patterns += strspn(patterns, SEPARATORS)) != '\0'; patterns += size) {
+        size = strcspn(patterns, SEPARATORS);
+        (void)snprintf(pattern, sizeof pattern, "%.*s", (int)size, patterns);
+        for (const char *tail = path; *tail != '\0'; tail++) {
+            if ((tail == path || tail[-1] == '/') && fnmatch(pattern, tail, 0) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the kinds that can hit a file now. Only one without unsynced changes is truncated. */
+static uint32_t kinds_for(const struct fs_inode *inode, struct rot_aim aim, enum octo_fault fault)
+{
+    const uint32_t kinds = aim.kinds != 0 && fault == OCTO_FAULT_DISK_ROT ? aim.kinds : USUAL_KINDS;
+
+    if (inode->kind != FS_FILE || (aim.files != NULL && !is_matched(inode, aim.files)))
+        return 0;
+    return inode->inside.count == 0 ? kinds : kinds & ~(1u << ROT_TRUNCATE);
+}
+
+static bool may_rot(const struct fs_volume *volume, enum octo_fault fault)
 {
     if (!volume->rots || schedule_disk_spared(volume->world, volume->host->id))
         return false;
     for (const struct fs_inode *inode = &volume->fs.root; inode != NULL; inode = inode->next) {
         const struct fs_page *page;
+        if (kinds_for(inode, volume->rot_aim, fault) == 0)
+            continue;
         for (uint64_t number = 0; (page = simfs_page_next(&inode->content, &number)) != NULL;
              number++) {
             if (is_clean(inode, page, number * SECTORS))
@@ -47,7 +78,9 @@ bool simfs_has_data(const struct octo_world *world, octo_node_id id, fs_volume_o
 {
     return (!world->swarm.on[OCTO_FAULT_DISK_ROT] &&
             !world->swarm.on[OCTO_FAULT_DISK_UNREADABLE]) ||
-           may_rot(volume_of(world, id));
+           may_rot(volume_of(world, id), world->swarm.on[OCTO_FAULT_DISK_ROT]
+                                             ? OCTO_FAULT_DISK_ROT
+                                             : OCTO_FAULT_DISK_UNREADABLE);
 }
 
 /* Returns one of the clean sectors of a file, each with the same chance, or UINT64_MAX. */
@@ -66,6 +99,36 @@ static uint64_t sector_draw(const struct fs_inode *inode, uint64_t bits)
     return found;
 }
 
+/* A quarter of all truncations empty the file, and another quarter cut its last sector. */
+static void line_complete(struct octo_plan_line *line, const struct fs_inode *inode,
+                          uint64_t sector, uint32_t kinds, uint64_t bits)
+{
+    line->key.identity[0] = simfs_tag(inode->path);
+    line->key.identity[1] = sector;
+    if (line->fault != OCTO_FAULT_DISK_ROT)
+        return;
+    for (uint64_t skipped = octo_mix(bits) % (uint32_t)__builtin_popcount(kinds); skipped > 0;
+         skipped--)
+        kinds &= kinds - 1;
+    const enum rot_how how = (enum rot_how)__builtin_ctz(kinds);
+    const bool empties = how == ROT_TRUNCATE && bits % 4 == 0;
+    if (empties || (how == ROT_TRUNCATE && bits % 4 == 1))
+        line->key.identity[1] = empties ? 0 : (settled_size(inode) - 1) / FS_SECTOR;
+    plan_line_set(line, VALUE_HOW, how);
+    plan_line_set(line, VALUE_SEED, empties ? 0 : bits >> 32);
+}
+
+bool simfs_rot_draw(const struct fs_inode *inode, struct rot_aim aim, uint64_t bits,
+                    struct octo_plan_line *line)
+{
+    const uint32_t kinds = kinds_for(inode, aim, (enum octo_fault)line->fault);
+    const uint64_t sector = kinds != 0 ? sector_draw(inode, bits) : UINT64_MAX;
+
+    if (sector != UINT64_MAX)
+        line_complete(line, inode, sector, kinds, octo_mix(bits));
+    return sector != UINT64_MAX;
+}
+
 /* All files have the same chance, because a small one often matters most. */
 static void volume_rot(struct fs_volume *volume, enum octo_fault fault, uint64_t bits)
 {
@@ -73,15 +136,11 @@ static void volume_rot(struct fs_volume *volume, enum octo_fault fault, uint64_t
     uint64_t count = 0;
 
     for (const struct fs_inode *inode = &volume->fs.root; inode != NULL; inode = inode->next) {
-        const uint64_t own = octo_mix(bits + inode->number), sector = sector_draw(inode, own);
-        if (sector == UINT64_MAX || own % ++count != 0)
-            continue;
-        line.key.identity[0] = simfs_tag(inode->path);
-        line.key.identity[1] = sector;
-    }
-    if (fault == OCTO_FAULT_DISK_ROT) {
-        plan_line_set(&line, VALUE_HOW, octo_mix(bits) % ROT_HOW_COUNT);
-        plan_line_set(&line, VALUE_SEED, bits >> 32);
+        const uint32_t kinds = kinds_for(inode, volume->rot_aim, fault);
+        const uint64_t own = octo_mix(bits + inode->number);
+        const uint64_t sector = kinds != 0 ? sector_draw(inode, own) : UINT64_MAX;
+        if (sector != UINT64_MAX && own % ++count == 0)
+            line_complete(&line, inode, sector, kinds, bits);
     }
     if (count > 0)
         volume->world->engine->storage->rot_inject(volume->world, &line);
@@ -94,19 +153,28 @@ void simfs_rot(struct octo_world *world, enum octo_fault fault, uint64_t bits,
 
     for (uint32_t i = 0; i < nodes; i++) {
         struct fs_volume *const volume = volume_of(world, 1 + (bits % nodes + i) % nodes);
-        if (may_rot(volume)) {
+        if (may_rot(volume, fault)) {
             volume_rot(volume, fault, octo_mix(bits));
             return;
         }
     }
 }
 
+static enum rot_how how_of(const struct octo_plan_line *line)
+{
+    return plan_line_has(line, VALUE_HOW) ? (enum rot_how)plan_line_value(line, VALUE_HOW)
+                                          : ROT_FLIP;
+}
+
+static uint64_t seed_of(const struct octo_plan_line *line)
+{
+    return plan_line_has(line, VALUE_SEED) ? plan_line_value(line, VALUE_SEED) : 0;
+}
+
 static void bytes_rot(uint8_t *bytes, uint64_t size, const struct octo_plan_line *line)
 {
-    const uint64_t how =
-        plan_line_has(line, VALUE_HOW) ? plan_line_value(line, VALUE_HOW) : ROT_FLIP;
-    const uint64_t bits =
-        octo_mix(plan_line_has(line, VALUE_SEED) ? plan_line_value(line, VALUE_SEED) : 0);
+    const enum rot_how how = how_of(line);
+    const uint64_t bits = octo_mix(seed_of(line));
 
     if (how == ROT_FLIP)
         bytes[bits / 8 % size] ^= (uint8_t)(1u << bits % 8);
@@ -114,37 +182,62 @@ static void bytes_rot(uint8_t *bytes, uint64_t size, const struct octo_plan_line
         bytes[i] = how == ROT_GARBAGE ? (uint8_t)octo_mix(bits + i) : 0;
 }
 
-struct fs_inode *simfs_rot_victim(struct fs_volume *volume, const struct octo_plan_line *line)
+static bool is_victim(const struct fs_inode *inode, const struct octo_plan_line *line)
 {
     const uint64_t sector = line->key.identity[1];
+
+    if (simfs_tag(inode->path) != line->key.identity[0])
+        return false;
+    if (how_of(line) == ROT_TRUNCATE)
+        return inode->inside.count == 0 &&
+               sector < (settled_size(inode) + FS_SECTOR - 1) / FS_SECTOR;
+    return is_clean(inode, simfs_page(&inode->content, sector / SECTORS), sector);
+}
+
+struct fs_inode *simfs_rot_victim(struct fs_volume *volume, const struct octo_plan_line *line)
+{
     struct fs_inode *inode = &volume->fs.root;
 
-    while (inode != NULL &&
-           (simfs_tag(inode->path) != line->key.identity[0] ||
-            !is_clean(inode, simfs_page(&inode->content, sector / SECTORS), sector)))
+    while (inode != NULL && !is_victim(inode, line))
         inode = inode->next;
     return inode;
 }
 
-void simfs_rot_inject(struct fs_volume *volume, const struct octo_plan_line *line)
+void simfs_rot_apply(struct fs_volume *volume, struct fs_inode *inode,
+                     const struct octo_plan_line *line)
 {
     const uint64_t sector = line->key.identity[1], at = sector % SECTORS * FS_SECTOR;
-    struct fs_inode *const inode = simfs_rot_victim(volume, line);
+    const uint64_t before = settled_size(inode);
+    const uint64_t size = octo_min_u64(FS_SECTOR, before - sector * FS_SECTOR);
+    struct fs_page *const page = simfs_page(&inode->content, sector / SECTORS);
     struct text_line text = {.size = 0};
 
-    if (inode == NULL)
-        return;
-    struct fs_page *const page = simfs_page(&inode->content, sector / SECTORS);
-    plan_injected(volume->world, line);
-    plan_note_affected(volume->world, volume->host->id);
-    if (line->fault == OCTO_FAULT_DISK_UNREADABLE || volume->fs.rules.copy_on_write) {
+    octo_assert(is_victim(inode, line));
+    if (how_of(line) == ROT_TRUNCATE) {
+        const uint64_t after = sector * FS_SECTOR + seed_of(line) % size;
+        simfs_resize(&inode->content, FS_CACHED, after);
+        simfs_resize(&inode->content, FS_DURABLE, after);
+        simfs_content_settle(volume->fs.pool, &inode->content);
+        text_add(&text, "truncated %s size=%" PRIu64 " was=%" PRIu64, inode->path, after, before);
+    } else if (line->fault == OCTO_FAULT_DISK_UNREADABLE || volume->fs.rules.copy_on_write) {
         page->unreadable[FS_CACHED] |= (uint8_t)(1u << sector % SECTORS);
         page->unreadable[FS_DURABLE] |= (uint8_t)(1u << sector % SECTORS);
     } else {
-        const uint64_t size = octo_min_u64(FS_SECTOR, settled_size(inode) - sector * FS_SECTOR);
         bytes_rot(page->bytes[FS_DURABLE] + at, size, line);
         memcpy(page->bytes[FS_CACHED] + at, page->bytes[FS_DURABLE] + at, size);
     }
-    text_add(&text, "sector %s offset=%" PRIu64, inode->path, sector * FS_SECTOR);
+    if (text.size == 0)
+        text_add(&text, "sector %s offset=%" PRIu64, inode->path, sector * FS_SECTOR);
     simfs_fault(volume, (enum octo_fault)line->fault, text.text);
+}
+
+void simfs_rot_inject(struct fs_volume *volume, const struct octo_plan_line *line)
+{
+    struct fs_inode *const inode = simfs_rot_victim(volume, line);
+
+    if (inode == NULL)
+        return;
+    plan_injected(volume->world, line);
+    plan_note_affected(volume->world, volume->host->id);
+    simfs_rot_apply(volume, inode, line);
 }

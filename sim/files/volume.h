@@ -7,15 +7,29 @@
 #include "sim/world/world.h"
 #include "vfs/files/files.h"
 
+/* These are the kinds of rot, in the order of the words of `how=` in a plan. Files treat OLD as
+ * ZERO. TRUNCATE cuts a file within the sector, at byte `seed=` modulo the sector's size. */
+enum rot_how { ROT_FLIP, ROT_GARBAGE, ROT_ZERO, ROT_OLD, ROT_TRUNCATE };
+
+/* This says where rot falls, and what it does. A zeroed one allows all files, and the first three
+ * kinds. */
+struct rot_aim {
+    /* These are shell patterns, separated by commas or blanks. One has to match a file's path, or
+     * the part after one of its slashes. */
+    const char *files;
+    uint32_t kinds; /* bits of enum rot_how */
+};
+
 struct fs_volume {
     struct octo_world *world;
     struct octo_host_node *host;
     struct fs fs;
     bool late_errors; /* A failed sync may return 0, and leave its error to the next one. */
     bool rots;        /* The fault budget allows its sectors to rot. */
-    bool aims;        /* Power losses favour the moments at which bugs are likeliest. */
-    uint32_t aimed;   /* Power losses are more likely at this many further operations. */
-    uint32_t streak;  /* This many have occurred at operations since the last acknowledgement. */
+    struct rot_aim rot_aim;
+    bool aims;       /* Power losses favour the moments at which bugs are likeliest. */
+    uint32_t aimed;  /* Power losses are more likely at this many further operations. */
+    uint32_t streak; /* This many have occurred at operations since the last acknowledgement. */
 };
 
 /* ---- Operations (volume.c) ------------------------------------------------------------------- */
@@ -97,8 +111,16 @@ bool simfs_has_data(const struct octo_world *world, octo_node_id id, fs_volume_o
 void simfs_rot(struct octo_world *world, enum octo_fault fault, uint64_t bits,
                fs_volume_of *volume_of);
 
-/* simfs_rot_victim returns the file whose sector a line would damage, or NULL if there is none. */
+/* simfs_rot_draw completes a line for one file. It returns false if the aim excludes the file, or
+ * nothing in it can be damaged now. */
+bool simfs_rot_draw(const struct fs_inode *inode, struct rot_aim aim, uint64_t bits,
+                    struct octo_plan_line *line);
+
+/* simfs_rot_victim returns the file whose sector a line would damage, or NULL if there is none.
+ * simfs_rot_apply damages that file. simfs_rot_inject does both, and tells the plan. */
 struct fs_inode *simfs_rot_victim(struct fs_volume *volume, const struct octo_plan_line *line);
+void simfs_rot_apply(struct fs_volume *volume, struct fs_inode *inode,
+                     const struct octo_plan_line *line);
 void simfs_rot_inject(struct fs_volume *volume, const struct octo_plan_line *line);
 
 #endif

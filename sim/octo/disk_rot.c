@@ -73,6 +73,9 @@ static bool rot_line(struct octo_world *world, const struct octo_plan_line *line
             ? OCTO_DAMAGE_UNREADABLE
             : (enum octo_disk_damage)(OCTO_DAMAGE_FLIP + plan_line_value(line, VALUE_HOW));
 
+    /* Only a file system has how=truncate, the word after "old". */
+    if (kind != OCTO_FAULT_DISK_UNREADABLE && plan_line_value(line, VALUE_HOW) > 3)
+        return false;
     if (octo_simdisk_damage(world->hosts[id].disk, file, sector * SECTOR, SECTOR, damage,
                             plan_line_value(line, VALUE_SEED)) == 0)
         return false;

@@ -234,7 +234,7 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
     else if (line->fault == OCTO_FAULT_DISK_SWAP)
         timed.required = V(DOWN) | V(OTHER_DOWN);
     else if (line->fault == OCTO_FAULT_DISK_ROT || line->fault == OCTO_FAULT_DISK_ROT_DOUBLE)
-        timed = (struct plan_form){V(SEED), V(HOW), "flip garbage zero old", false};
+        timed = (struct plan_form){V(SEED), V(HOW), "flip garbage zero old truncate", false};
     else if (line->fault == OCTO_FAULT_DISK_UNREADABLE)
         timed.accepted |= V(SEED);
     else

@@ -179,6 +179,8 @@ static bool step_possible(struct octo_world *world, uint32_t number, uint32_t wh
 {
     const uint8_t action = world->options.tuning.steps[number].action;
 
+    if (action == OCTO_SIM_DAMAGE)
+        return damage_step_possible(world, number, whom);
     return action == OCTO_SIM_RUN ? action_step_target(world, number, whom) != 0
                                   : action != OCTO_SIM_ERASE_LOG || erase_allowed(world, whom);
 }
@@ -201,6 +203,8 @@ static bool step_begin(struct octo_world *world, uint32_t number, uint32_t whom)
             spare_start(world, id);
         } else if (action == OCTO_SIM_ERASE_LOG && !world->hosts[id].held) {
             node_erase(world, id, RESTART_NS);
+        } else if (action == OCTO_SIM_DAMAGE) {
+            damage_step(world, number, id);
         } else if (action == OCTO_SIM_TERMINATE && world->hosts[id].up) {
             record_fault(world, OCTO_FAULT_TERMINATE, id, 0, world->hosts[id].incarnation);
             node_terminate(world, id, 1);

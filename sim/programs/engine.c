@@ -100,6 +100,7 @@ static bool check_end(struct octo_world *world, bool rests)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "no operation succeeded; the clients printed %u :invoke and no :ok%s",
                     world->clients->begun, service_complaint(world, complaint));
+    damage_judge(world);
     faults_judge(world);
     linux_loops_judge(run_of(world)->model, false);
     return !world->over;
@@ -252,30 +253,6 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
     linux_dump(run_of(world)->model, id, watch);
 }
 
-/* ---- Rot ------------------------------------------------------------------------------------- */
-
-static struct fs_volume *volume_of(const struct octo_world *world, uint64_t node)
-{
-    return linux_volume(run_of(world)->model, (uint32_t)node);
-}
-
-static bool has_data(const struct octo_world *world, octo_node_id id)
-{
-    return simfs_has_data(world, id, volume_of);
-}
-
-static void rot(struct octo_world *world, enum octo_fault fault, uint64_t bits)
-{
-    simfs_rot(world, fault, bits, volume_of);
-}
-
-static void rot_inject(struct octo_world *world, const struct octo_plan_line *line)
-{
-    if (line->key.actor >= 1 && line->key.actor <= world->options.node_count &&
-        survives(world, (enum octo_fault)line->fault))
-        (void)linux_rot(run_of(world)->model, line);
-}
-
 #define CHECKS_MEMBERS                                                                        \
     .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
     .healing_began = healing_began, .result = result
@@ -284,8 +261,6 @@ static const struct octo_engine_checks checks = {CHECKS_MEMBERS};
 static const struct octo_engine_checks claim_checks = {
     CHECKS_MEMBERS, .survey = programs_survey, .answer_bound = programs_answer_bound,
     .check_waited = programs_check_waited, .permanent_phase_began = claim_permanent_phase_began};
-static const struct octo_engine_storage storage = {
-    .rot = rot, .rot_inject = rot_inject, .has_data = has_data};
 static const struct octo_engine_text text = {.label = label, .dump = dump};
 
 /* Programs use neither the timers of the world's hosts nor its disks of sectors. */
@@ -294,7 +269,7 @@ static const struct octo_engine_text text = {.label = label, .dump = dump};
     .destroy = destroy, .start = node_start, .stop = node_stop, .timer_kind = LINUX_ITEM_TIMER, \
     .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,     \
     .at_rest = at_rest, .may_crash = may_crash, .cluster = &programs_cluster_table,             \
-    .storage = &storage, .text = &text, .copier = &programs_copier
+    .storage = &programs_storage, .text = &text, .copier = &programs_copier
 
 static bool configure(struct octo_world *world)
 {

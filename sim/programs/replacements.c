@@ -139,7 +139,7 @@ bool erase_allowed(const struct octo_world *world, uint32_t nodes)
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         allowed &= host_count(erased & programs_peers(&world->options, id)) <=
                    programs_counts(&world->options, id).erase_budget;
-    return allowed;
+    return allowed && damage_allowed(world, nodes);
 }
 
 /* Its next start is like that of a new computer. */

@@ -105,6 +105,9 @@ struct sdk_state {
     } pieces[LINUX_COMPUTERS];
 };
 
+/* This says why a step `corrupt` or `truncate` has not taken place. */
+enum damage_miss { DAMAGE_NOT_MISSED, DAMAGE_WITHOUT_FILE, DAMAGE_BEYOND_BUDGET };
+
 struct programs_run {
     struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
@@ -133,6 +136,7 @@ struct programs_run {
     struct cluster_run cluster;
     struct printed_history history;
     struct sdk_state sdk;
+    enum damage_miss damage_misses[OCTO_SIM_STEPS_MAX];
     struct driver driver;                   /* with `workload` */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
 };
@@ -314,6 +318,16 @@ __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world 
  * logs. */
 void output_keep(struct octo_world *world);
 void inspection_fail(const char *path, int error);
+
+/* ---- damage.c -------------------------------------------------------------------------------- */
+
+extern const struct octo_engine_storage programs_storage;
+/* damage_allowed says whether these nodes may lose data, besides those that have. */
+bool damage_allowed(const struct octo_world *world, uint32_t nodes);
+/* These serve the steps of OCTO_SIM_DAMAGE. damage_judge makes a run vacuous if one was missed. */
+bool damage_step_possible(struct octo_world *world, uint32_t number, uint32_t whom);
+void damage_step(struct octo_world *world, uint32_t number, octo_node_id id);
+void damage_judge(struct octo_world *world);
 
 /* ---- assertions.c ---------------------------------------------------------------------------- */
 

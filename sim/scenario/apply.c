@@ -103,7 +103,7 @@ bool entries_apply(const struct entries *entries, struct octo_scenario *scenario
         !targets_read(entries, scenario) || !requests_fit(entries, scenario))
         return false;
     if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario) ||
-        !workload_keys_fit(entries, scenario))
+        !workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario))
         return false;
     return octo_sim_host_narrow(&scenario->options, why) || entries_refuse(entries, 0, "%s", why);
 }

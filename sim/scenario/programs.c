@@ -254,7 +254,7 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
                           !programs_any(programs, PROGRAMS_SETUP_ONCE);
     const char *text = entry_text(apply->entry);
 
-    if (!workload_key_read(apply, number, &text))
+    if (!workload_key_read(apply, number, &text) || !damage_key_read(apply, number))
         return false;
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;
@@ -317,7 +317,7 @@ bool programs_have_disks(const struct octo_sim_options *options)
            (programs != NULL && (programs_survive(options, OCTO_FAULT_DISK_HUNG) ||
                                  programs_survive(options, OCTO_FAULT_DISK_CRAWLS))) ||
            asks_for(&options->tuning, is_of_power, OCTO_SIM_POWER_LOSS, OCTO_SIM_SLOW) ||
-           programs_disks_fail(options);
+           programs_steps_have(options, OCTO_SIM_DAMAGE) || programs_disks_fail(options);
 }
 
 bool programs_survive(const struct octo_sim_options *options, enum octo_fault fault)

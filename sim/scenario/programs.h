@@ -13,7 +13,8 @@
 #include "sim/workload/generated/operation.h"
 #include "sim/workload/observations.h"
 
-#define PROGRAMS_CLIENTS_MAX 64u
+#define PROGRAMS_PATTERN_BYTES 160u
+#define PROGRAMS_CLIENTS_MAX   64u
 
 /* These tell Antithesis's SDKs where to write. */
 #define PROGRAMS_SDK_FILE_VARIABLE   "ANTITHESIS_SDK_LOCAL_OUTPUT"
@@ -37,7 +38,8 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") \
-    T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root")
+    T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
+    T(ROT_KINDS, "rot-kinds")
 /* clang-format on */
 
 enum programs_text {
@@ -141,6 +143,9 @@ struct programs_action {
 struct programs_step {
     uint64_t clients, from_clients;
     uint32_t action;
+    char files[PROGRAMS_PATTERN_BYTES]; /* the pattern of `corrupt` or `truncate` */
+    bool truncates;
+    uint64_t size; /* that is left; UINT64_MAX: the seed chooses */
 };
 
 struct programs_cluster {
@@ -173,6 +178,7 @@ struct programs {
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
     bool duplicates;
+    uint32_t rot_kinds; /* bits of enum rot_how; 0: the usual ones */
     struct vary vary;
     struct programs_cluster cluster;
 };
@@ -240,6 +246,11 @@ void programs_add_line(char **lines, const char *line);
 bool programs_have_disks(const struct octo_sim_options *options);
 bool programs_disks_fail(const struct octo_sim_options *options);
 bool programs_survive(const struct octo_sim_options *options, enum octo_fault fault);
+/* programs_steps_have says whether any step has this action. programs_damage_fits says whether
+ * `nodes` may lose data, after `damaged` and those that steps name. That is a minority of each role
+ * but one node at least, or its `erase-budget`. Without `nodes`, it checks every role. */
+bool programs_steps_have(const struct octo_sim_options *options, enum octo_sim_action action);
+bool programs_damage_fits(const struct octo_sim_options *options, uint32_t damaged, uint32_t nodes);
 /* programs_fit returns false, and says why, if these options or this system cannot run programs. */
 bool programs_fit(const struct octo_sim_options *options,
                   char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;

@@ -39,7 +39,8 @@ static const struct {
     {"upgrade", NULL, OCTO_SIM_UPGRADE},   {"erase", "log", OCTO_SIM_ERASE_LOG},
     {"erase", "disk", OCTO_SIM_ERASE_LOG}, {"terminate", NULL, OCTO_SIM_TERMINATE},
     {"roll", "back", OCTO_SIM_ROLL_BACK},  {"rollback", NULL, OCTO_SIM_ROLL_BACK},
-    {"run", NULL, OCTO_SIM_RUN},
+    {"run", NULL, OCTO_SIM_RUN},           {"corrupt", NULL, OCTO_SIM_DAMAGE},
+    {"truncate", NULL, OCTO_SIM_DAMAGE},
 };
 
 #define VERBS (sizeof verbs / sizeof verbs[0])
@@ -81,6 +82,13 @@ bool is_step_word(const char *word)
     return used;
 }
 
+/* The name of an action or a file may be any word. */
+static bool precedes_name(const char *verb)
+{
+    return strcasecmp(verb, "run") == 0 || strcasecmp(verb, "corrupt") == 0 ||
+           strcasecmp(verb, "truncate") == 0;
+}
+
 static void split(struct sentence *sentence)
 {
     uint32_t count = 0;
@@ -88,8 +96,7 @@ static void split(struct sentence *sentence)
 
     for (char *word = strtok_r(sentence->text, " ,", &rest); word != NULL && count < WORDS_MAX;
          word = strtok_r(NULL, " ,", &rest)) {
-        if (!says_nothing(word) ||
-            (count > 0 && strcasecmp(sentence->words[count - 1], "run") == 0))
+        if (!says_nothing(word) || (count > 0 && precedes_name(sentence->words[count - 1])))
             sentence->words[count++] = word;
     }
     sentence->words[count] = NULL;
@@ -210,7 +217,7 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
         return refuse(sentence,
                       "a step wants stop, terminate, power off, start, restart, upgrade, "
                       "roll back, run, pause, cut, heal, fill disk, fail disk, slow disk, "
-                      "erase log or step clock");
+                      "corrupt, truncate, erase log or step clock");
     return refuse(sentence,
                   "a step wants stop, power off, start, restart, upgrade, pause, cut, heal, fill "
                   "disk, hang disk, fail disk, slow disk, erase log or step clock");
@@ -259,6 +266,9 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
     if (step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN)
         return entries_refuse(sentence->entries, sentence->line,
                               "roll back and run go without 'for' and 'until'");
+    if (step->action == OCTO_SIM_DAMAGE)
+        return entries_refuse(sentence->entries, sentence->line,
+                              "corrupt and truncate go without 'for' and 'until'");
     if (once)
         return entries_refuse(
             sentence->entries, sentence->line,
@@ -283,6 +293,40 @@ static bool take_action(struct sentence *sentence)
             return true;
     }
     return refuse(sentence, "'run' wants a name from the section 'actions'");
+}
+
+/* This follows the verb at once. */
+static bool take_files(struct sentence *sentence)
+{
+    const char *const pattern = next(sentence);
+
+    sentence->step.truncates = strcasecmp(sentence->words[sentence->at - 1], "truncate") == 0;
+    sentence->step.size = UINT64_MAX;
+    if (pattern == NULL || sentence->words[sentence->at + 1] == NULL)
+        return entries_refuse(sentence->entries, sentence->line,
+                              "corrupt and truncate want files and a node: 'corrupt *.log of n2'");
+    const char *const flaw = damage_pattern_flaw(pattern, strlen(pattern));
+    if (flaw != NULL)
+        return refuse(sentence, flaw);
+    memcpy(sentence->step.files, pattern, strlen(pattern) + 1);
+    sentence->at++;
+    return true;
+}
+
+static bool take_size(struct sentence *sentence)
+{
+    uint64_t *const size = &sentence->step.size;
+
+    if (!take(sentence, "to"))
+        return true;
+    const char *const word = next(sentence);
+    if (word == NULL ||
+        !(command_measure(word, COMMAND_COUNT, size) ||
+          command_measure(word, COMMAND_BYTES, size)) ||
+        *size == UINT64_MAX)
+        return refuse(sentence, "'to' wants the size that is left, as 0, 100 or 4KiB");
+    sentence->at++;
+    return true;
 }
 
 /* Returns the nodes that all steps so far erase, as far as the file names them. */
@@ -326,6 +370,8 @@ static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
         return false;
     if (step->action == OCTO_SIM_RUN && !take_action(sentence))
         return false;
+    if (step->action == OCTO_SIM_DAMAGE && !take_files(sentence))
+        return false;
     const bool ends = step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL;
     const char *word = next(sentence);
     const bool bare =
@@ -344,7 +390,7 @@ static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
         return false;
     if (step->action == OCTO_SIM_CLOCK && !take_clock(sentence, step))
         return false;
-    return take_end(sentence, step);
+    return (!sentence->step.truncates || take_size(sentence)) && take_end(sentence, step);
 }
 
 bool steps_read(const struct entries *entries, const struct entry *entry,
@@ -381,6 +427,11 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         if (sentence.programs != NULL)
             sentence.programs->cluster.steps[tuning->step_count] = sentence.step;
         tuning->steps[tuning->step_count++] = step;
+        if (programs_steps_have(options, OCTO_SIM_DAMAGE) && !programs_damage_fits(options, 0, 0))
+            return entries_refuse(
+                entries, entry->line,
+                "the steps damage or erase more than a minority of a role's nodes; "
+                "'erase-budget' can allow more");
     } while (next(&sentence) != NULL);
     return true;
 }

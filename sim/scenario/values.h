@@ -82,6 +82,13 @@ bool computers_named(const struct octo_sim_options *options, const char *word,
 bool computers_read(const struct apply *apply, bool clients, struct programs_computers *computers);
 bool targets_read(const struct entries *entries, struct octo_scenario *scenario);
 
+/* damage.c. damage_key_read checks the value of `rot-files` or `rot-kinds`, and passes any other
+ * key. damage_keys_fit checks them at the end. damage_pattern_flaw returns what is wrong with a
+ * pattern that is not empty, or NULL. */
+bool damage_key_read(const struct apply *apply, enum programs_text key);
+bool damage_keys_fit(const struct entries *entries, const struct octo_scenario *scenario);
+const char *damage_pattern_flaw(const char *pattern, size_t size);
+
 /* vary.c. vary_read takes an entry of the section `vary`. */
 bool vary_read(const struct apply *apply);
 

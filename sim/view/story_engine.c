@@ -161,12 +161,6 @@ static void event_write(struct story *story, uint32_t line, char *text)
     story_add(text, "%s", sends);
 }
 
-static void sector_add(char *text, struct text fault, struct text path, uint64_t offset)
-{
-    story_add(text, " has the sector at %llu of %.*s %s", (unsigned long long)offset,
-              (int)path.size, path.at, text_is(fault, "disk-rot") ? "rot" : "become unreadable");
-}
-
 /* A fault of a message follows the line that sends it. */
 static void fault_write(struct story *story, uint32_t line, char *text)
 {
@@ -184,9 +178,9 @@ static void fault_write(struct story *story, uint32_t line, char *text)
         story_file_outcomes(story, line, false, text);
         return;
     }
+    if (story_file_damage(parts, text))
+        return;
     const struct text name = text_word(&parts.detail);
-    struct text rest = parts.detail;
-    uint64_t offset;
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (!text_is(name, verbs[i][0]))
             continue;
@@ -202,8 +196,6 @@ static void fault_write(struct story *story, uint32_t line, char *text)
         story_add(text, " has a disk operation stall");
     else if (text_is(name, "disk-short-read"))
         story_add(text, " gets a short read");
-    else if (text_is(text_word(&rest), "sector") && text_number(parts.detail, "offset", &offset))
-        sector_add(text, name, text_word(&rest), offset);
     else if (story->steps[line].kind != STEP_NONE)
         story_sentence(story, line, 0, text);
     else

@@ -291,3 +291,32 @@ void story_file_outcomes(struct story *story, uint32_t line, bool with_call, cha
     else if (harmed == 0 && kept > 0)
         story_add(text, " keeps all unsynced changes");
 }
+
+/* ---- Rot ------------------------------------------------------------------------------------- */
+
+/* A path may have spaces, so it ends at the last occurrence of the field that follows it. */
+bool story_file_damage(struct parts parts, char *text)
+{
+    const struct text fault = text_word(&parts.detail), what = text_word(&parts.detail);
+    const bool truncated = text_is(what, "truncated");
+    const char *const field = truncated ? " size=" : " offset=";
+    const char *const path = parts.detail.at + 1;
+    size_t size = parts.detail.size;
+    uint64_t number = 0, was = 0;
+
+    if (parts.what != WHAT_FAULT || (!truncated && !text_is(what, "sector")))
+        return false;
+    while (size > 0 && (size + strlen(field) > parts.detail.size ||
+                        memcmp(parts.detail.at + size, field, strlen(field)) != 0))
+        size--;
+    const struct text fields = {parts.detail.at + size, parts.detail.size - size};
+    if (size == 0 || !text_number(fields, truncated ? "size" : "offset", &number))
+        return false;
+    if (truncated && text_number(fields, "was", &was))
+        story_add(text, " has %.*s truncated from %llu to %llu bytes", (int)size - 1, path,
+                  (unsigned long long)was, (unsigned long long)number);
+    else
+        story_add(text, " has the sector at %llu of %.*s %s", (unsigned long long)number,
+                  (int)size - 1, path, text_is(fault, "disk-rot") ? "rot" : "become unreadable");
+    return true;
+}

@@ -214,6 +214,11 @@ static void sentence_write(struct story *story, uint32_t line, char *text)
         story_file_outcomes(story, line, true, text);
         return;
     }
+    char damage[SENTENCE_BYTES] = "";
+    if (story_file_damage(parts, damage)) {
+        story_add(text, "n%u%s", parts.node, damage);
+        return;
+    }
     if (parts.what == WHAT_CALM) {
         story_add(text, "faults end, and every link is open");
         return;

@@ -218,10 +218,12 @@ open("seen", "w").close()
 assertions.sometimes(again, "starts again", {})
 assertions.sometimes(False, "never true", {})
 assertions.reachable("runs", {})
-assertions.always_greater_than(2, 1, "two is more", {})
+assertions.always_or_unreachable(2 > 1, "two is more", {})
 assertions.always(not (again and os.environ["BUG"] == "always"), "state 1 survives", {"x": float("nan"), "y": 2**80})
 if again and os.environ["BUG"] == "unreachable":
     assertions.unreachable("second start", {})
+if os.environ["BUG"] == "no such value":
+    assertions.reachable("dead code", {})
 """
 
 GO = """package main
@@ -272,6 +274,10 @@ class RealSdks(Case):
             with self.subTest(version):
                 self.command(sys.executable, "-m", "pip", "install", "-q", "--target", version, f"antithesis=={version}")
                 self.judge(f"PYTHONPATH=$OCTO_FILES/{version} python3 $OCTO_FILES/main.py")
+        self.command(sys.executable, "-m", "antithesis.catalog", "main.py", "-o", "catalog.json", PYTHONPATH="0.4.0")
+        self.scenario(more="vary:\n  BUG: [none]\n", check="ANTITHESIS_ASSERTION_CATALOG=$OCTO_FILES/catalog.json "
+                      "PYTHONPATH=$OCTO_FILES/0.4.0 python3 $OCTO_FILES/main.py")
+        self.assertEqual(self.run_seed()["never_held"], ["dead code", "never true", "starts again"])
 
     def test_go(self):
         self.assertIsNotNone(shutil.which("go"), "Go is not installed")

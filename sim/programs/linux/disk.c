@@ -436,23 +436,37 @@ struct fs_volume *linux_volume(const struct linux_model *model, uint32_t node)
     return &model->computers[node]->disk->volume;
 }
 
+/* Unseen stores are unsynced changes, so they protect a file. */
+static bool file_truncate(struct disk *disk, struct fs_inode *node,
+                          const struct octo_plan_line *line)
+{
+    disk_store(inode_of(node));
+    if (node->inside.count > 0)
+        return false;
+    simfs_rot_apply(&disk->volume, node, line);
+    contents_load(inode_of(node));
+    return true;
+}
+
 /* A sector with unseen stores is dirty, so it stays in the cache and hides what the disk holds. */
 bool linux_rot(struct linux_model *model, const struct octo_plan_line *line)
 {
     struct computer *const computer = model->computers[line->key.actor];
     struct disk *const disk = computer->disk;
-    const struct fs_inode *const node = simfs_rot_victim(&disk->volume, line);
+    struct fs_inode *const node = simfs_rot_victim(&disk->volume, line);
     uint8_t seen[FS_SECTOR], cached[FS_SECTOR];
 
     if (node == NULL || computer->spared)
         return false;
+    if (plan_line_has(line, VALUE_HOW) && plan_line_value(line, VALUE_HOW) == ROT_TRUNCATE)
+        return file_truncate(disk, node, line);
     const int handle = inode_of(node)->handle;
     const uint64_t at = line->key.identity[1] * FS_SECTOR;
     const size_t size = octo_min_u64(FS_SECTOR, node->content.size[FS_CACHED] - at);
     simfs_get(&node->content, at, cached, size);
     const bool clean =
         storage_read(handle, at, seen, size) == (int64_t)size && memcmp(seen, cached, size) == 0;
-    simfs_rot_inject(&disk->volume, line);
+    simfs_rot_apply(&disk->volume, node, line);
     simfs_get(&node->content, at, cached, size);
     if (clean && storage_write(handle, at, cached, size) != (int64_t)size)
         (void)limit_reached(disk, "the host's memory or open files");

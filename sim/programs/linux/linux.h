@@ -151,7 +151,7 @@ void linux_power_off(struct linux_model *model, uint32_t number);
 bool linux_disk_failed(const struct linux_model *model, uint32_t computer);
 
 /* linux_volume returns the disk of a node that has one. linux_rot damages the sector that a plan's
- * line names, and returns false if there is no such sector. */
+ * line names, and returns false if there is no such sector. It does not tell the plan. */
 struct fs_volume *linux_volume(const struct linux_model *model, uint32_t node);
 bool linux_rot(struct linux_model *model, const struct octo_plan_line *line);
 
