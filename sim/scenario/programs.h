@@ -225,7 +225,7 @@ struct programs_origin {
 };
 
 /* programs_origin_use applies to the scenarios that are read until it is called with NULL. */
-void programs_origin_use(struct programs_origin *origin);
+void programs_origin_use(struct programs_origin *used);
 
 /* These are in roots.c. programs_root returns the `root` of a node, or of all other computers if
  * `id` is 0; NULL is the host's. programs_root_path returns where the host has it, which the caller

@@ -32,7 +32,8 @@ def cpu_minutes():
 class Finding:
     def __init__(self, tools, path, scratch):
         self.tools, self.path, self.found = tools, path, scratch / "found.plan"
-        self.expect, self.scenario = (re.search(rf"(?m)^{key} (.*)", path.read_text())[1] for key in ("expect", "scenario"))
+        self.expect, self.scenario, self.seed = (re.search(rf"(?m)^{key} (.*)", path.read_text())[1]
+                                                 for key in ("expect", "scenario", "seed"))
         self.profile = re.search(rf"\| `{path.stem}` \| `(\w+)` \|", (ROOT / "docs/findings.md").read_text())[1]
 
     def sim(self, *words):
@@ -54,8 +55,10 @@ class Finding:
         if self.sim("--replay", self.path, "--near", TRIES, "--record", self.found)[0][0]["showed"]:
             return "near the old plan"
         flags = "--scenario", self.scenario, "--file-system", self.profile
-        for first in itertools.takewhile(lambda _: cpu_minutes() < end, itertools.count(1, BATCH)):
-            for run in self.sim(*flags, "--seeds", f"{first}..{first + BATCH - 1}", "--keep-going")[0]:
+        batches = (f"{first}..{first + BATCH - 1}" for first in itertools.count(1, BATCH))
+        for seeds in itertools.takewhile(lambda _: cpu_minutes() < end,
+                                         itertools.chain([f"{self.seed}..{self.seed}"], batches)):
+            for run in self.sim(*flags, "--seeds", seeds, "--keep-going")[0]:
                 if run.get("signature") == self.expect:
                     self.sim(*flags, "--seed", run["seed"], "--record", self.found)
                     return f"in seed {run['seed']}"

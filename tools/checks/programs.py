@@ -53,9 +53,19 @@ def servers(scope: Scope) -> None:
         for name in installed)
 
 
+def bundles(scope: Scope) -> None:
+    """findings and failing examples replay from their bundles in a bare Debian, and a server runs from such a root"""
+    scope.sim()
+    cases = ["Examples.test_redis_everysec", "Findings.test_lmdb_creation", "Server"] if scope.quick else []
+    scope.report.check(Check("bundles: replays as another user, in a root that has only Octo", show=True, may_skip=True,
+                             command=[sys.executable, "tests/run.py", "tests/programs/test_travel.py", RELEASE.folder,
+                                      *cases]))
+
+
 STAGES: list[Stage] = [
     programs,
     threads,
     suites,
     servers,
+    bundles,
 ]

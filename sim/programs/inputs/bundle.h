@@ -3,13 +3,14 @@
 #ifndef OCTO_SIM_PROGRAMS_INPUTS_BUNDLE_H
 #define OCTO_SIM_PROGRAMS_INPUTS_BUNDLE_H
 
+#include "sim/programs/inputs/inputs.h"
 #include "sim/scenario/bundles.h"
 
 #define BUNDLE_VERSION      1u
 #define BUNDLE_BYTES_MAX    (4ull << 30) /* unpacked */
 #define BUNDLE_ENTRIES_MAX  (1u << 20)
 #define BUNDLE_CONTENTS_MAX 65536u
-#define BUNDLE_UNASKED      INT32_MIN
+#define BUNDLE_UNASKED      INPUTS_UNKNOWN
 
 /* This is what a run has learned about one path. */
 struct bundle_entry {

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-_Static_assert(INPUTS_UNKNOWN == BUNDLE_UNASKED, "the result of an entry is passed on");
-
 /* ---- The answers of a bundle ----------------------------------------------------------------- */
 
 static int listing_result(const struct bundle *bundle, const char *key)

@@ -126,6 +126,9 @@ int64_t memory_map(struct thread *thread, struct map added, struct span wanted, 
         thread->tracee,
         (const uint64_t[]){added.start, size, added.protection, real, 0, added.offset},
         inode != NULL ? &(struct mapped_file){inode->handle, inode->number, added.stores} : NULL);
+    if (result == -EPERM)
+        return model_undecided(thread,
+                               "runs code that the host forbids, as on a mount with noexec");
     if (result < 0)
         return host_result(thread, result);
     octo_assert(result == address);

@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Failures travel: their bundles replay with the same trace hash as another user, in a Debian that has only Octo.
+
+usage: test_travel.py BUILD [CASE]...
+
+It needs root, mmdebstrap, a Debian mirror, and the packages of the examples. The roots are made once, in BUILD/roots/.
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import unittest
+
+from scenario import BUILD, EXAMPLES, TOOLS, Case, execute
+
+NOBODY = "65534:65534"
+MUST_FAIL = ["etcd-no-fsync", "etcd-no-pre-vote", "etcd-serializable", "leveldb", "lmdb-nosync", "postgres-async",
+             "postgres-read-committed", "postgres-repeatable-read", "redis-everysec", "redis-lock", "redis-log-snapshots",
+             "redis-queue-retry", "redis-sentinel", "sqlite-off"]
+MOST_BYTES = 20_000_000  # of a bundle of Redis
+
+
+class Rooted(Case):
+    def debian(self, name, *flags):
+        self.needs("mmdebstrap")
+        if os.geteuid() != 0:
+            self.skipTest("it needs root")
+        root = BUILD / "roots" / name
+        if not root.exists():
+            new = root.with_suffix(".new")
+            shutil.rmtree(new, ignore_errors=True)
+            new.parent.mkdir(exist_ok=True)
+            execute("mmdebstrap", "--variant=essential", *flags, "bookworm", new, status=0, timeout=None)
+            new.rename(root)
+        return root
+
+
+class Travel(Rooted):
+    def setUp(self):
+        super().setUp()
+        self.root = self.debian("bare")
+        shutil.copy(TOOLS / "octo-sim", self.root / "usr/bin")
+        for library in re.findall(r"=> /(\S+)", execute("ldd", TOOLS / "octo-sim").stdout):
+            if not (self.root / library).exists():
+                shutil.copy(f"/{library}", self.root / library)
+        for program in "python3", "redis-server", "etcd", "git", "java":
+            self.assertFalse(os.path.lexists(self.root / "usr/bin" / program))
+
+    def pack(self, *words):
+        self.bundle = self.root / "tmp" / f"{self.id()}.bundle"
+        self.addCleanup(self.bundle.unlink, missing_ok=True)
+        done = self.tool("octo-sim", *words, "--json", "--pack", self.bundle, cwd=EXAMPLES.parent.parent, timeout=None)
+        self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
+        return json.loads(done.stdout)
+
+    def travel(self, name, packed):
+        self.bundle.chmod(0o644)
+        done = execute("unshare", "--mount", f"--mount-proc={self.root}/proc", "chroot", f"--userspec={NOBODY}", self.root,
+                       "octo-sim", "--json", "--replay", f"/tmp/{self.bundle.name}", env={"PATH": "/usr/sbin:/usr/bin"},
+                       status=int(packed["verdict"] == "broken"), timeout=None)
+        run = json.loads(done.stdout)
+        self.assertEqual([run[key] for key in ("hash", "signature", "stale")], [packed["hash"], packed["signature"], None])
+        size = self.bundle.stat().st_size
+        print(f"{name}: {size / 1e6:.1f} MB, hash {run['hash']}, {run['signature']}", flush=True)
+        if name.startswith("redis"):
+            self.assertLessEqual(size, MOST_BYTES)
+
+
+class Findings(Travel):
+    """test_pairs.py checks that each plan shows its defect."""
+
+    def finding(self, plan):
+        self.travel(plan.stem, self.pack("--replay", plan))
+
+
+class Examples(Travel):
+    def example(self, name):
+        runs = (self.pack("--scenario", EXAMPLES / f"{name}.yaml", "--seed", seed) for seed in range(1, 61))
+        self.travel(name, next(run for run in runs if run["verdict"] == "broken"))
+
+
+for path in sorted((EXAMPLES / "findings").glob("*.plan")):
+    setattr(Findings, f"test_{path.stem.replace('-', '_')}", lambda self, plan=path: self.finding(plan))
+for stem in MUST_FAIL:
+    setattr(Examples, f"test_{stem.replace('-', '_')}", lambda self, name=stem: self.example(name))
+
+
+class Server(Rooted):
+    def test_redis_runs_from_a_root(self):
+        (self.folder / "build-root").symlink_to(self.debian("redis", "--include=redis-server"))
+        copy = pathlib.Path(shutil.copytree(EXAMPLES, self.folder / "examples/programs"))
+        run = self.run_seed("--record", "run.plan", scenario=copy / "redis-root.yaml", timeout=None)
+        self.assertEqual(run["verdict"], "ok", run["why"])
+        self.assertGreater(run["acked"], 0)
+        self.assertRegex((self.folder / "run.plan").read_text(), r"input \w+ /octo/root-n1/usr/bin/redis-check-rdb\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
