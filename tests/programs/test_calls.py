@@ -45,12 +45,18 @@ class Calls(Case):
                                 f"mv -T /tmp/own {other}; rmdir /tmp/own", time="100ms")
             self.assertEqual(self.output().count("Operation not permitted\n"), 3)
 
-    def test_a_stack_beyond_the_simulated_one_is_no_crash(self):
-        recursion = "exec bash -c 'f() { f; }; f'"
-        self.scenario(node=f"ulimit -s unlimited; {recursion}", check="true")
-        self.assertIn("grows its first thread's stack beyond 8 MiB", self.run_seed()["why"])
-        self.scenario(node=recursion, check="true")
-        self.assertIn("dies of SIGSEGV", self.run_seed()["why"])
+    def test_the_limit_on_the_stack(self):
+        def run(limit, depth):
+            self.scenario(node=f"ulimit -s {limit}; $OCTO_FILES/calls stack {depth}; exec sleep 9", check="true",
+                          time="100ms")
+            return self.run_seed()
+
+        shutil.copy(CALLS, self.folder / "calls")
+        for limit, depth in (256, 128), (256, 300), (8192, 9000), (20000, 19000), (20000, 21000):
+            native = subprocess.run(["sh", "-c", f"ulimit -c 0; ulimit -s {limit}; exec {CALLS} stack {depth}"])
+            self.assertEqual(native.returncode, 0 if depth < limit else -11)
+            self.assertEqual(run(limit, depth)["verdict"], "ok" if depth < limit else "broken")
+        self.assertIn("grows the stack of its first thread that far", run("unlimited", 70000)["why"])
 
 
 if __name__ == "__main__":

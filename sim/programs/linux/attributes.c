@@ -50,6 +50,8 @@ static dev_t device_number(const struct file_kind *kind)
         return makedev(5, 2);
     if (kind == &null_kind)
         return makedev(1, 3);
+    if (kind == &full_kind)
+        return makedev(1, 7);
     return makedev(1, kind == &zero_kind ? 5 : 9);
 }
 

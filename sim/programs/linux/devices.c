@@ -24,6 +24,13 @@ static int64_t zeros_read(struct file *file, struct transfer *transfer)
     return discard(file, transfer);
 }
 
+static int64_t full_write(struct file *file, struct transfer *transfer)
+{
+    (void)file;
+    (void)transfer;
+    return -ENOSPC;
+}
+
 static int64_t random_read(struct file *file, struct transfer *transfer)
 {
     model_random(file->computer, transfer->bytes, transfer->size);
@@ -34,6 +41,8 @@ const struct file_kind null_kind = {
     .name = "null", .type = S_IFCHR, .read = nothing_read, .write = discard};
 const struct file_kind zero_kind = {
     .name = "zero", .type = S_IFCHR, .read = zeros_read, .write = discard};
+const struct file_kind full_kind = {
+    .name = "full", .type = S_IFCHR, .read = zeros_read, .write = full_write};
 const struct file_kind random_kind = {
     .name = "random", .type = S_IFCHR, .read = random_read, .write = discard};
 

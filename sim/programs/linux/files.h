@@ -169,6 +169,8 @@ int64_t byte_queue_read(struct byte_queue *queue, struct transfer *transfer, boo
 
 /* pipe_open is open for a named pipe. The inode is NULL if the call has waited. */
 int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
+/* pipe_reopen is open for a pipe without a name, as through /dev/fd. It never waits. */
+int pipe_reopen(struct thread *thread, const struct file *file, int flags);
 /* pipe_input makes computer->input, and returns the other end. */
 struct file *pipe_input(struct computer *computer);
 /* These return the capacity of a pipe, or a negative errno. */
@@ -189,7 +191,8 @@ void epoll_forget(struct file *file);
 /* epoll_is_ready says whether `file` is an epoll set that has events. */
 bool epoll_is_ready(struct file *file, const struct thread *thread);
 
-extern const struct file_kind null_kind, zero_kind, random_kind, terminal_kind, signal_kind;
+extern const struct file_kind null_kind, zero_kind, full_kind, random_kind, terminal_kind,
+    signal_kind;
 /* line_append adds a byte to a line, and keeps space for a NUL. False: it has ended the run. */
 bool line_append(struct thread *thread, struct byte_string *line, char byte);
 /* These follow what happens to any file that has an inode (sdk_file.c). */

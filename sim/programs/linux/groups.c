@@ -47,6 +47,58 @@ const struct process *process_of_group(const struct computer *computer, int grou
     return process;
 }
 
+void group_signal(struct computer *computer, int group, int signal)
+{
+    const siginfo_t info = signal_info(signal, SI_KERNEL, 0);
+
+    for (struct process *process = computer->processes; process != NULL; process = process->next) {
+        if (process->group == group)
+            signal_process(process, &info);
+    }
+}
+
+static bool is_job_of(const struct process *process, const struct process *parent)
+{
+    return parent != NULL && parent->group != process->group && parent->session == process->session;
+}
+
+bool group_is_orphaned(const struct computer *computer, int group)
+{
+    for (const struct process *member = computer->processes; member != NULL;
+         member = member->next) {
+        if (member->group == group && member->threads != NULL &&
+            ((member->first && !member->leads_session) ||
+             (is_job_of(member, member->parent) && member->parent->threads != NULL)))
+            return false;
+    }
+    return true;
+}
+
+static void stopped_group_check(struct computer *computer, int group)
+{
+    const struct process *member = computer->processes;
+
+    while (member != NULL &&
+           (member->group != group || !member->stopped || member->threads == NULL))
+        member = member->next;
+    if (member == NULL || !group_is_orphaned(computer, group))
+        return;
+    group_signal(computer, group, SIGHUP);
+    group_signal(computer, group, SIGCONT);
+}
+
+void groups_check(const struct process *ended)
+{
+    octo_assert(ended->threads == NULL);
+    if (is_job_of(ended, ended->parent))
+        stopped_group_check(ended->computer, ended->group);
+    for (const struct process *child = ended->computer->processes; child != NULL;
+         child = child->next) {
+        if (child->parent == ended && is_job_of(child, ended))
+            stopped_group_check(ended->computer, child->group);
+    }
+}
+
 int64_t call_setpgid(struct thread *thread, int id, int group)
 {
     const struct process *const caller = thread->process;

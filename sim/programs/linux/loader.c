@@ -235,5 +235,8 @@ bool executable_load(struct thread *thread, const struct executable *executable)
                                         .headers = headers_address(program) + own.bias,
                                         .header_count = program->header.e_phnum,
                                         .interpreter = other.bias};
-    return start.first < ADDRESS_END && tracer_enter(thread->tracee, &start, &space->layout);
+    if (start.first >= ADDRESS_END || !tracer_enter(thread->tracee, &start, &space->layout))
+        return false;
+    stack_fit(thread, true);
+    return true;
 }

@@ -227,11 +227,12 @@ void space_begin(struct thread *thread)
 {
     struct address_space *const space = space_create(thread->process);
 
+    space->stack_start = STACK_USUAL_START;
     maps_insert(space, (struct map){.start = TRACER_AREA,
                                     .end = TRACER_AREA + TRACER_AREA_BYTES,
                                     .kind = KIND_SIMULATOR,
                                     .protection = PROT_READ | PROT_WRITE | PROT_EXEC});
-    maps_insert(space, (struct map){.start = TRACER_STACK_END - TRACER_STACK_BYTES,
+    maps_insert(space, (struct map){.start = STACK_USUAL_START,
                                     .end = TRACER_STACK_END,
                                     .kind = KIND_STACK,
                                     .protection = PROT_READ | PROT_WRITE});
@@ -247,6 +248,7 @@ void space_inherit(struct process *child, const struct process *parent, bool sha
     }
     struct address_space *const space = space_create(child);
     space->layout = parent->space->layout;
+    space->stack_start = parent->space->stack_start;
     space->heap_start = parent->space->heap_start;
     space->heap_end = parent->space->heap_end;
     space->guarded = parent->space->guarded;

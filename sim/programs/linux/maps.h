@@ -11,10 +11,11 @@
 
 #include <sys/mman.h>
 
-#define ADDRESS_MIN 0x10000ull        /* vm.mmap_min_addr */
-#define ADDRESS_END 0x7ffffffff000ull /* of user space */
-#define PLACES_END  0x7ffff7000000ull /* New maps go down from here. */
-#define MAPS_MAX    65530u            /* vm.max_map_count */
+#define ADDRESS_MIN       0x10000ull                              /* vm.mmap_min_addr */
+#define ADDRESS_END       0x7ffffffff000ull                       /* of user space */
+#define PLACES_END        0x7ffff7000000ull                       /* New maps go down from here. */
+#define MAPS_MAX          65530u                                  /* vm.max_map_count */
+#define STACK_USUAL_START (TRACER_STACK_END - TRACER_STACK_BYTES) /* that of a new program */
 
 /* This is a half-open range of addresses. */
 struct span {
@@ -55,6 +56,7 @@ struct address_space {
     uint32_t storing_count;        /* of maps of files that have `stores` */
     uint64_t heap_start, heap_end; /* The end is not aligned. */
     struct stack_layout layout;
+    uint64_t stack_start;           /* of the first thread, as RLIMIT_STACK has set it */
     bool locks_new_maps;            /* MCL_FUTURE */
     bool guarded;                   /* Some map may be. */
     struct breakpoint *breakpoints; /* See threads.h. */

@@ -468,6 +468,12 @@ struct process *process_find(const struct thread *caller, int id);
 struct thread *thread_find(const struct computer *computer, int id);
 /* process_of_group returns a process of a process group, or NULL. */
 const struct process *process_of_group(const struct computer *computer, int group);
+/* group_is_orphaned says whether no shell is left that could continue a process group. groups_check
+ * follows the end of a process, before its children are adopted, and hangs up the stopped groups
+ * that this has orphaned. */
+bool group_is_orphaned(const struct computer *computer, int group);
+void groups_check(const struct process *ended);
+void group_signal(struct computer *computer, int group, int signal);
 /* child_info describes the latest change of a child. zombie_reap frees one that has ended. */
 siginfo_t child_info(const struct process *child, int signal);
 void zombie_reap(struct process *process);
@@ -501,6 +507,9 @@ void pages_guard(struct thread *thread);
 bool pages_fault(struct thread *thread, siginfo_t *info);
 /* memory_used returns how many bytes of its memory a computer shows as used. */
 uint64_t memory_used(const struct computer *computer);
+/* stack_fit gives the first thread's stack the size of RLIMIT_STACK, but a smaller one only if
+ * `shrinks`. */
+void stack_fit(struct thread *thread, bool shrinks);
 void segments_drop(struct computer *computer);
 /* semaphores_forget ends the semop of a thread, if it is in one. semaphores_undo applies SEM_UNDO
  * to a process that has ended. semaphores_drop removes all sets. */

@@ -123,7 +123,9 @@ static int64_t descriptor_reopen(struct thread *thread, struct file *file, int f
 {
     if ((flags & O_DIRECTORY) != 0)
         return -ENOTDIR;
-    if (file->kind->type != S_IFIFO && file->kind->type != S_IFCHR)
+    if (file->kind->type == S_IFIFO)
+        return pipe_reopen(thread, file, flags);
+    if (file->kind->type != S_IFCHR)
         return -ENXIO;
     return descriptor_add(thread->process, file, flags);
 }

@@ -1,4 +1,5 @@
-/* Page faults that the real kernel would not raise, because it knows nothing of the simulated disk.
+/* Page faults that the real kernel would not raise, because it knows nothing of the simulated disk
+ * or of a program's RLIMIT_STACK.
  *
  * On Linux, a store to a page that has no space on a full disk gets SIGBUS. While a disk is full,
  * the maps of its files are `guarded`: those pages are read-only, whatever the table says. */
@@ -7,7 +8,9 @@
 #include <sys/syscall.h>
 
 #define INSTRUCTION_BYTES_MAX 15u
-#define GROWTH_BYTES          (1u << 20) /* A fault this far below a stack would make it grow. */
+#define GROWTH_BYTES          (1u << 20)  /* A fault this far below a stack would make it grow. */
+#define STACK_BYTES_MIN       (16u << 10) /* below the arguments */
+#define STACK_BYTES_MAX       (64u << 20)
 
 static void protect(struct thread *thread, struct span span, uint32_t protection)
 {
@@ -72,18 +75,43 @@ void pages_guard(struct thread *thread)
     }
 }
 
-/* Returns what Linux would grow at a fault, or NULL. MAP_GROWSDOWN and a higher RLIMIT_STACK are
+/* A map that lies in the way, or a limit on memory, leaves the stack as it is. */
+void stack_fit(struct thread *thread, bool shrinks)
+{
+    struct address_space *const space = thread->process->space;
+    const uint64_t limit = thread->process->limits[RLIMIT_STACK].rlim_cur;
+    const uint64_t wanted = TRACER_STACK_END - octo_min_u64(limit, STACK_BYTES_MAX);
+    const uint64_t start =
+        octo_min_u64(wanted, space->layout.stack - STACK_BYTES_MIN) / PAGE_BYTES * PAGE_BYTES;
+    const struct map *const top = maps_find(space, TRACER_STACK_END - 1);
+    const struct span beyond = {start, octo_min_u64(space->stack_start, STACK_USUAL_START)};
+    struct map added = {.kind = KIND_ANONYMOUS, .protection = PROT_NONE};
+    struct span span = {space->stack_start, start};
+
+    if (start < space->stack_start && top != NULL &&
+        (beyond.start >= beyond.end || maps_next(space, beyond, NULL) == NULL)) {
+        added = (struct map){.kind = KIND_STACK, .protection = top->protection};
+        span = (struct span){start, space->stack_start};
+    } else if (!shrinks || start <= space->stack_start) {
+        return;
+    }
+    if (memory_map(thread, added, span, MAP_FIXED) > 0)
+        space->stack_start = start;
+}
+
+/* Returns what Linux would grow at a fault, or NULL. MAP_GROWSDOWN and any RLIMIT_STACK are
  * accepted, because most programs that give them never need the space. */
 static const char *would_grow(const struct process *process, uint64_t address)
 {
     const struct map *const above =
         maps_next(process->space, (struct span){address, address + GROWTH_BYTES}, NULL);
 
-    if (above == NULL || above->start <= address)
-        return NULL;
-    if (above->kind == KIND_STACK && process->limits[RLIMIT_STACK].rlim_cur > TRACER_STACK_BYTES)
-        return "its first thread's stack beyond 8 MiB";
-    return above->grows_down ? "a map with MAP_GROWSDOWN" : NULL;
+    if (process->space->stack_start - 1 - address < STACK_BYTES_MAX &&
+        TRACER_STACK_END - address <= process->limits[RLIMIT_STACK].rlim_cur &&
+        (address >= STACK_USUAL_START || maps_find(process->space, address) == NULL))
+        return "the stack of its first thread that far";
+    return above != NULL && above->start > address && above->grows_down ? "a map with MAP_GROWSDOWN"
+                                                                        : NULL;
 }
 
 bool pages_fault(struct thread *thread, siginfo_t *info)

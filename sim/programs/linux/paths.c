@@ -81,6 +81,7 @@ static int walk(struct walk *state, struct inode *start, const char *path, int h
         if (follow && place->inode != NULL && place->inode->target != NULL && place->file == NULL) {
             if (++state->links > LINKS_MAX)
                 return -ELOOP;
+            inode_accessed(state->thread->computer, place->inode);
             error = walk(state, place->directory, place->inode->target, own | RESOLVE_FOLLOW);
             if (error != 0)
                 return error;

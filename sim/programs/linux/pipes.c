@@ -165,6 +165,15 @@ int64_t pipe_open(struct thread *thread, struct inode *inode, int flags)
     return descriptor_add(thread->process, thread->file, flags);
 }
 
+int pipe_reopen(struct thread *thread, const struct file *file, int flags)
+{
+    struct pipe *pipe = pipe_of(file);
+    struct file *const end = pipe_join(thread->computer, &pipe, flags);
+
+    ((struct pipe_file *)end)->missed[WRITERS] = 0; /* A pipe without a name has had a writer. */
+    return descriptor_add(thread->process, end, flags);
+}
+
 int64_t pipe_capacity(const struct file *file)
 {
     return file->kind == &pipe_kind ? (int64_t)pipe_of(file)->capacity : -EBADF;

@@ -440,8 +440,10 @@ void process_exit(struct process *process, int status, bool reported)
     space_release(process);
     semaphores_undo(process);
     pidfds_notify(process);
-    if (reported)
+    if (reported) {
         pty_detach(process);
+        groups_check(process);
+    }
     signals_drop(computer, &process->pending);
     process_release_parent(process);
     children_orphan(process);

@@ -50,16 +50,6 @@ static void pty_changed(const struct pty *pty)
 
 /* ---- Job control ----------------------------------------------------------------------------- */
 
-static void group_signal(struct computer *computer, int group, int signal)
-{
-    const siginfo_t info = signal_info(signal, SI_KERNEL, 0);
-
-    for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        if (process->group == group)
-            signal_process(process, &info);
-    }
-}
-
 /* A job in the background is stopped with `signal`, and makes its call again when it continues.
  * This returns 0 if the call may go on, and otherwise its result. */
 static int64_t background_stop(struct thread *thread, const struct pty *pty, int signal)
@@ -71,6 +61,8 @@ static int64_t background_stop(struct thread *thread, const struct pty *pty, int
         return 0;
     if (action.handler == (uintptr_t)SIG_IGN || (thread->mask >> (signal - 1) & 1) != 0)
         return signal == SIGTTIN ? -EIO : 0;
+    if (group_is_orphaned(thread->computer, process->group))
+        return -EIO;
     group_signal(thread->computer, process->group, signal);
     return action.handler == (uintptr_t)SIG_DFL || (action.flags & SA_RESTART) != 0 ? CALL_RESTARTS
                                                                                     : -EINTR;

@@ -58,6 +58,8 @@ int64_t call_prlimit64(struct thread *thread, int id, uint32_t resource, guest_p
         return -EPERM;
     if (limit != 0)
         process->limits[resource] = wanted;
+    if (limit != 0 && resource == RLIMIT_STACK && process == thread->process)
+        stack_fit(thread, false);
     octo_assert(process->limits[RLIMIT_NOFILE].rlim_cur <= DESCRIPTORS_MAX);
     return guest_write_if(thread, old, &before, sizeof before);
 }

@@ -75,6 +75,7 @@ static void specials_add(struct computer *computer)
     proc_create(model);
     add(model, "dev/null", S_IFCHR | 0666)->device = &null_kind;
     add(model, "dev/zero", S_IFCHR | 0666)->device = &zero_kind;
+    add(model, "dev/full", S_IFCHR | 0666)->device = &full_kind;
     add(model, "dev/random", S_IFCHR | 0666)->device = &random_kind;
     add(model, "dev/urandom", S_IFCHR | 0666)->device = &random_kind;
     add(model, "dev/tty", S_IFCHR | 0666)->device = &terminal_kind;

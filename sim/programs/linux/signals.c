@@ -126,10 +126,10 @@ static bool is_ignored(const struct process *process, int signal)
 
 static void act_by_default(struct process *process, int signal)
 {
-    if ((BIT(signal) & STOPPING) != 0)
-        process_stop(process, signal);
-    else
+    if ((BIT(signal) & STOPPING) == 0)
         process_exit(process, signal, true);
+    else if (signal == SIGSTOP || !group_is_orphaned(process->computer, process->group))
+        process_stop(process, signal);
 }
 
 /* Returns the thread that gets a signal for `target`, or for any thread if that is NULL. The result

@@ -1,4 +1,5 @@
-/* usage: calls FAMILY. Without an argument it lists the families. */
+/* usage: calls FAMILY. Without an argument it lists the families.
+ *        calls stack KIB. It uses so much of its stack. */
 #include "tests/programs/calls/calls.h"
 
 long show(const char *text, long result)
@@ -42,6 +43,14 @@ void nap(long milliseconds)
     nanosleep(&(struct timespec){0, milliseconds * 1000000}, NULL);
 }
 
+static int stack_use(long kib)
+{
+    volatile char frame[1000];
+
+    frame[0] = 0;
+    return kib > 0 ? stack_use(kib - 1) + frame[0] : 0;
+}
+
 int main(int count, char **words)
 {
     static const struct {
@@ -80,6 +89,8 @@ int main(int count, char **words)
 
     setvbuf(stdout, NULL, _IOLBF, 0);
     umask(022);
+    if (count == 3 && strcmp(words[1], "stack") == 0)
+        return stack_use(strtol(words[2], NULL, 10));
     for (size_t i = 0; i < sizeof families / sizeof families[0]; i++) {
         if (count < 2)
             puts(families[i].name);

@@ -64,6 +64,24 @@ static void lead(const char *name)
     _exit(1);
 }
 
+/* No shell can continue an orphaned group, so it does not stop, and does not stay stopped. */
+static void orphans(void)
+{
+    int ends[2], status;
+
+    SHOW(pipe(ends));
+    const pid_t leader = fork();
+    if (leader == 0) {
+        SHOW(setsid() == getpid() && raise(SIGTSTP) == 0);
+        const pid_t job = fork();
+        if (job == 0 && setpgid(0, 0) == 0 && raise(SIGSTOP) == 0)
+            pause();
+        _exit(waitpid(job, &status, WUNTRACED) != job);
+    }
+    SHOW(close(ends[1]) + ended(leader));
+    READ(ends[0], 1);
+}
+
 void test_ptys(void)
 {
     const int master = posix_openpt(O_RDWR | O_NOCTTY);
@@ -72,6 +90,7 @@ void test_ptys(void)
     signal(SIGINT, SIG_DFL);
     signal(SIGHUP, SIG_DFL);
     signal(SIGTTIN, SIG_DFL);
+    orphans();
     SHOW(open(name, O_RDWR | O_NOCTTY));
     SHOW(grantpt(master) + unlockpt(master));
     int slave = open(name, O_RDWR | O_NOCTTY);

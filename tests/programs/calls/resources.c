@@ -174,8 +174,19 @@ static void busy_program(void)
     SHOW(ended(child));
 }
 
+static void raised_stack(void)
+{
+    struct rlimit limit;
+    char *const deep = (char *)__builtin_frame_address(0) - (12 << 20);
+
+    getrlimit(RLIMIT_STACK, &limit);
+    SHOW(setrlimit(RLIMIT_STACK, &(struct rlimit){16 << 20, limit.rlim_max}));
+    SHOW(getcwd(deep, 4096) == deep);
+}
+
 void test_quotas(void)
 {
+    raised_stack();
     busy_program();
     if (geteuid() == 0 && (chmod(".", 0777) != 0 || setuid(65534) != 0))
         exit(1);

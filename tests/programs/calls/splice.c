@@ -111,6 +111,23 @@ static void flags(void)
     SHOW(preadv2(ends[0], &part, 1, -1, RWF_NOWAIT));
 }
 
+/* A pipe that is opened again has a mode and flags of its own. */
+static void reopened(void)
+{
+    char path[32];
+    int ends[2];
+
+    SHOW(pipe(ends));
+    snprintf(path, sizeof path, "/dev/fd/%d", ends[0]);
+    const int reader = open(path, O_RDONLY | O_NONBLOCK), writer = open(path, O_WRONLY);
+    READ(reader, 1);
+    SHOW(fcntl(ends[0], F_GETFL) & O_NONBLOCK);
+    SHOW(close(ends[1]) + write(writer, "x", 1) + close(writer));
+    READ(ends[0], 10);
+    SHOW(events(reader, POLLIN, 0));
+    SHOW(write(open("/dev/full", O_WRONLY), "x", 1));
+}
+
 void test_copies(void)
 {
     const int from = file_with("from", "0123456789"), to = file_with("to", "");
@@ -121,6 +138,7 @@ void test_copies(void)
     splices(from, to, ends);
     large_transfers(from);
     flags();
+    reopened();
 }
 
 void test_xattrs(void)
