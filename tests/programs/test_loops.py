@@ -21,7 +21,7 @@ class Loops(Case):
 
 class Short(Loops):
     def test_polling_lets_time_pass_quickly(self):
-        for way in ("reading", "stamping", "yielding", "spinning", "calibrating"):
+        for way in ("reading", "stamping", "yielding", "spinning", "calibrating", "measuring"):
             with self.subTest(way):
                 self.assertLess(self.ends(f"{LOOPS} {way}")["events"], 15000)
 

@@ -315,6 +315,7 @@ static void thread_run(struct thread *thread)
     (void)computer_wall(thread->computer); /* This sets the clocks that programs read. */
     thread->computer->clock->budget =
         thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;
+    thread->computer->clock->until_slow = TRACER_SLOW_PERIOD;
     for (uint32_t steps = 0; steps < STREAK_STEPS; steps++) {
         if (thread->process->stopped)
             return;

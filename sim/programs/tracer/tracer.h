@@ -29,11 +29,18 @@ struct tracer;
 struct tracee; /* a thread, which is stopped except during tracer_run */
 
 /* The processes of one computer read their clocks from this page, without a system call. Each
- * reading takes one from the budget. Without budget, a reading calls sched_yield first. */
+ * reading takes one from the budget. Without budget, a reading calls sched_yield first.
+ *
+ * Some readings are slow, as after an interrupt. Runtimes double an amount of work until the clock
+ * shows that it has taken a microsecond, and work takes no time here. The period is odd, so a slow
+ * reading soon ends such a measurement. */
+#define TRACER_SLOW_PERIOD 7u
+#define TRACER_SLOW_NS     2000u
 struct shared_clock {
     uint64_t monotonic_ns;
     uint64_t wall_offset_ns;
     int64_t budget;
+    uint64_t until_slow; /* readings */
 };
 
 /* tracer_unsupported returns why this system cannot trace programs, or NULL if it can. */

@@ -16,83 +16,89 @@ static const char code[] =
     "\xb8\x18\x00\x00\x00"                      /* 10: mov $0x18,%eax */
     "\x0f\x05"                                  /* 15: syscall */
     "\x49\x83\x00\x14"                          /* 17: addq $0x14,(%r8) */
-    "\x49\x8b\x00"                              /* 1b: mov (%r8),%rax */
-    "\x31\xd2"                                  /* 1e: xor %edx,%edx */
-    "\xc3"                                      /* 20: ret */
+    "\x49\xff\x48\x18"                          /* 1b: decq 0x18(%r8) */
+    "\x75\x0f"                                  /* 1f: jne 30 */
+    "\x49\xc7\x40\x18\x07\x00\x00\x00"          /* 21: movq $0x7,0x18(%r8) */
+    "\x49\x81\x00\xd0\x07\x00\x00"              /* 29: addq $0x7d0,(%r8) */
+    "\x49\x8b\x00"                              /* 30: mov (%r8),%rax */
+    "\x31\xd2"                                  /* 33: xor %edx,%edx */
+    "\xc3"                                      /* 35: ret */
     /* clock_gettime: */
-    "\x83\xff\x0b"                              /* 21: cmp $0xb,%edi */
-    "\x77\x2f"                                  /* 24: ja 55 */
-    "\xb8\xf3\x0b\x00\x00"                      /* 26: mov $0xbf3,%eax */
-    "\x0f\xa3\xf8"                              /* 2b: bt %edi,%eax */
-    "\x73\x25"                                  /* 2e: jae 55 */
-    "\xe8\xcb\xff\xff\xff"                      /* 30: call 0 */
-    "\xb9\x21\x09\x00\x00"                      /* 35: mov $0x921,%ecx */
-    "\x0f\xa3\xf9"                              /* 3a: bt %edi,%ecx */
-    "\x73\x04"                                  /* 3d: jae 43 */
-    "\x49\x03\x40\x08"                          /* 3f: add 0x8(%r8),%rax */
-    "\xb9\x00\xca\x9a\x3b"                      /* 43: mov $0x3b9aca00,%ecx */
-    "\x48\xf7\xf1"                              /* 48: div %rcx */
-    "\x48\x89\x06"                              /* 4b: mov %rax,(%rsi) */
-    "\x48\x89\x56\x08"                          /* 4e: mov %rdx,0x8(%rsi) */
-    "\x31\xc0"                                  /* 52: xor %eax,%eax */
-    "\xc3"                                      /* 54: ret */
+    "\x83\xff\x0b"                              /* 36: cmp $0xb,%edi */
+    "\x77\x2f"                                  /* 39: ja 6a */
+    "\xb8\xf3\x0b\x00\x00"                      /* 3b: mov $0xbf3,%eax */
+    "\x0f\xa3\xf8"                              /* 40: bt %edi,%eax */
+    "\x73\x25"                                  /* 43: jae 6a */
+    "\xe8\xb6\xff\xff\xff"                      /* 45: call 0 */
+    "\xb9\x21\x09\x00\x00"                      /* 4a: mov $0x921,%ecx */
+    "\x0f\xa3\xf9"                              /* 4f: bt %edi,%ecx */
+    "\x73\x04"                                  /* 52: jae 58 */
+    "\x49\x03\x40\x08"                          /* 54: add 0x8(%r8),%rax */
+    "\xb9\x00\xca\x9a\x3b"                      /* 58: mov $0x3b9aca00,%ecx */
+    "\x48\xf7\xf1"                              /* 5d: div %rcx */
+    "\x48\x89\x06"                              /* 60: mov %rax,(%rsi) */
+    "\x48\x89\x56\x08"                          /* 63: mov %rdx,0x8(%rsi) */
+    "\x31\xc0"                                  /* 67: xor %eax,%eax */
+    "\xc3"                                      /* 69: ret */
     /* slow: */
-    "\xb8\xe4\x00\x00\x00"                      /* 55: mov $0xe4,%eax */
-    "\x0f\x05"                                  /* 5a: syscall */
-    "\xc3"                                      /* 5c: ret */
+    "\xb8\xe4\x00\x00\x00"                      /* 6a: mov $0xe4,%eax */
+    "\x0f\x05"                                  /* 6f: syscall */
+    "\xc3"                                      /* 71: ret */
     /* gettimeofday: */
-    "\xe8\x9e\xff\xff\xff"                      /* 5d: call 0 */
-    "\x49\x03\x40\x08"                          /* 62: add 0x8(%r8),%rax */
-    "\xb9\xe8\x03\x00\x00"                      /* 66: mov $0x3e8,%ecx */
-    "\x48\xf7\xf1"                              /* 6b: div %rcx */
-    "\x31\xd2"                                  /* 6e: xor %edx,%edx */
-    "\xb9\x40\x42\x0f\x00"                      /* 70: mov $0xf4240,%ecx */
-    "\x48\xf7\xf1"                              /* 75: div %rcx */
-    "\x48\x85\xff"                              /* 78: test %rdi,%rdi */
-    "\x74\x07"                                  /* 7b: je 84 */
-    "\x48\x89\x07"                              /* 7d: mov %rax,(%rdi) */
-    "\x48\x89\x57\x08"                          /* 80: mov %rdx,0x8(%rdi) */
-    "\x31\xc0"                                  /* 84: xor %eax,%eax */
-    "\x48\x85\xf6"                              /* 86: test %rsi,%rsi */
-    "\x74\x03"                                  /* 89: je 8e */
-    "\x48\x89\x06"                              /* 8b: mov %rax,(%rsi) */
-    "\xc3"                                      /* 8e: ret */
+    "\xe8\x89\xff\xff\xff"                      /* 72: call 0 */
+    "\x49\x03\x40\x08"                          /* 77: add 0x8(%r8),%rax */
+    "\xb9\xe8\x03\x00\x00"                      /* 7b: mov $0x3e8,%ecx */
+    "\x48\xf7\xf1"                              /* 80: div %rcx */
+    "\x31\xd2"                                  /* 83: xor %edx,%edx */
+    "\xb9\x40\x42\x0f\x00"                      /* 85: mov $0xf4240,%ecx */
+    "\x48\xf7\xf1"                              /* 8a: div %rcx */
+    "\x48\x85\xff"                              /* 8d: test %rdi,%rdi */
+    "\x74\x07"                                  /* 90: je 99 */
+    "\x48\x89\x07"                              /* 92: mov %rax,(%rdi) */
+    "\x48\x89\x57\x08"                          /* 95: mov %rdx,0x8(%rdi) */
+    "\x31\xc0"                                  /* 99: xor %eax,%eax */
+    "\x48\x85\xf6"                              /* 9b: test %rsi,%rsi */
+    "\x74\x03"                                  /* 9e: je a3 */
+    "\x48\x89\x06"                              /* a0: mov %rax,(%rsi) */
+    "\xc3"                                      /* a3: ret */
     /* time: */
-    "\xe8\x6c\xff\xff\xff"                      /* 8f: call 0 */
-    "\x49\x03\x40\x08"                          /* 94: add 0x8(%r8),%rax */
-    "\xb9\x00\xca\x9a\x3b"                      /* 98: mov $0x3b9aca00,%ecx */
-    "\x48\xf7\xf1"                              /* 9d: div %rcx */
-    "\x48\x85\xff"                              /* a0: test %rdi,%rdi */
-    "\x74\x03"                                  /* a3: je a8 */
-    "\x48\x89\x07"                              /* a5: mov %rax,(%rdi) */
-    "\xc3"                                      /* a8: ret */
+    "\xe8\x57\xff\xff\xff"                      /* a4: call 0 */
+    "\x49\x03\x40\x08"                          /* a9: add 0x8(%r8),%rax */
+    "\xb9\x00\xca\x9a\x3b"                      /* ad: mov $0x3b9aca00,%ecx */
+    "\x48\xf7\xf1"                              /* b2: div %rcx */
+    "\x48\x85\xff"                              /* b5: test %rdi,%rdi */
+    "\x74\x03"                                  /* b8: je bd */
+    "\x48\x89\x07"                              /* ba: mov %rax,(%rdi) */
+    "\xc3"                                      /* bd: ret */
     /* native: */
-    "\x0f\x05"                                  /* a9: syscall */
-    "\x48\x89\xc7"                              /* ab: mov %rax,%rdi */
-    "\xb8\x27\x00\x00\x00"                      /* ae: mov $0x27,%eax */
-    "\x0f\x05"                                  /* b3: syscall */
+    "\x0f\x05"                                  /* be: syscall */
+    "\x48\x89\xc7"                              /* c0: mov %rax,%rdi */
+    "\xb8\x27\x00\x00\x00"                      /* c3: mov $0x27,%eax */
+    "\x0f\x05"                                  /* c8: syscall */
     /* getcpu: */
-    "\x31\xc0"                                  /* b5: xor %eax,%eax */
-    "\x48\x85\xff"                              /* b7: test %rdi,%rdi */
-    "\x74\x02"                                  /* ba: je be */
-    "\x89\x07"                                  /* bc: mov %eax,(%rdi) */
-    "\x48\x85\xf6"                              /* be: test %rsi,%rsi */
-    "\x74\x02"                                  /* c1: je c5 */
-    "\x89\x06"                                  /* c3: mov %eax,(%rsi) */
-    "\xc3"                                      /* c5: ret */
+    "\x31\xc0"                                  /* ca: xor %eax,%eax */
+    "\x48\x85\xff"                              /* cc: test %rdi,%rdi */
+    "\x74\x02"                                  /* cf: je d3 */
+    "\x89\x07"                                  /* d1: mov %eax,(%rdi) */
+    "\x48\x85\xf6"                              /* d3: test %rsi,%rsi */
+    "\x74\x02"                                  /* d6: je da */
+    "\x89\x06"                                  /* d8: mov %eax,(%rsi) */
+    "\xc3"                                      /* da: ret */
     ;
 /* clang-format on */
 
 enum {
-    AT_CLOCK_GETTIME = 0x21,
-    AT_GETTIMEOFDAY = 0x5d,
-    AT_TIME = 0x8f,
-    AT_NATIVE = 0xa9,
-    AT_GETCPU = 0xb5
+    AT_CLOCK_GETTIME = 0x36,
+    AT_GETTIMEOFDAY = 0x72,
+    AT_TIME = 0xa4,
+    AT_NATIVE = 0xbe,
+    AT_GETCPU = 0xca
 };
 _Static_assert(AREA_ADDRESS + AREA_CLOCK == 0x7ffff8001000 && TRACER_READING_NS == 0x14 &&
                    offsetof(struct shared_clock, wall_offset_ns) == 8 &&
-                   offsetof(struct shared_clock, budget) == 16,
+                   offsetof(struct shared_clock, budget) == 16 &&
+                   offsetof(struct shared_clock, until_slow) == 0x18 && TRACER_SLOW_PERIOD == 0x7 &&
+                   TRACER_SLOW_NS == 0x7d0,
                "the code has these numbers");
 
 #define VERSION      "LINUX_2.6"

@@ -103,6 +103,20 @@ static unsigned long calibrating(int round)
     return count;
 }
 
+/* This doubles an amount of plain work until one measurement of it exceeds a microsecond. */
+static unsigned long measuring(int round)
+{
+    unsigned long count = (unsigned)round;
+
+    for (long taken = 0; taken <= 1000; count *= 2) {
+        const long start = now();
+        for (volatile unsigned long i = 0; i < count; i++) {
+        }
+        taken = now() - start;
+    }
+    return count;
+}
+
 static unsigned long computing_for(unsigned long steps)
 {
     unsigned long value = 1;
@@ -127,10 +141,10 @@ int main(int count, char **words)
     static const struct {
         const char *name;
         unsigned long (*wait)(int round);
-    } ways[] = {
-        {"counting", counting},       {"irregular", irregular}, {"spinning", spinning},
-        {"reading", reading},         {"stamping", stamping},   {"yielding", yielding},
-        {"calibrating", calibrating}, {"computing", computing}, {"overworking", overworking}};
+    } ways[] = {{"counting", counting},       {"irregular", irregular}, {"spinning", spinning},
+                {"reading", reading},         {"stamping", stamping},   {"yielding", yielding},
+                {"calibrating", calibrating}, {"measuring", measuring}, {"computing", computing},
+                {"overworking", overworking}};
     pthread_t other;
 
     for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {
