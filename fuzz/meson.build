@@ -12,6 +12,7 @@ fuzzers = {
   'plan': files('fuzz_plan.c', 'replay.c'),
   'resp': files('fuzz_resp.c', 'replay.c'),
   'rpc': files('fuzz_rpc.c', 'replay.c'),
+  'scenario': files('fuzz_scenario.c', 'replay.c'),
   'sdk': files('fuzz_sdk.c', 'replay.c', '../sim/programs/sdk_lines.c'),
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
   'ship': files('fuzz_ship.c', 'replay.c'),

@@ -8,7 +8,7 @@
 
 #define LEADER_PPM 400000u
 
-enum { ITEM_STEP_TARGET = 242 }; /* the detail of a DRAWING decision */
+enum { ITEM_STEP_TARGET = 247 }; /* the detail of a DRAWING decision */
 
 static const struct programs_action *action_of(const struct octo_world *world, uint32_t number)
 {
@@ -138,9 +138,7 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     state->target = target;
     state->succeeded = false;
     state->runs++;
-    output_trace(world, computer, "action", "runs '%s' %s %s", action->name,
-                 action->effect == ACTION_RUNS_THERE ? "on" : "for",
-                 linux_name(run->model, target));
+    output_trace(world, target, "action", "%s begins", action->name);
     run->computers[target].leaving |= action->effect == ACTION_STOPS_AFTER;
     if (action->effect == ACTION_STARTS_BEFORE)
         spare_start(world, target);
@@ -162,9 +160,9 @@ bool action_exited(struct octo_world *world, const struct linux_exit *exit)
         return false;
     state_of(world, number)->succeeded = exit->status == 0;
     exit_describe(world, exit, "it", why, sizeof why);
-    output_trace(world, exit->computer, "action", "%s '%s'%s%s",
-                 exit->status == 0 ? "completes" : "fails at", action_of(world, number)->name,
-                 exit->status == 0 ? "" : "; ", exit->status == 0 ? "" : why);
+    output_trace(world, state_of(world, number)->target, "action", "%s %s%s",
+                 action_of(world, number)->name, exit->status == 0 ? "succeeds" : "fails; ",
+                 exit->status == 0 ? "" : why);
     return true;
 }
 
@@ -195,7 +193,7 @@ void action_ended(struct octo_world *world, uint32_t computer)
 static void action_abort(struct octo_world *world, uint32_t number, const char *why)
 {
     if (!state_of(world, number)->succeeded)
-        output_trace(world, FIRST_ACTION + number, "action", "fails at '%s'; %s",
+        output_trace(world, state_of(world, number)->target, "action", "%s fails; %s",
                      action_of(world, number)->name, why);
     action_ended(world, FIRST_ACTION + number);
 }

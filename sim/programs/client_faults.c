@@ -214,11 +214,18 @@ void client_fault_draw(struct octo_world *world, uint64_t bits)
 
 bool client_fault_hit(struct octo_world *world, enum target_family family, uint64_t bits)
 {
-    return fault_place(world,
-                       family == TARGET_CRASH   ? PROGRAMS_CLIENT_CRASH
-                       : family == TARGET_PAUSE ? PROGRAMS_CLIENT_PAUSE
-                                                : PROGRAMS_CLIENT_PARTITION,
-                       bits);
+    const bool crashes = family == TARGET_CRASH, pauses = family == TARGET_PAUSE;
+    const uint8_t kind = crashes  ? world->schedule.crash_kind
+                         : pauses ? OCTO_FAULT_PAUSE
+                                  : world->schedule.partition_kind;
+    const bool hit = fault_place(world,
+                                 crashes  ? PROGRAMS_CLIENT_CRASH
+                                 : pauses ? PROGRAMS_CLIENT_PAUSE
+                                          : PROGRAMS_CLIENT_PARTITION,
+                                 bits);
+
+    run_of(world)->cluster.taken[kind] += hit;
+    return hit;
 }
 
 /* ---- Steps ----------------------------------------------------------------------------------- */

@@ -8,7 +8,7 @@
 #define RATE_MOST    900000u
 #define RESTART_NS   (100 * OCTO_MS)
 
-enum { ITEM_FAULT = 240, ITEM_ACTION }; /* details of DRAWING decisions */
+enum { ITEM_FAULT = 245, ITEM_ACTION }; /* details of DRAWING decisions */
 
 void cluster_create(struct octo_world *world)
 {
@@ -117,6 +117,18 @@ bool cluster_missed(const struct octo_world *world, enum programs_fault fault)
            run->cluster.counts[fault] < (fault == PROGRAMS_CLIENT_CRASH
                                              ? world_required(world, OCTO_FAULT_CLIENT_CRASH)
                                              : 1);
+}
+
+void cluster_result(const struct octo_world *world, struct octo_sim_result *result)
+{
+    const struct cluster_run *const own = &run_of(world)->cluster;
+
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+        result->faults[fault] = world->faults[fault] - own->taken[fault];
+    result->faults[OCTO_FAULT_PAUSE] += own->counts[PROGRAMS_CLIENT_PAUSE];
+    result->faults[OCTO_FAULT_PARTITION_CLIENTS] += own->counts[PROGRAMS_CLIENT_PARTITION];
+    result->faults[OCTO_FAULT_OPERATOR_RESTART] +=
+        own->counts[PROGRAMS_UPGRADE] + own->counts[PROGRAMS_ROLLBACK];
 }
 
 bool cluster_busy(const struct octo_world *world)

@@ -29,6 +29,8 @@ struct client_harms {
 
 struct cluster_run {
     uint32_t ppm[PROGRAMS_FAULT_COUNT], counts[PROGRAMS_FAULT_COUNT];
+    uint32_t
+        taken[OCTO_FAULT_COUNT]; /* The world has counted these for nodes, but clients got them. */
     struct action_state actions[PROGRAMS_ACTIONS_MAX];
     struct client_harms clients[PROGRAMS_CLIENTS_MAX];
     struct programs_step steps[OCTO_SIM_STEPS_MAX]; /* the clients that each step affects now */
@@ -57,6 +59,11 @@ bool cluster_busy(const struct octo_world *world);
  * it has not occurred. */
 void cluster_count(struct octo_world *world, enum programs_fault fault);
 bool cluster_missed(const struct octo_world *world, enum programs_fault fault);
+
+/* cluster_result adds to the counts of faults the kinds that only programs have, each under the
+ * most similar one. The world's own counts omit them, so that they satisfy no kind that is meant
+ * for nodes. */
+void cluster_result(const struct octo_world *world, struct octo_sim_result *result);
 
 /* ---- actions.c: `number` counts from 0 ------------------------------------------------------- */
 

@@ -121,6 +121,7 @@ static void healing_began(struct octo_world *world)
 
 static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
+    cluster_result(world, out);
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
     out->engine_checks = run_of(world)->checks | (uint32_t)claim_was_judged(world)
                                                      << PROGRAMS_CHECKED_AVAILABILITY;

@@ -348,7 +348,7 @@ static const char *foreign_setting(const struct octo_sim_options *options)
     static const uint64_t known = 0 TUNE(WINDOW) TUNE(FAULTS_FROM) TUNE(FAULTS_TO) TUNE(CRASH_RATE)
         TUNE(CRASH_COUNT) TUNE(PARTITION_RATE) TUNE(DOWN) TUNE(CUT) TUNE(PAUSE) TUNE(LATENCY)
             TUNE(JITTER) TUNE(DELAY) TUNE(BANDWIDTH) TUNE(DISK_LATENCY) TUNE(DISK_JITTER)
-                TUNE(CLOCK_OFFSET) TUNE(ANSWERED_WITHIN) TUNE(DAMAGE);
+                TUNE(CLOCK_OFFSET) TUNE(ANSWERED_WITHIN) TUNE(DAMAGE) TUNE(DAMAGE_RATE);
 #undef TUNE
     const struct octo_sim_tuning *const tuning = &options->tuning;
 

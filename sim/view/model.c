@@ -254,6 +254,8 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
     if (parts->node != 0 && text_is(parts->word, "log") && view->of_programs)
         return mark_add(view, "log", parts->node, parts->time, line);
     view->of_programs |= text_is(parts->word, "programs");
+    if (view->of_programs && !roles_line(view, parts, line))
+        return false;
     if (!text_is(parts->word, "received") || quote == NULL || parts->detail.at[0] != 'a')
         return true;
     const char *end = quote + 1;

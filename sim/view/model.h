@@ -282,13 +282,14 @@ struct view {
     uint32_t cutting[CUTTING_MAX], cutting_count;
     double usual; /* average latency of messages that no fault affects */
     uint64_t verdict_event;
-    uint32_t verdict_line;         /* VIEW_NONE: the trace has none */
-    uint32_t broke_line;           /* line of the violation; VIEW_NONE: none */
-    char run[1024], verdict[1024]; /* the text of the `run` and `verdict` lines */
-    char subject[512];             /* likewise; empty in the traces of earlier releases */
-    bool known;                    /* at least one line was recognized */
-    bool is_history;               /* The lines are the operations of a client history. */
-    bool of_programs;              /* The nodes run unmodified programs. */
+    uint32_t verdict_line;              /* VIEW_NONE: the trace has none */
+    uint32_t broke_line;                /* line of the violation; VIEW_NONE: none */
+    char run[1024], verdict[1024];      /* the text of the `run` and `verdict` lines */
+    char subject[512];                  /* likewise; empty in the traces of earlier releases */
+    bool known;                         /* at least one line was recognized */
+    bool is_history;                    /* The lines are the operations of a client history. */
+    char hosts[VIEW_NODES][WORD_BYTES]; /* the names of nodes that have roles; otherwise "" */
+    bool of_programs;                   /* The nodes run unmodified programs. */
     bool untimed;
     bool failed, ended;
 };
@@ -324,5 +325,15 @@ bool mark_add(struct view *view, const char *kind, uint8_t node, double time, ui
 /* view_end closes everything that is still open. view_page and the other writers call it first. It
  * returns false if the view has failed. */
 bool view_end(struct view *view);
+
+/* ---- roles.c --------------------------------------------------------------------------------- */
+
+/* roles_line reads a line of a run of programs that names the roles, or tells of an action, an
+ * upgrade, a spare or a fault of a client. It returns false if memory is exhausted.
+ * is_cluster_event says whether a line's word is one of the latter. */
+bool roles_line(struct view *view, const struct parts *parts, uint32_t line);
+bool is_cluster_event(struct text word);
+/* roles_rename replaces the words n1, n2 and so on by the names that their roles give them. */
+void roles_rename(const struct view *view, char *text, size_t size);
 
 #endif

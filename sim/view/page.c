@@ -177,6 +177,12 @@ static void vocabulary_write(struct octo_json *header, const struct view *view)
     words_write(&words, "fault", &view->fault_words);
     words_write(&words, "status", &view->status_words);
     words_write(&words, "mark", &view->mark_words);
+    if (view->hosts[1][0] != '\0') {
+        list = octo_json_open_list(&words, "host");
+        for (uint32_t id = 0; id < VIEW_NODES; id++)
+            octo_json_text(&list, NULL, view->hosts[id]);
+        octo_json_close(&list);
+    }
     octo_json_close(&words);
 }
 

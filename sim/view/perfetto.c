@@ -29,9 +29,10 @@ static void named(FILE *out, const char *what, uint32_t process, uint32_t track,
 
 static void names_write(const struct view *view, FILE *out)
 {
-    char name[16];
+    char name[WORD_BYTES];
     for (uint32_t id = 1; id <= view->node_count; id++) {
         (void)snprintf(name, sizeof name, "n%u", id);
+        roles_rename(view, name, sizeof name);
         named(out, "process_name", id, 0, name);
         named(out, "thread_name", id, TRACK_ROLE, "role");
         named(out, "thread_name", id, TRACK_SENT, "sends");

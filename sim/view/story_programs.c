@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES       (VIEW_STORY_LINES - 2u)
-#define EVENTS_MAX  14u
-#define CITED_BYTES 120u /* of an operation that has a role to tell */
-#define OUTPUT_MAX  16u  /* lines of the program that the verdict cites */
+#define LINES          (VIEW_STORY_LINES - 2u)
+#define ACTION_AUTHORS 100u
+#define EVENTS_MAX     14u
+#define CITED_BYTES    120u /* of an operation that has a role to tell */
+#define OUTPUT_MAX     16u  /* lines of the program that the verdict cites */
 
 struct telling {
     struct story *story;
@@ -92,14 +93,15 @@ static void operation_tell(struct telling *telling, const struct parts *parts, u
     story->operation = operation;
 }
 
-/* Returns 0 to 15 for a node, and more for a client. */
+/* Returns 0 to 15 for a node, and more for a client or an action. */
 static uint32_t author_of(struct parts parts)
 {
     if (parts.node != 0)
         return parts.node;
     struct text name = text_word(&parts.detail);
+    const bool acts = name.size > 0 && name.at[0] == 'a';
     name = (struct text){name.at + (name.size > 0), name.size - (name.size > 0)};
-    return VIEW_NODES + (uint32_t)text_digits(&name);
+    return VIEW_NODES + (acts ? ACTION_AUTHORS : 0) + (uint32_t)text_digits(&name);
 }
 
 static void output_tell(struct telling *telling, uint32_t author, uint32_t most)
@@ -144,7 +146,8 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
         if (row->what == WHAT_OTHER_DONE)
             continue;
         if (row->what == WHAT_OTHER && !text_is(parts.word, "leader") &&
-            !text_is(parts.word, "exit") && !text_is(parts.word, "check"))
+            !text_is(parts.word, "exit") && !text_is(parts.word, "check") &&
+            !is_cluster_event(parts.word))
             continue;
         if (small == (row->what == WHAT_FAULT && is_small_fault(parts))) {
             tell(telling, line);
@@ -193,6 +196,26 @@ static void operation_write(struct story *story, struct parts parts, char *text)
               what.at, cut ? "..." : "");
     if (cited != NULL && cited->to == 0 && parts.what == WHAT_REPLY)
         story_add(text, " [%s]", cited->text);
+}
+
+/* Writes a line that holds a program's own text, in which nothing is renamed. */
+static void quotation_write(const struct story *story, struct parts parts, char *text)
+{
+    const bool acts = text_is(parts.word, "action");
+    const struct text first = parts.node == 0 || acts ? text_word(&parts.detail) : parts.word;
+
+    if (acts)
+        story_add(text, "the action '%.*s' for n%u", (int)first.size, first.at, parts.node);
+    else if (parts.node != 0)
+        story_add(text, "n%u ", parts.node);
+    else
+        story_add(text, "%.*s", (int)first.size, first.at);
+    roles_rename(story->view, text, SENTENCE_BYTES);
+    story_add(text, "%s%.*s",
+              acts              ? ""
+              : parts.node != 0 ? "| "
+                                : " |",
+              (int)parts.detail.size, parts.detail.at);
 }
 
 static void sentence_write(struct story *story, uint32_t line, char *text)
@@ -244,9 +267,7 @@ static void sentence_write(struct story *story, uint32_t line, char *text)
     else if (text_is(parts.word, "check"))
         story_add(text, " starts the command 'check'");
     else
-        story_add(text, "%s%.*s",
-                  !text_is(parts.word, "leader") ? parts.node != 0 ? "| " : " |" : "",
-                  (int)name.size, name.at);
+        story_add(text, "%.*s", (int)name.size, name.at);
 }
 
 bool story_of_programs(struct story *story)
@@ -284,8 +305,16 @@ bool story_of_programs(struct story *story)
     for (uint32_t line = 0; line < story->end; line++) {
         if (!telling.told[line])
             continue;
-        story->sentences[story->count].line = line;
-        sentence_write(story, line, story->sentences[story->count++].text);
+        struct sentence *const sentence = &story->sentences[story->count++];
+        const struct parts parts = story_read(story, line);
+        sentence->line = line;
+        if (text_is(parts.word, "log") || text_is(parts.word, "exit") ||
+            text_is(parts.word, "action")) {
+            quotation_write(story, parts, sentence->text);
+        } else {
+            sentence_write(story, line, sentence->text);
+            roles_rename(story->view, sentence->text, SENTENCE_BYTES);
+        }
     }
     faults_count(&telling);
     free(telling.told);

@@ -13,6 +13,7 @@
  *     skews       a transaction reads a snapshot, and conflicts only with writers of its keys
  *     repeats     every fifth element of a log or a queue is there twice
  *     shares      every fifth acquire succeeds although the lock is held
+ *     expires     a lock has a lease of 600 ms, and no token
  *     compacts    the log keeps its last 20 records
  *
  * Every other node passes on one operation at a time, and a lock ends with its connection. */
@@ -217,10 +218,13 @@ static void lock_do(const char *function, int file)
     if (*function == 'r') {
         holder = holder == file ? -1 : holder;
         SAY("{\"type\":\"ok\"}");
-    } else if (holder < 0 || (has("shares") && ++tokens % 5 == 0)) {
+    } else if (holder < 0 || (has("shares") && ++tokens % 5 == 0) ||
+               (has("expires") && now_ms() > last_write + 600)) {
         holder = file;
         append(0, 0);
-        SAY(has("shares") ? "{\"type\":\"ok\"}" : "{\"type\":\"ok\",\"value\":%ld}", count);
+        SAY(has("shares") || has("expires") ? "{\"type\":\"ok\"}"
+                                            : "{\"type\":\"ok\",\"value\":%ld}",
+            count);
     } else {
         SAY("{\"type\":\"fail\",\"error\":\"held\"}");
     }

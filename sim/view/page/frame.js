@@ -100,7 +100,7 @@ class Frame {
             Math.max(OPERATION_ROWS, model.programs.length) + model.clients.topRows);
         // Times lie between left and right, logs behind that. From the top: the axis, notes, clients,
         // lanes, the foot.
-        this.left = 30;
+        this.left = Math.max(30, ...(model.run.header.words.host ?? []).map((host) => 10 + 8 * host.length));
         this.notes = 24;
         this.clients = this.notes + (model.noteRows.length > 0 ? 14 * NOTE_LINES + 6 : 0);
         this.lanes = this.clients + (this.hasOperations ? this.operationRows * OPERATION + 16 : 0);

@@ -262,7 +262,7 @@ function drawPicture(sheet, cursor) {
     drawDisks(sheet);
     pen.unclip();
     for (let node = 1; node <= frame.model.nodes; node++)
-        pen.text(4, frame.lane(node), `n${node}`, colors.ink, 13, 'left', true);
+        pen.text(4, frame.lane(node), nodeText(frame.model.run, node), colors.ink, 13, 'left', true);
     drawClients(sheet);
     drawVerdict(sheet);
     drawLogs(sheet, cursor);

@@ -59,7 +59,8 @@ function drawRepeat(sheet, {first, last, count}) {
     pen.fade(0.07);
     pen.fill(color);
     pen.fade(1);
-    const text = `n${message.from[last]} → n${message.to[last]}: ${sayings.of(last)}, ${count} times`;
+    const [from, to] = [message.from[last], message.to[last]].map((node) => nodeText(frame.model.run, node));
+    const text = `${from} → ${to}: ${sayings.of(last)}, ${count} times`;
     const width = textWidth(text, 11);
     for (const high of [34, 48, 62].filter((high) => high < frame.pitch - BAR)) {
         const begin = slots.within(y + down * high, x + 8, end, width);

@@ -8,9 +8,12 @@ function roleText(code) {
     return ROLES[/** @type {keyof typeof ROLES} */ (String.fromCharCode(code))] ?? '';
 }
 
-/** @param {number} node 0: the clients */
-function nodeText(node) {
-    return node === 0 ? 'clients' : `n${node}`;
+/**
+ * @param {Run} run
+ * @param {number} node 0: the clients
+ */
+function nodeText(run, node) {
+    return node === 0 ? 'clients' : run.word('host', node) || `n${node}`;
 }
 
 const SESSIONS_APART = 1000; // of one simulated client
@@ -22,7 +25,7 @@ const SESSIONS_APART = 1000; // of one simulated client
  */
 function clientText(run, session) {
     if (run.header.programs)
-        return session > 100 ? `n${session - 100}` : `c${session}`;
+        return session > 100 ? nodeText(run, session - 100) : `c${session}`;
     return session >= 1 && session < 1e9 ? `c${(session - 1) % SESSIONS_APART}` : 'client';
 }
 
@@ -188,8 +191,8 @@ function cutText(run, band) {
             cuts.set(link.from[row], (cuts.get(link.from[row]) ?? 0) | 1 << link.to[row]);
     }
     /** @param {number} set */
-    const names = (set) => Array.from({length: 10}, (_, node) => node)
-        .filter((node) => set & 1 << node).map(nodeText).join('+');
+    const names = (set) => Array.from({length: 16}, (_, node) => node)
+        .filter((node) => set & 1 << node).map((node) => nodeText(run, node)).join('+');
     /** @type {Map<number, number>} senders as bits, by receivers */
     const sides = new Map();
     for (const [from, to] of cuts)
@@ -217,7 +220,8 @@ function thingText(model, kind, row) {
     case THING.message: {
         const fate = run.word('fate', message.fate[row]);
         const took = timeText(message.arrived[row] - message.sent[row]);
-        return `n${message.from[row]} → n${message.to[row]} ${run.word('message', message.kind[row])}, ` +
+        return `${nodeText(run, message.from[row])} → ${nodeText(run, message.to[row])} ` +
+            `${run.word('message', message.kind[row])}, ` +
             `term ${message.term[row]}: ${fate}${message.fate[row] < 4 && !run.header.untimed ? ` after ${took}` : ''}`;
     }
     case THING.operation:
@@ -225,12 +229,12 @@ function thingText(model, kind, row) {
             return run.lines.text(row);
         return operationText(run, row);
     case THING.state:
-        return `n${state.node[row]} is ${roleText(state.role[row])}, term ${state.term[row]}`;
+        return `${nodeText(run, state.node[row])} is ${roleText(state.role[row])}, term ${state.term[row]}`;
     case THING.band:
         return band.node[row] === 0 ? `${run.word('fault', band.kind[row])}: ${cutText(run, row)}` :
-            `n${band.node[row]}: ${run.word('fault', band.kind[row])}`;
+            `${nodeText(run, band.node[row])}: ${run.word('fault', band.kind[row])}`;
     case THING.mark:
-        return `${mark.node[row] === 0 ? '' : `n${mark.node[row]}: `}${markWords(run, row)}`;
+        return `${mark.node[row] === 0 ? '' : `${nodeText(run, mark.node[row])}: `}${markWords(run, row)}`;
     case THING.commit:
         return `n${commit.node[row]} has committed up to entry ${commit.index[row]}`;
     default:
