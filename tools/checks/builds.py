@@ -125,3 +125,18 @@ CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"
 BUILDS = (RELEASE, SANITIZE, PLAIN, CLANG)
 # Only for --long: every program with link-time optimization.
 LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dtests=false"], set())
+
+
+def earlier(report: Report, release: str, *targets: str) -> pathlib.Path | None:
+    """Builds targets of a release from the history, or all of it. Returns the build folder, unless that fails."""
+    place = ROOT / f"build-check-{release}"
+    folder, source = place / "build", place / "source"
+    if run(["git", "cat-file", "-e", release]).returncode != 0:
+        report.skip(f"release {release}", "this checkout lacks that commit")
+        return None
+    if not (folder / "build.ninja").exists():
+        source.mkdir(parents=True, exist_ok=True)
+        run(["git", "archive", "--output", place / "source.tar", release])
+        run(["tar", "-xf", place / "source.tar", "-C", source])
+        run(["meson", "setup", folder, source, "--buildtype=plain", "-Doptimization=1", "-Dtests=false"])
+    return folder if report.check(Check(f"{release} is built", ["ninja", "-C", folder, *targets])) else None

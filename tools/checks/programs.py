@@ -1,7 +1,8 @@
 """The long stages that run unmodified programs. They need the packages of `tools/install --long`."""
+import shutil
 import sys
 
-from builds import RELEASE
+from builds import RELEASE, earlier
 from report import ROOT, Check
 from scope import Scope, Stage
 
@@ -62,10 +63,35 @@ def bundles(scope: Scope) -> None:
                                       *cases]))
 
 
+def operations(scope: Scope) -> None:
+    """roles, actions, upgrades and paused clients: Patroni, etcd, Redis and octod fail as documented, controls pass"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
+    folder = RELEASE.folder / "operations"
+    shutil.copytree(ROOT / "examples/programs", folder, dirs_exist_ok=True)
+    if not scope.report.check(Check("operations: installing packages", [
+            "tools/install", "--packages", "patroni", "postgresql", "etcd-server", "etcd-client", "redis-server",
+            "python3-etcd", "python3-etcd3", "python3-psycopg2", "python3-redis"])):
+        return
+    cases = ["patroni", "etcd_watch", "lease"]
+    if (folder / "old-etcd/bin/etcd").exists() or scope.report.check(Check("operations: installing etcd 3.3", [
+            "env", "micromamba", "create", "--quiet", "--yes", "--prefix", folder / "old-etcd", "--override-channels",
+            "--channel", "conda-forge", "etcd=3.3"])):
+        cases.append("etcd_upgrade")
+    if old := earlier(scope.report, "2c0fe5b", "tools/octod", "tools/octoctl"):
+        (folder / "old-octod").mkdir(exist_ok=True)
+        for name in "octod", "octoctl":
+            shutil.copy(old / "tools" / name, folder / "old-octod")
+        cases.append("octod_upgrade")
+    scope.report.in_parallel(Check(f"operations: {case}", show=True, command=[
+        sys.executable, "tests/run.py", "tests/programs/test_operations.py", RELEASE.folder, folder,
+        "3" if scope.quick else "16", f"Operations.test_{case}"]) for case in cases)
+
+
 STAGES: list[Stage] = [
     programs,
     threads,
     suites,
     servers,
     bundles,
+    operations,
 ]

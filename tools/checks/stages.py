@@ -14,7 +14,7 @@ import threading
 from collections.abc import Iterator
 
 import programs
-from builds import BUILDS, LTO, RELEASE, SANITIZE
+from builds import BUILDS, LTO, RELEASE, SANITIZE, earlier
 from report import CORES, ROOT, Check, Command, end_idle_commands, run
 from scope import Scope, Stage
 
@@ -283,17 +283,8 @@ def gigabytes(scope: Scope) -> None:
 
 
 def beside(scope: Scope, release: str) -> None:
-    place = ROOT / f"build-check-{release}"
-    folder, source = place / "build", place / "source"
-    if run(["git", "cat-file", "-e", release]).returncode != 0:
-        scope.report.skip(f"release {release}", "this checkout lacks that commit")
-        return
-    if not (folder / "build.ninja").exists():
-        source.mkdir(parents=True, exist_ok=True)
-        run(["git", "archive", "--output", place / "source.tar", release])
-        run(["tar", "-xf", place / "source.tar", "-C", source])
-        run(["meson", "setup", folder, source, "--buildtype=plain", "-Doptimization=1", "-Dtests=false"])
-    if not scope.report.check(Check(f"{release} is built", ["ninja", "-C", folder])):
+    folder = earlier(scope.report, release)
+    if folder is None:
         return
     RELEASE.make(scope.report, "all")
     tests = [[str(path.relative_to(ROOT))] for path in sorted(ROOT.glob("tests/cluster/test_previous_*.py"))

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""The examples of docs/clusters.md fail as they say, and their controls pass.
+
+usage: test_operations.py BUILD FOLDER SEEDS [CASE]...
+
+FOLDER has a copy of examples/programs, with the older releases in old-etcd and old-octod; the stage `operations` of
+tools/check makes it. Each control runs SEEDS seeds. A failure is searched for until it shows.
+"""
+import collections
+import json
+import pathlib
+import re
+import sys
+import unittest
+
+from scenario import Case
+
+FOLDER, SEEDS = pathlib.Path(sys.argv.pop(1)).resolve(), int(sys.argv.pop(1))
+SEARCHED = 64  # About one seed in three fails, or more.
+
+
+class Operations(Case):
+    def search(self, name, last, status):
+        done = self.tool("octo-sim", "--scenario", FOLDER / f"{name}.yaml", "--seeds", f"1..{last}", "--json",
+                         status=status, timeout=None)
+        return [run for run in map(json.loads, done.stdout.splitlines()) if not run.get("summary")]
+
+    def fails(self, name, signature):
+        run = self.search(name, SEARCHED, 1)[-1]
+        self.assertRegex(run["signature"], signature)
+        print(f"{name}: seed {run['seed']}: {run['signature']}", flush=True)
+        return run
+
+    def passes(self, name, *probes):
+        """The control must have done what the example is about."""
+        runs = self.search(name, SEEDS, 0)
+        self.assertEqual([run["verdict"] for run in runs], ["ok"] * SEEDS)
+        counts = sum((collections.Counter(run["probes"]) for run in runs), collections.Counter())
+        self.assertLessEqual(set(probes), set(counts))
+        print(f"{name}: {SEEDS} seeds pass, with {dict(counts)}", flush=True)
+        return runs
+
+    def test_patroni(self):
+        self.fails("patroni-async", "^consistency: lost$")
+        self.passes("patroni", "action-switchover")
+
+    def test_etcd_watch(self):
+        self.fails("etcd-watch", "^consistency: (lost|skipped)$")
+        self.passes("etcd-watch-puts", "action-add-member", "action-remove-member",
+                    "action-compact", "action-defragment")
+
+    def test_lease(self):
+        seed = self.fails("redis-lease", "^consistency: two-holders$")["seed"]
+        self.tool("octo-min", "--scenario", FOLDER / "redis-lease.yaml", "--seed", seed, "--for", "10m",
+                  "-o", "small.plan", status=0, timeout=None)
+        plan = (self.folder / "small.plan").read_text()
+        self.assertEqual(re.findall(r"^client-fault .*how=(\w+)", plan, re.M), ["pause"])
+        self.passes("redis-lease-fencing", "client-pause")
+
+    def test_etcd_upgrade(self):
+        self.assertIn("cluster cannot be downgraded", self.fails("etcd-rollback", "^crash: ")["why"])
+        self.assertIn(3, [run["probes"]["upgrade"] for run in self.passes("etcd-upgrade", "upgrade")])
+
+    def test_octod_upgrade(self):
+        seed = next(run["seed"] for run in self.passes("octod-upgrade", "upgrade") if run["probes"]["upgrade"] == 3)
+        self.run_seed("--keep", "kept", scenario=FOLDER / "octod-upgrade.yaml", seed=seed)
+        for log in (self.folder / "kept").glob("n?.log"):
+            versions = re.findall(r"^octod (\d\S+)", log.read_text(), re.M)
+            self.assertEqual(versions[0], "0.3.0")
+            self.assertNotEqual(versions[-1], "0.3.0")
+
+
+if __name__ == "__main__":
+    unittest.main()
