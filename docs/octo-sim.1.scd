@@ -339,7 +339,7 @@ _faults_, _marks_, _excuses_
 	liveness exemptions. If the state machine defines its own coverage probes, they
 	appear in _own_marks_.
 
-_probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _missed_faults_, _cpuid_leaks_
+_probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _missed_faults_, _failed_actions_, _cpuid_leaks_
 	Only for programs: objects that map each probe and each refused call to its count, and the subject of each
 	warning to its runs (@manual@/docs/programs.md).
 
