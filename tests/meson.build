@@ -314,7 +314,7 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
       'programs/calls/resources.c', 'programs/calls/proc.c',
       'programs/calls/maps.c', 'programs/calls/futexes.c',
       'programs/calls/paths.c',
-      'programs/calls/inotify.c',
+      'programs/calls/aio.c', 'programs/calls/inotify.c',
       'programs/calls/frames.c', 'programs/calls/splice.c', 'programs/calls/ipc.c', 'programs/calls/ptys.c',
       'programs/calls/files.c', 'programs/calls/sockets.c', 'programs/calls/network.c']}
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],

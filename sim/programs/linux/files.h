@@ -140,6 +140,10 @@ int64_t transfer_vector(struct file *file, struct transfer *transfer, bool write
 void transfer_wrote(const struct file *file, const struct transfer *transfer, int64_t result);
 int64_t transfer_result(const struct thread *thread, int64_t last);
 
+/* transfer_flags_set gives a transfer RWF_ flags. It returns 0 or -EOPNOTSUPP. */
+int transfer_flags_set(const struct file *file, struct transfer *transfer, bool writes,
+                       uint32_t flags);
+
 /* ---- queue.c: the bytes in a pipe or a socket, as they were written ---- */
 
 struct chunk {
@@ -171,6 +175,7 @@ int64_t byte_queue_read(struct byte_queue *queue, struct transfer *transfer, boo
 int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
 /* pipe_reopen is open for a pipe without a name, as through /dev/fd. It never waits. */
 int pipe_reopen(struct thread *thread, const struct file *file, int flags);
+extern const struct file_kind counter_kind; /* eventfd */
 /* pipe_input makes computer->input, and returns the other end. */
 struct file *pipe_input(struct computer *computer);
 /* These return the capacity of a pipe, or a negative errno. */
@@ -511,6 +516,9 @@ int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t h
 /* sync_wait is the part of a call that makes these syncs and waits for them. Each attempt of the
  * call passes the same ones. It uses thread->progress. */
 int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count);
+
+/* sync_at_once makes a sync now, and lets the thread wait for the disk after its call. */
+int sync_at_once(struct thread *thread, const struct sync *sync);
 
 /* disk_acknowledge follows a write to any file, which may tell others that work is done. */
 void disk_acknowledge(const struct file *file);

@@ -269,6 +269,7 @@ void space_release(struct process *process)
     process->space = NULL;
     if (--space->users > 0)
         return;
+    aio_drop(space);
     entries_remove(space, 0, space->count);
     octo_assert(space->storing_count == 0);
     model_free(process->computer->model, space->maps);

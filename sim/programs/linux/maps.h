@@ -61,6 +61,7 @@ struct address_space {
     bool guarded;                   /* Some map may be. */
     struct breakpoint *breakpoints; /* See threads.h. */
     uint32_t breakpoint_count, breakpoint_capacity;
+    struct aio_context *aio_contexts; /* A copy of the space has none. */
 };
 
 /* ---- maps.c ---------------------------------------------------------------------------------- */
@@ -109,6 +110,10 @@ int64_t memory_create(struct thread *thread, uint64_t size, struct inode **inode
 /* memory_call has the real kernel make a call that the model has found valid. It returns the
  * result, or CALL_SETTLED if the host lacks memory. */
 int64_t memory_call(struct thread *thread, uint64_t number, const uint64_t arguments[6]);
+
+/* ---- aio.c ----------------------------------------------------------------------------------- */
+
+void aio_drop(struct address_space *space);
 
 /* ---- pages.c --------------------------------------------------------------------------------- */
 

@@ -291,7 +291,7 @@ static uint32_t counter_ready(struct file *file, const struct thread *thread)
     return (count > 0 ? POLLIN : 0u) | (count < UINT64_MAX - 1 ? POLLOUT : 0u);
 }
 
-static const struct file_kind counter_kind = {
+const struct file_kind counter_kind = {
     .name = "eventfd", .read = counter_read, .write = counter_write, .ready = counter_ready};
 
 int64_t call_eventfd2(struct thread *thread, uint32_t count, int flags)

@@ -94,13 +94,8 @@ static int write_sync(struct file *file, const struct transfer *transfer, uint64
 {
     const int wanted = (file->flags | transfer->open_flags) & O_SYNC;
     const struct sync sync = {file->inode, file, wanted != O_SYNC, at, transfer->size};
-    uint64_t horizon = 0;
 
-    if (wanted == 0 || file->computer->disk == NULL)
-        return 0;
-    thread_sleep(transfer->thread, disk_latency(transfer->thread));
-    const int error = disk_sync_begin(file->computer, &sync, &horizon);
-    return error != 0 ? error : disk_sync_end(file->computer, &sync, horizon);
+    return wanted != 0 ? sync_at_once(transfer->thread, &sync) : 0;
 }
 
 static int64_t regular_read(struct file *file, struct transfer *transfer)
@@ -328,6 +323,17 @@ int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count)
     for (size_t i = 0; i < count && result == 0; i++)
         result = disk_sync_end(thread->computer, &syncs[i], thread->progress);
     return result;
+}
+
+int sync_at_once(struct thread *thread, const struct sync *sync)
+{
+    uint64_t horizon = 0;
+
+    if (thread->computer->disk == NULL)
+        return 0;
+    thread_sleep(thread, disk_latency(thread));
+    const int error = disk_sync_begin(thread->computer, sync, &horizon);
+    return error != 0 ? error : disk_sync_end(thread->computer, sync, horizon);
 }
 
 int64_t call_sync(struct thread *thread)

@@ -259,27 +259,36 @@ int64_t call_pwritev(struct thread *thread, int descriptor, guest_ptr vector, ui
     return vector_call(thread, descriptor, true, (struct span){vector, count}, (uint64_t)offset);
 }
 
-/* The offset -1 is the file's position. Every page is in the cache, so no read needs RWF_NOWAIT. */
+/* Every page is in the cache, so no read needs RWF_NOWAIT. */
+int transfer_flags_set(const struct file *file, struct transfer *transfer, bool writes,
+                       uint32_t flags)
+{
+    const bool hurries = (flags & RWF_NOWAIT) != 0;
+
+    if ((flags & ~(uint32_t)(RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)) != 0 ||
+        (hurries && writes && file->kind == &regular_kind && (file->flags & O_DIRECT) == 0))
+        return -EOPNOTSUPP;
+    transfer->flags = hurries ? MSG_DONTWAIT : 0;
+    transfer->open_flags = ((flags & RWF_APPEND) != 0 ? O_APPEND : 0) |
+                           ((flags & RWF_DSYNC) != 0 ? O_DSYNC : 0) |
+                           ((flags & RWF_SYNC) != 0 ? O_SYNC : 0);
+    return 0;
+}
+
+/* The offset -1 is the file's position. */
 static int64_t flagged_call(struct thread *thread, int descriptor, bool writes, struct span vector,
                             int64_t offset, uint32_t flags)
 {
     struct file *const file = call_file(thread, (uint32_t)descriptor);
-    const bool hurries = (flags & RWF_NOWAIT) != 0;
-    struct transfer transfer = {.thread = thread,
-                                .position = (uint64_t)offset,
-                                .flags = hurries ? MSG_DONTWAIT : 0,
-                                .open_flags = ((flags & RWF_APPEND) != 0 ? O_APPEND : 0) |
-                                              ((flags & RWF_DSYNC) != 0 ? O_DSYNC : 0) |
-                                              ((flags & RWF_SYNC) != 0 ? O_SYNC : 0)};
+    struct transfer transfer = {.thread = thread, .position = (uint64_t)offset};
 
     if (offset < -1)
         return -EINVAL;
     if (file == NULL)
         return -EBADF;
-    if ((flags & ~(uint32_t)(RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)) != 0 ||
-        (hurries && writes && file->kind == &regular_kind && (file->flags & O_DIRECT) == 0))
-        return -EOPNOTSUPP;
-    return transfer_vector(file, &transfer, writes, vector.address, vector.size);
+    const int error = transfer_flags_set(file, &transfer, writes, flags);
+    return error != 0 ? error
+                      : transfer_vector(file, &transfer, writes, vector.address, vector.size);
 }
 
 int64_t call_preadv2(struct thread *thread, int descriptor, guest_ptr vector, uint32_t count,

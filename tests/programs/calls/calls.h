@@ -52,6 +52,7 @@ void test_files(void);
 void test_names(void);
 void test_paths(void);
 void test_permissions(void);
+void test_aio(void);
 void test_inotify(void);
 void test_memory(void);
 void test_maps(void);

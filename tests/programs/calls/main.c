@@ -74,6 +74,7 @@ int main(int count, char **words)
                     {"permissions", test_permissions},
                     {"files", test_files},
                     {"names", test_names},
+                    {"aio", test_aio},
                     {"inotify", test_inotify},
                     {"memory", test_memory},
                     {"maps", test_maps},
