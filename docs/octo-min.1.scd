@@ -23,6 +23,9 @@ as well.
 the events that caused the violation, in at most 40 lines
 (@manual@/docs/failures.md).
 
+If a scenario for programs has the section _vary_, it also says with which other
+values the plan still fails (@manual@/docs/vary.md).
+
 For a generated workload of programs, the search begins with the operations that
 the verdict cites, and also removes parts of transactions
 (@manual@/docs/workloads.md). Otherwise it has these steps:

@@ -343,6 +343,15 @@ _probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolat
 	Only for programs: objects that map each probe and each refused call to its count, and the subject of each
 	warning to its runs (@manual@/docs/programs.md).
 
+_assertions_, _never_held_, _late_signals_
+	Only for programs: the number of their assertions, a list of those that never
+	held, and a warning (@manual@/docs/assertions.md).
+
+_vary_
+	Only for a scenario with that section: the value of each variable. In a summary,
+	it has the _runs_ and the _failed_ runs of each value, and so has each signature
+	in _groups_ (@manual@/docs/vary.md).
+
 _availability_
 	An object that shows how much of the run this property has checked: the virtual
 	time with a sound majority (_sound_ns_), the part of it with a faulty minority

@@ -59,8 +59,8 @@ class Lines(Case):
         self.assertEqual(self.run_check(write(line("a", condition=False, must_hit=False)))["signature"], "always: a")
 
     def test_each_name_has_its_own_signature(self):
-        names = ["a;b", "a;c", 'a"b', "a\\b", "a\nb", "a\0b", "a\x1fnb", "a b", "a b ", "", "%s%n", "\u00e9" * 300 + "1",
-                 "\u00e9" * 300 + "2", "1 " * 200, "\U0001f600", "a\udc80"]
+        names = ["a;b", "a;c", 'a"b', "a\\b", "a\nb", "a\0b", "a\x1fnb", "a b", "a b ", "", "%s%n",
+                 "\u00e9" * 300 + "1", "\u00e9" * 300 + "2", "1 " * 200, "\U0001f600", "a\udc80"]
         signatures = {self.run_check(write(line(name, condition=False)))["signature"] for name in names}
         self.assertEqual(len(signatures - {None}), len(names), signatures)
 
@@ -124,7 +124,8 @@ class Searches(Case):
         (self.folder / "lines").write_text("\n".join([*many, line(self.HOSTILE, "sometimes", False),
                                                       line(self.RARE, "sometimes", hit=False), ""]))
         self.scenario(time="100ms", more="vary:\n  LATE: ['false', 'true']\n" + more,
-                      check=f"cat $OCTO_FILES/lines >> {FILE}; if $LATE; then {write(line(self.RARE, 'sometimes'))}; fi")
+                      check=f"cat $OCTO_FILES/lines >> {FILE}; "
+                            f"if $LATE; then {write(line(self.RARE, 'sometimes'))}; fi")
 
     def test_a_search_lists_what_never_held(self):
         self.prepare()
@@ -145,7 +146,8 @@ class Searches(Case):
         text = self.tool("octo-farm", "report", "--html", "a.html", "--junit", "a.xml", "--markdown", "a.md",
                          "--ndjson", "a.json", "all.db", status=0).stdout
         self.assertIn(f"assertions that never held: 4 of 3002\n  {self.HOSTILE}\n  case 0\n", text)
-        self.assertEqual(json.loads((self.folder / "a.json").read_text().splitlines()[-1])["never_held"][0], self.HOSTILE)
+        sums = json.loads((self.folder / "a.json").read_text().splitlines()[-1])
+        self.assertEqual(sums["never_held"][0], self.HOSTILE)
         self.assertIn(f"- `` {self.HOSTILE} ``\n", (self.folder / "a.md").read_text())
         self.assertIn("<li>&lt;script&gt;]]&gt;", (self.folder / "a.html").read_text())
         skipped = ElementTree.parse(self.folder / "a.xml").findall(".//testcase[skipped]")
@@ -265,14 +267,16 @@ class RealSdks(Case):
                       more="vary:\n  BUG: [none, always, unreachable]\nsteps:\n  - at 1s restart n2\n")
         good, always, unreachable = (self.run_seed(seed=seed) for seed in (1, 17, 33))
         self.assertEqual((good["verdict"], good["assertions"], good["never_held"]), ("ok", 5, ["never true"]), good)
-        self.assertRegex(always["why"], r"^state 1 survives; n2 finds this assertion false at .*main\.(py|go):\d+: {'x'")
+        self.assertRegex(always["why"],
+                         r"^state 1 survives; n2 finds this assertion false at .*main\.(py|go):\d+: {'x'")
         self.assertEqual(unreachable["signature"], "always: second start")
 
     def test_python(self):
         (self.folder / "main.py").write_text(PYTHON)
         for version in "0.1.18", "0.4.0":
             with self.subTest(version):
-                self.command(sys.executable, "-m", "pip", "install", "-q", "--target", version, f"antithesis=={version}")
+                self.command(sys.executable, "-m", "pip", "install", "-q", "--target", version,
+                             f"antithesis=={version}")
                 self.judge(f"PYTHONPATH=$OCTO_FILES/{version} python3 $OCTO_FILES/main.py")
         self.command(sys.executable, "-m", "antithesis.catalog", "main.py", "-o", "catalog.json", PYTHONPATH="0.4.0")
         self.scenario(more="vary:\n  BUG: [none]\n", check="ANTITHESIS_ASSERTION_CATALOG=$OCTO_FILES/catalog.json "

@@ -43,12 +43,14 @@ class Steps(Files):
     def test_a_truncation_is_durable_and_a_running_program_sees_it(self):
         self.prepare("steps:\n  - at 500ms truncate a of n1 to 4100, truncate b.blk of n1 to 0\n"
                      "  - at 1s power off n1 for 100ms\n",
-                     node="exec 3>>a; sleep .7; wc -c <a; test -e seen || { touch seen; echo z >&3; sync; }; exec sleep 9")
+                     node="exec 3>>a; sleep .7; wc -c <a; "
+                          "test -e seen || { touch seen; echo z >&3; sync; }; exec sleep 9")
         self.assertEqual(self.damaged(), {("n1", "a"): DATA[:4100] + b"z\n", ("n1", "b.blk"): b""})
         self.assertEqual((self.folder / "kept/n1.log").read_text().split()[0], "4100")
 
     def test_a_step_waits_for_a_synced_file(self):
-        self.prepare("steps:\n  - at 100ms truncate a of n1 to 7\n", node="echo z >>a; sleep 1; wc -c <a; sync; sleep 9")
+        self.prepare("steps:\n  - at 100ms truncate a of n1 to 7\n",
+                     node="echo z >>a; sleep 1; wc -c <a; sync; sleep 9")
         self.assertEqual(self.damaged(), {("n1", "a"): DATA[:7]})
         self.assertEqual((self.folder / "kept/n1.log").read_text(), "5002\n")
 
@@ -57,8 +59,8 @@ class Steps(Files):
             self.prepare(f"steps:\n  - at 1s {step}\n")
             self.assertEqual(self.run_seed()["signature"],
                              "non-vacuous: a step could not damage files, because no synced file matched")
-        self.prepare("steps:\n  - at 1s corrupt a of n2\n  - at 1500ms corrupt a of the leader\n", nodes=3, leader="leads",
-                     node="test $OCTO_NODE = 1 && echo leads; exec sleep 99")
+        self.prepare("steps:\n  - at 1s corrupt a of n2\n  - at 1500ms corrupt a of the leader\n", nodes=3,
+                     leader="leads", node="test $OCTO_NODE = 1 && echo leads; exec sleep 99")
         self.assertIn("more than a minority would have been damaged", self.run_seed()["why"])
 
     def test_it_is_harm_that_excuses_an_exit(self):
@@ -133,11 +135,14 @@ class Nats(Case):
         version = re.search(r"nats-server/v2@\S+", (EXAMPLES / "nats.yaml").read_text())[0]
         execute("go", "install", f"github.com/nats-io/{version}", variables={"GOBIN": str(self.folder)}, status=0,
                 timeout=1800)
-        for name in "nats-blocks.yaml", "nats-snapshots.yaml":
+        steps, count = re.subn(r"corrupt \S+ of n2, ", "", (EXAMPLES / "nats-snapshots.yaml").read_text())
+        self.assertEqual(count, 1)
+        (self.folder / "nats-steps.yaml").write_text(steps)
+        for name, control in ("nats-blocks.yaml", "nats.yaml"), ("nats-snapshots.yaml", "nats-steps.yaml"):
             with self.subTest(name):
-                done = self.tool("octo-sim", "--scenario", name, "--seeds", "1..16", status=1, timeout=1800)
-                self.assertRegex(done.stdout, r"broken: consistency.*\n.*\n.*\n  why       lost")
-        self.tool("octo-sim", "--scenario", "nats.yaml", "--seeds", "1..8", status=0, timeout=1800)
+                done = self.tool("octo-sim", "--scenario", name, "--seeds", "1..64", status=1, timeout=3600)
+                self.assertIn("  why       lost; ", done.stdout)
+                self.tool("octo-sim", "--scenario", control, "--seeds", "1..8", status=0, timeout=1800)
 
 
 if __name__ == "__main__":

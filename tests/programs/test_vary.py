@@ -13,9 +13,9 @@ from scenario import Case
 class Values(Case):
     def test_every_command_gets_them(self):
         say = 'printf "%s|%s|%s\\n" "$TTL" "$FLAGS" "$TZ"'
-        self.scenario(more="vary:\n  TTL: [8, 30]\n  FLAGS:\n    - \"-a 'b' # 100% $(c) \"\n    - ''\n  TZ: [Asia/Tokyo]\n",
-                      **{"setup-once": f"{say} > once", "setup": f"cat once; {say}", "node": f"{say}; exec sleep 9",
-                         "ready": say, "check": say})
+        vary = "vary:\n  TTL: [8, 30]\n  FLAGS:\n    - \"-a 'b' # 100% $(c) \"\n    - ''\n  TZ: [Asia/Tokyo]\n"
+        self.scenario(more=vary, setup=f"cat once; {say}", node=f"{say}; exec sleep 9", ready=say, check=say,
+                      **{"setup-once": f"{say} > once"})
         for seed, line in (16, "8|-a 'b' # 100% $(c) |Asia/Tokyo\n"), (17, "30||Asia/Tokyo\n"):
             self.assertEqual(self.output("n1", seed=seed), 3 * line)
             self.assertEqual((self.folder / "kept/c1.log").read_text(), 2 * line)
@@ -102,7 +102,8 @@ class Reports(Case):
         self.assertIn("MODE=c: not run\n", text)
         self.assertIn(self.NEEDS + ", and with MODE=b\n", text)
         *runs, sums = map(json.loads, self.tool(*words, "32..33", "--json", status=1).stdout.splitlines())
-        self.assertEqual([run["vary"] for run in runs], [{"SIZE": self.HOSTILE, "MODE": "b"}, {"SIZE": "1", "MODE": "c"}])
+        self.assertEqual([run["vary"] for run in runs],
+                         [{"SIZE": self.HOSTILE, "MODE": "b"}, {"SIZE": "1", "MODE": "c"}])
         self.assertEqual(sums["vary"]["MODE"]["c"], {"runs": 1, "failed": 1})
         self.assertEqual(sums["groups"]["always: big"]["vary"]["MODE"]["c"], {"runs": 1, "failed": 0})
 

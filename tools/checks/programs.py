@@ -87,6 +87,20 @@ def operations(scope: Scope) -> None:
         "3" if scope.quick else "16", f"Operations.test_{case}"]) for case in cases)
 
 
+def assertions(scope: Scope) -> None:
+    """assertions that are written with old and new releases of Antithesis's SDKs for Python and Go are judged"""
+    scope.sim()
+    scope.report.check(Check("assertions: the real SDKs", [
+        sys.executable, "tests/run.py", "tests/programs/test_assertions.py", RELEASE.folder, "RealSdks"]))
+
+
+def damage(scope: Scope) -> None:
+    """NATS JetStream loses records after damage to the block or snapshot files of one node, and not without it"""
+    scope.sim()
+    scope.report.check(Check("damage: NATS", [
+        sys.executable, "tests/run.py", "tests/programs/test_damage.py", RELEASE.folder, "Nats"]))
+
+
 STAGES: list[Stage] = [
     programs,
     threads,
@@ -94,4 +108,6 @@ STAGES: list[Stage] = [
     servers,
     bundles,
     operations,
+    assertions,
+    damage,
 ]
