@@ -42,6 +42,12 @@ static bool has_mode(const struct pty *pty, tcflag_t flag)
     return (pty->settings.c_lflag & flag) != 0;
 }
 
+/* An end of the input takes space too, although it has no bytes. */
+static bool is_full(const struct byte_queue *queue)
+{
+    return octo_max_u64(queue->size, queue->count) >= QUEUE_BYTES;
+}
+
 static void pty_changed(const struct pty *pty)
 {
     for (struct pty_file *end = pty->files; end != NULL; end = end->next)
@@ -134,7 +140,7 @@ static void echo(struct linux_model *model, struct pty *pty, uint8_t byte)
 {
     const bool control = (byte < ' ' || byte == 0x7f) && byte != '\t' && byte != '\n';
 
-    if (!has_mode(pty, ECHO) || pty->output.size >= QUEUE_BYTES)
+    if (!has_mode(pty, ECHO) || is_full(&pty->output))
         return;
     if (control && has_mode(pty, ECHOCTL))
         output_add(model, pty, (const uint8_t[]){'^', byte ^ 0x40}, 2);
@@ -173,7 +179,8 @@ static int byte_type(struct linux_model *model, struct pty *pty, uint8_t byte)
     } else if (is_key(pty, byte, ICANON, VERASE) || is_key(pty, byte, ICANON, VKILL)) {
         for (size_t left = is_key(pty, byte, ICANON, VKILL) ? LINE_BYTES : 1;
              left > 0 && pty->typed > 0; left--, pty->typed--)
-            output_add(model, pty, (const uint8_t *)"\b \b", has_mode(pty, ECHO) ? 3 : 0);
+            output_add(model, pty, (const uint8_t *)"\b \b",
+                       has_mode(pty, ECHO) && !is_full(&pty->output) ? 3 : 0);
     } else {
         const bool ends = byte == '\n' || !has_mode(pty, ICANON);
         if (ends || pty->typed < LINE_BYTES - 1)
@@ -193,7 +200,7 @@ static int64_t master_read(struct file *file, struct transfer *transfer)
 
     if (pty->output.size == 0)
         return pty->had_slave && pty->slaves == 0 ? -EIO : -EAGAIN;
-    const bool full = pty->output.size >= QUEUE_BYTES;
+    const bool full = is_full(&pty->output);
     const int64_t size = byte_queue_read(&pty->output, transfer, false);
     if (full)
         pty_changed(pty);
@@ -207,7 +214,7 @@ static int64_t master_write(struct file *file, struct transfer *transfer)
     size_t size = 0;
     int signal = 0;
 
-    while (size < transfer->size && pty->input.size < QUEUE_BYTES && signal == 0)
+    while (size < transfer->size && !is_full(&pty->input) && signal == 0)
         signal = byte_type(file->computer->model, pty, transfer->bytes[size++]);
     if (size == 0)
         return transfer->size == 0 ? 0 : -EAGAIN;
@@ -231,7 +238,7 @@ static int64_t slave_read(struct file *file, struct transfer *transfer)
         return !has_mode(pty, ICANON) && pty->settings.c_cc[VMIN] == 0 ? 0 : -EAGAIN;
     if (has_mode(pty, ICANON))
         transfer->size = octo_min_u64(transfer->size, first->size - first->taken);
-    const bool full = pty->input.size >= QUEUE_BYTES;
+    const bool full = is_full(&pty->input);
     const int64_t size = byte_queue_read(&pty->input, transfer, false);
     if (full)
         pty_changed(pty);
@@ -244,7 +251,7 @@ static int64_t slave_write(struct file *file, struct transfer *transfer)
 
     if (!pty->has_master)
         return -EIO;
-    if (pty->output.size >= QUEUE_BYTES)
+    if (is_full(&pty->output))
         return -EAGAIN;
     const size_t size = octo_min_u64(transfer->size, QUEUE_BYTES - pty->output.size);
     output_add(file->computer->model, pty, transfer->bytes, size);
@@ -261,7 +268,7 @@ static uint32_t end_ready(struct file *file, const struct thread *thread)
     if (!pty->has_master)
         return POLLIN | POLLOUT | POLLERR | POLLHUP;
     return ((master ? pty->output : pty->input).first != NULL ? POLLIN : 0u) |
-           ((master ? pty->input : pty->output).size < QUEUE_BYTES ? POLLOUT : 0u) |
+           (is_full(master ? &pty->input : &pty->output) ? 0u : POLLOUT) |
            (master && pty->had_slave && pty->slaves == 0 ? POLLHUP : 0u);
 }
 

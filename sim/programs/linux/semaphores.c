@@ -71,21 +71,33 @@ static void operation_apply(struct semaphore_set *set, const struct request *req
         undo_amounts(set, request->thread->process)[operation->sem_num] -= sign * operation->sem_op;
 }
 
-/* Performs all operations or none. It returns 0, a negative errno or CALL_WAITS. */
+/* Returns 0 if an operation can be made now, and otherwise a negative errno or CALL_WAITS. */
+static int64_t operation_check(struct semaphore_set *set, const struct request *request, uint32_t i)
+{
+    const struct sembuf *const operation = &request->operations[i];
+    const int value = set->items[operation->sem_num].value + operation->sem_op;
+
+    if (operation->sem_op == 0 ? value != 0 : value < 0)
+        return (operation->sem_flg & IPC_NOWAIT) != 0 ? -EAGAIN : CALL_WAITS;
+    const int undone =
+        (operation->sem_flg & SEM_UNDO) == 0
+            ? 0
+            : undo_amounts(set, request->thread->process)[operation->sem_num] - operation->sem_op;
+    return value > VALUE_MAX || undone > VALUE_MAX || undone < -VALUE_MAX - 1 ? -ERANGE : 0;
+}
+
+/* Performs all operations or none, and returns as operation_check does. */
 static int64_t request_try(struct semaphore_set *set, struct request *request)
 {
     for (uint32_t i = 0; i < request->count; i++) {
-        const struct sembuf *const operation = &request->operations[i];
-        const int value = set->items[operation->sem_num].value + operation->sem_op;
-        if (operation->sem_op == 0 ? value == 0 : value >= 0 && value <= VALUE_MAX) {
+        const int64_t result = operation_check(set, request, i);
+        if (result == 0) {
             operation_apply(set, request, i, 1);
             continue;
         }
         for (request->blocked = i; i-- > 0;)
             operation_apply(set, request, i, -1);
-        if (value > VALUE_MAX)
-            return -ERANGE;
-        return (operation->sem_flg & IPC_NOWAIT) != 0 ? -EAGAIN : CALL_WAITS;
+        return result;
     }
     for (uint32_t i = 0; i < request->count; i++)
         set->items[request->operations[i].sem_num].process = request->thread->process->id;

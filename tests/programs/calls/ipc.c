@@ -11,8 +11,8 @@ static pid_t clone_with(struct clone_args arguments)
 {
     const long child = syscall(SYS_clone3, &arguments, sizeof arguments);
 
-    while (child == 0)
-        pause();
+    if (child == 0)
+        _exit(pause());
     return (pid_t)child;
 }
 
@@ -108,6 +108,8 @@ void test_semaphores(void)
     SHOW(semctl(set, 1, GETPID) == getpid());
     SHOW(change(set, 2, 1, 0));
     SHOW(change(set, 1, 32767, 0));
+    SHOW(change(set, 1, 30000, SEM_UNDO) + change(set, 1, -30000, 0));
+    SHOW(change(set, 1, 30000, SEM_UNDO));
     SHOW(semctl(set, 1, SETVAL, -1));
     SHOW(semctl(set, 2, GETVAL));
     SHOW(semctl(set, 0, 999));

@@ -23,11 +23,11 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 PYTHON, PYTHON_TESTS = "/usr/bin/python3.11", pathlib.Path("/usr/lib/python3.11/test")
 GO = ("net", "os", "os/exec", "os/signal", "time", "sync", "syscall", "internal/poll", "path/filepath")
-CPYTHON = ("socket", "os", "posix", "fcntl", "mmap", "shutil", "pathlib", "select", "poll", "epoll", "selectors", "time",
-           "signal", "subprocess", "threading", "asyncio.test_events", "asyncio.test_sock_lowlevel",
-           "asyncio.test_streams", "asyncio.test_subprocess", "multiprocessing_fork", "asyncio.test_sendfile",
-           "asyncio.test_unix_events", "faulthandler", "file_eintr", "fileio", "pty", "resource",
-           "stat", "tempfile", "wait4")
+CPYTHON = ("socket", "os", "posix", "fcntl", "mmap", "shutil", "pathlib", "select", "poll", "epoll", "selectors",
+           "time", "signal", "subprocess", "threading", "asyncio.test_events", "asyncio.test_sock_lowlevel",
+           "asyncio.test_streams", "asyncio.test_subprocess", "asyncio.test_sendfile", "asyncio.test_unix_events",
+           "multiprocessing_fork", "faulthandler", "file_eintr", "fileio", "pty", "resource", "stat", "tempfile",
+           "wait4")
 # Of these modules, only the classes that reach the kernel in a way of their own run.
 PARTS = {"python/asyncio.test_events": "EPollEventLoopTests.*",
          "python/multiprocessing_fork": "WithProcessesTest[CELQS]*"}
