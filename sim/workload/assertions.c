@@ -74,7 +74,7 @@ static int name_compare(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void names_append(struct assertion_list *list, const struct assertion_sets *sets, bool held)
+static void names_collect(struct assertion_list *list, const struct assertion_sets *sets, bool held)
 {
     const uint32_t first = list->count;
 
@@ -91,8 +91,8 @@ const struct assertion_list *assertions_list(const struct assertion_sets *sets)
     static struct assertion_list list;
 
     list.count = 0;
-    names_append(&list, sets, false);
+    names_collect(&list, sets, false);
     list.unheld = list.count;
-    names_append(&list, sets, true);
+    names_collect(&list, sets, true);
     return &list;
 }
