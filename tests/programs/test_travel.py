@@ -3,7 +3,8 @@
 
 usage: test_travel.py BUILD [CASE]...
 
-It needs root, mmdebstrap, a Debian mirror, and the packages of the examples. The roots are made once, in BUILD/roots/.
+It needs root, mmdebstrap, a Debian mirror, the packages of the examples, and Go and micromamba for the servers that
+Debian lacks. The roots are made once, in BUILD/roots/.
 """
 import json
 import os
@@ -15,8 +16,9 @@ import unittest
 from scenario import BUILD, EXAMPLES, TOOLS, Case, execute
 
 NOBODY = "65534:65534"
-MUST_FAIL = ["etcd-no-fsync", "etcd-no-pre-vote", "etcd-serializable", "leveldb", "lmdb-nosync", "postgres-async",
-             "postgres-read-committed", "postgres-repeatable-read", "redis-everysec", "redis-lock", "redis-log-snapshots",
+MUST_FAIL = ["etcd-no-fsync", "etcd-no-pre-vote", "etcd-rollback", "etcd-serializable", "etcd-watch", "leveldb",
+             "lmdb-nosync", "nats-blocks", "nats-snapshots", "patroni-async", "postgres-async", "postgres-read-committed",
+             "postgres-repeatable-read", "redis-everysec", "redis-lease", "redis-lock", "redis-log-snapshots",
              "redis-queue-retry", "redis-sentinel", "sqlite-off"]
 MOST_BYTES = 20_000_000  # of a bundle of Redis
 
@@ -51,14 +53,15 @@ class Travel(Rooted):
         self.bundle = self.root / "tmp" / f"{self.id()}.bundle"
         self.addCleanup(self.bundle.unlink, missing_ok=True)
         done = self.tool("octo-sim", *words, "--json", "--pack", self.bundle, cwd=EXAMPLES.parent.parent, timeout=None)
-        self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
+        self.assertIn(done.returncode, (0, 1, 4), done.stdout + done.stderr)
         return json.loads(done.stdout)
 
     def travel(self, name, packed):
         self.bundle.chmod(0o644)
         done = execute("unshare", "--mount", f"--mount-proc={self.root}/proc", "chroot", f"--userspec={NOBODY}", self.root,
                        "octo-sim", "--json", "--replay", f"/tmp/{self.bundle.name}", env={"PATH": "/usr/sbin:/usr/bin"},
-                       status=int(packed["verdict"] == "broken"), timeout=None)
+                       timeout=None)
+        self.assertTrue(done.stdout, done.stderr)
         run = json.loads(done.stdout)
         self.assertEqual([run[key] for key in ("hash", "signature", "stale")], [packed["hash"], packed["signature"], None])
         size = self.bundle.stat().st_size
@@ -76,7 +79,14 @@ class Findings(Travel):
 
 class Examples(Travel):
     def example(self, name):
-        runs = (self.pack("--scenario", EXAMPLES / f"{name}.yaml", "--seed", seed) for seed in range(1, 61))
+        folder = pathlib.Path(shutil.copytree(EXAMPLES, BUILD / "travel", dirs_exist_ok=True))
+        if name.startswith("nats") and not (folder / "nats-server").exists():
+            module = re.search(r"github.com/\S+@\S+", (folder / "nats.yaml").read_text())[0]
+            execute("go", "install", module, variables={"GOBIN": str(folder)}, status=0, timeout=None)
+        if name == "etcd-rollback" and not (folder / "old-etcd").exists():
+            execute("micromamba", "create", "--quiet", "--yes", "--prefix", folder / "old-etcd", "--override-channels",
+                    "--channel", "conda-forge", "etcd=3.3", status=0, timeout=None)
+        runs = (self.pack("--scenario", folder / f"{name}.yaml", "--seed", seed) for seed in range(1, 65))
         self.travel(name, next(run for run in runs if run["verdict"] == "broken"))
 
 

@@ -57,6 +57,9 @@ def servers(scope: Scope) -> None:
 def bundles(scope: Scope) -> None:
     """findings and failing examples replay from their bundles in a bare Debian, and a server runs from such a root"""
     scope.sim()
+    scope.report.check(Check("bundles: installing packages", [
+        "tools/install", "--packages", "patroni", "etcd-server", "etcd-client", "redis-server", "python3-etcd",
+        "python3-etcd3"]))
     cases = ["Examples.test_redis_everysec", "Findings.test_lmdb_creation", "Server"] if scope.quick else []
     scope.report.check(Check("bundles: replays as another user, in a root that has only Octo", show=True, may_skip=True,
                              command=[sys.executable, "tests/run.py", "tests/programs/test_travel.py", RELEASE.folder,
