@@ -39,7 +39,8 @@ class Finding:
 
     def sim(self, *words):
         """Returns the JSON objects, and the notes."""
-        done = subprocess.run([self.tools / "octo-sim", "--json", *map(str, words)], cwd=ROOT, capture_output=True, text=True)
+        done = subprocess.run([self.tools / "octo-sim", "--json", *map(str, words)], cwd=ROOT, capture_output=True,
+                              text=True)
         if done.returncode in (2, 3):
             sys.exit(done.stderr)
         return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
@@ -88,8 +89,8 @@ class Finding:
         where = "in the old plan" if shows else self.search(minutes)
         if where is None:
             return None
-        subprocess.run([self.tools / "octo-min", self.found, "-o", self.found, "--for", "0", "--jobs", "1", "-q"], cwd=ROOT,
-                       check=True)
+        subprocess.run([self.tools / "octo-min", self.found, "-o", self.found, "--for", "0", "--jobs", "1", "-q"],
+                       cwd=ROOT, check=True)
         self.path.write_text(re.sub(r"(?m)^folder .*\n", "", self.found.read_text()))
         return f"found {where}, and minimized" if self.replay()[1] else None
 

@@ -21,7 +21,8 @@ def install(root, *programs):
     """Copies programs of the host into a root, with their libraries and their interpreter."""
     for program in programs:
         path = shutil.which(program, path="/usr/bin:/bin")
-        for source, name in [(path, f"/bin/{program}"), *((x, x) for x in re.findall(r"/\S+", execute("ldd", path).stdout))]:
+        for source, name in [(path, f"/bin/{program}"),
+                             *((x, x) for x in re.findall(r"/\S+", execute("ldd", path).stdout))]:
             (root / name[1:]).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy2(source, root / name[1:])
 
@@ -34,7 +35,8 @@ class Packed(Case):
         self.bundle = self.home / "run.bundle"
 
     def pack(self, status=1):
-        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--json", "--pack", self.bundle, status=status)
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--json", "--pack", self.bundle,
+                         status=status)
         self.listing = done.stderr
         return json.loads(done.stdout)
 
@@ -81,7 +83,8 @@ class Bundles(Packed):
         self.assertIn(f"\nbundle {self.bundle.resolve()}\n", plan)
         for command, why in [("test -e /usr/bin/cat", "looks for /usr/bin/cat,"), ("test -f $OCTO_FILES/unread", None),
                              ("read line <$OCTO_FILES/unread", "opens /octo/files/unread,"),
-                             ("echo $OCTO_FILES/folder/*", "lists /octo/files/folder,"), ("! test -e $OCTO_FILES/new", None)]:
+                             ("echo $OCTO_FILES/folder/*", "lists /octo/files/folder,"),
+                             ("! test -e $OCTO_FILES/new", None)]:
             (self.home / "edited.plan").write_text(plan.replace("echo $OCTO_FILES/*", command))
             run = json.loads(self.replay("--json", plan="edited.plan", status=4 if why else 0).stdout)
             self.assertIn(why or "", run["why"] or "")
@@ -105,7 +108,8 @@ class Bundles(Packed):
         self.forgetful()
         self.pack()
         whole = self.bundle.read_bytes()
-        flipped = [whole[:at] + bytes([whole[at] ^ 4]) + whole[at + 1:] for at in (0, 5, 16, 22, 40, len(whole) // 2, -2)]
+        places = 0, 5, 16, 22, 40, len(whole) // 2, -2
+        flipped = [whole[:at] + bytes([whole[at] ^ 4]) + whole[at + 1:] for at in places]
         for data in [*flipped, whole[:1], whole[:30], whole[:len(whole) // 2], whole[:-1], whole + b"\0"]:
             self.bundle.write_bytes(data)
             self.assertRegex(self.replay(status=2).stderr, "damaged|neither a plan nor a bundle|no text")
@@ -125,7 +129,8 @@ class Bundles(Packed):
             self.bundle.write_bytes(data + hashlib.blake2b(data, digest_size=32).digest())
 
         self.scenario(check="true")
-        plan = b"octo-plan 2\nscenario x.yaml\n" + re.sub(rb"(?m)^(?=.)", b"| ", (self.folder / "test.yaml").read_bytes())
+        plan = b"octo-plan 2\nscenario x.yaml\n" + re.sub(rb"(?m)^(?=.)", b"| ",
+                                                          (self.folder / "test.yaml").read_bytes())
         write(plan, b"/bin", b"/etc", b"/var")
         done = self.replay(status=4)
         self.assertIn("/bin/sh gives ENOENT", done.stdout)
@@ -163,7 +168,8 @@ class Roots(Case):
                              "host": self.folder / "outside", "parent": "..", "etc": self.folder}.items():
             (self.root / name).symlink_to(target)
         self.scenario(root="tree", check="cat /up /far /absolute /parent/outside /../outside /var/tmp/../../outside; "
-                      "for name in /host /etc/outside /usr/bin/env $OCTO_FILES/tree/host; do ! test -e $name || exit; done")
+                      "for name in /host /etc/outside /usr/bin/env $OCTO_FILES/tree/host; "
+                      "do ! test -e $name || exit; done")
         self.assertEqual(self.output(), "inside\n" * 6)
 
     def test_the_interpreters_are_those_of_the_root(self):
@@ -199,8 +205,9 @@ class Roots(Case):
         node = "'cd /tmp/..; cat release /proc/self/root/release || echo none; exec sleep 1000'"
         roles = "".join(f"  {name}:\n    count: 1\n    node: {node}\n{root}" for name, root in
                         [("old", "    root: tree\n"), ("new", "    root: newer\n"), ("plain", "")])
-        (self.folder / "test.yaml").write_text(f"name: test\nsummary: a test\nhost: programs\nmix: none\nroles:\n{roles}"
-                                               "programs:\n  check: '! test -e /release'\n  time: 100ms\n")
+        (self.folder / "test.yaml").write_text(
+            f"name: test\nsummary: a test\nhost: programs\nmix: none\nroles:\n{roles}"
+            "programs:\n  check: '! test -e /release'\n  time: 100ms\n")
         packed = self.run_seed("--pack", "run.bundle")
         for name in "tree", "newer":
             shutil.rmtree(self.folder / name)
@@ -213,7 +220,8 @@ class Roots(Case):
         self.scenario(root="tree", check="true")
         self.run_seed("--record", "run.plan")
         self.root.rename(self.folder / "gone")
-        self.assertRegex(self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr, r"test.yaml:9: .*'root' wants")
+        self.assertRegex(self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr,
+                         r"test.yaml:9: .*'root' wants")
         self.assertIn("'root' wants", self.tool("octo-sim", "--replay", "run.plan", status=2).stderr)
 
 
@@ -224,18 +232,22 @@ class LostFailures(Packed):
         self.assertRegex(self.replay("--near", 2).stdout, "^2 of 2 tries showed the failure")
         (self.folder / "node.sh").write_text("exec sleep 1000\n")
         for words in [], ["-q"]:
-            text = execute(TOOLS / "octo-sim", "--replay", self.bundle, *words, status=0, stderr=subprocess.STDOUT).stdout
-            self.assertRegex(text, "^warning: this run shows nothing about a fix: .*its inputs have changed.*\n.*--near")
+            text = execute(TOOLS / "octo-sim", "--replay", self.bundle, *words, status=0,
+                           stderr=subprocess.STDOUT).stdout
+            self.assertRegex(text,
+                             "^warning: this run shows nothing about a fix: .*its inputs have changed.*\n.*--near")
             self.assertIn("/octo/files/node.sh has changed", text)
         self.assertIn("nothing about a fix", json.loads(self.replay("--json", status=0).stdout)["caveat"])
-        self.assertRegex(self.replay("-q", plan=self.home, status=0).stdout, "run.bundle\n +warning +this run shows nothing")
+        self.assertRegex(self.replay("-q", plan=self.home, status=0).stdout,
+                         "run.bundle\n +warning +this run shows nothing")
         self.assertRegex(self.replay("--near", 2, status=0).stdout, "^0 of 2 tries showed the failure; .* 2 passed")
 
     def test_near_finds_a_failure_that_needs_another_schedule(self):
         self.scenario(check="test $(od -An -N1 -tu1 /dev/urandom) -gt 100")
         seed = next(seed for seed in range(1, 30) if self.run_seed("--record", "a.plan", seed=seed)["verdict"] != "ok")
         plan = self.folder / "a.plan"
-        summary, run = map(json.loads, self.replay("--near", 12, "--json", "--pack", self.bundle, plan=plan).stdout.splitlines())
+        summary, run = map(json.loads,
+                           self.replay("--near", 12, "--json", "--pack", self.bundle, plan=plan).stdout.splitlines())
         self.assertEqual(summary["showed"] + summary["passed"], 12)
         self.assertNotIn(0, (summary["showed"], summary["passed"]))
         again = json.loads(self.replay("--json").stdout)

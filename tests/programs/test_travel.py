@@ -17,9 +17,9 @@ from scenario import BUILD, EXAMPLES, TOOLS, Case, execute
 
 NOBODY = "65534:65534"
 MUST_FAIL = ["etcd-no-fsync", "etcd-no-pre-vote", "etcd-rollback", "etcd-serializable", "etcd-watch", "leveldb",
-             "lmdb-nosync", "nats-blocks", "nats-snapshots", "patroni-async", "postgres-async", "postgres-read-committed",
-             "postgres-repeatable-read", "redis-everysec", "redis-lease", "redis-lock", "redis-log-snapshots",
-             "redis-queue-retry", "redis-sentinel", "sqlite-off"]
+             "lmdb-nosync", "nats-blocks", "nats-snapshots", "patroni-async", "postgres-async",
+             "postgres-read-committed", "postgres-repeatable-read", "redis-everysec", "redis-lease", "redis-lock",
+             "redis-log-snapshots", "redis-queue-retry", "redis-sentinel", "sqlite-off"]
 MOST_BYTES = 20_000_000  # of a bundle of Redis
 
 
@@ -58,12 +58,12 @@ class Travel(Rooted):
 
     def travel(self, name, packed):
         self.bundle.chmod(0o644)
-        done = execute("unshare", "--mount", f"--mount-proc={self.root}/proc", "chroot", f"--userspec={NOBODY}", self.root,
-                       "octo-sim", "--json", "--replay", f"/tmp/{self.bundle.name}", env={"PATH": "/usr/sbin:/usr/bin"},
-                       timeout=None)
+        done = execute("unshare", "--mount", f"--mount-proc={self.root}/proc", "chroot", f"--userspec={NOBODY}",
+                       self.root, "octo-sim", "--json", "--replay", f"/tmp/{self.bundle.name}",
+                       env={"PATH": "/usr/sbin:/usr/bin"}, timeout=None)
         self.assertTrue(done.stdout, done.stderr)
         run = json.loads(done.stdout)
-        self.assertEqual([run[key] for key in ("hash", "signature", "stale")], [packed["hash"], packed["signature"], None])
+        self.assertEqual([run["hash"], run["signature"], run["stale"]], [packed["hash"], packed["signature"], None])
         size = self.bundle.stat().st_size
         print(f"{name}: {size / 1e6:.1f} MB, hash {run['hash']}, {run['signature']}", flush=True)
         if name.startswith("redis"):
