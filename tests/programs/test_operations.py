@@ -51,7 +51,7 @@ class Operations(Case):
 
     def test_lease(self):
         seed = self.fails("redis-lease", "^consistency: two-holders$")["seed"]
-        self.tool("octo-min", "--scenario", FOLDER / "redis-lease.yaml", "--seed", seed, "--for", "10m",
+        self.tool("octo-min", "--scenario", FOLDER / "redis-lease.yaml", "--seed", seed, "--for", "600",
                   "-o", "small.plan", status=0, timeout=None)
         plan = (self.folder / "small.plan").read_text()
         self.assertEqual(re.findall(r"^client-fault .*how=(\w+)", plan, re.M), ["pause"])
