@@ -47,13 +47,13 @@ static bool scenario_read(const char *text, size_t size, uint64_t *digest)
     return good;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct programs_support support = {.unsupported = unsupported};
     uint64_t digest, again;
 
     programs_support_use(&support);
-    if (size == 0 || !scenario_read((const char *)bytes, size, &digest))
+    if (size == 0 || !scenario_read((const char *)data, size, &digest))
         return 0;
     char *const text = octo_scenario_source("no/file");
     octo_assert(text != NULL);

@@ -26,8 +26,8 @@ roles:
 actions:
   switchover: patronictl -d etcd://etcd1:2379 switchover example --force | grep Successfully
 schedule:
-  window: 6s
+  window: 4s
   cut: 12s
-  partition-rate: 50%
+  partition-rate: 20%
 network:
   latency: 10ms

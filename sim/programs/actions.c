@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #define LEADER_PPM 400000u
+#define FORCED_RUNS \
+    3u /* An action that the scenario turns on is tried so often, until it succeeds. */
 
 enum { ITEM_STEP_TARGET = 247 }; /* the detail of a DRAWING decision */
 
@@ -237,12 +239,14 @@ void action_draw(struct octo_world *world, uint64_t bits)
     const uint32_t count = action_count(world);
     const uint64_t first = octo_range(schedule_part(bits, PART_KIND), count);
 
+    octo_assert(count > 0);
     for (uint32_t i = 0; i < 2 * count && !actions_run(world); i++) {
         const uint32_t number = (uint32_t)((first + i) % count);
         const struct programs_action *const action = action_of(world, number);
         const struct action_state *const state = state_of(world, number);
         const uint64_t own = schedule_part(bits, PART_MEMBER + number);
-        if (i < count ? action->request.kind != OCTO_SIM_KIND_ON || state->runs > 0
+        if (i < count ? action->request.kind != OCTO_SIM_KIND_ON || state->successes > 0 ||
+                            state->runs >= FORCED_RUNS
                       : !octo_strikes(own, state->ppm))
             continue;
         const octo_node_id target =

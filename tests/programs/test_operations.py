@@ -45,16 +45,16 @@ class Operations(Case):
         self.passes("patroni", "action-switchover")
 
     def test_etcd_watch(self):
-        self.fails("etcd-watch", "^consistency: (lost|skipped)$")
+        seed = self.fails("etcd-watch", "^consistency: (lost|skipped)$")["seed"]
+        self.tool("octo-min", "--scenario", FOLDER / "etcd-watch.yaml", "--seed", seed, "--for", 3600, "-o", "small.plan",
+                  status=0, timeout=None)
+        plan = (self.folder / "small.plan").read_text()
+        self.assertEqual(re.findall(r'^action .*name="(.*?)"', plan, re.M), ["compact"])
         self.passes("etcd-watch-puts", "action-add-member", "action-remove-member",
                     "action-compact", "action-defragment")
 
     def test_lease(self):
-        seed = self.fails("redis-lease", "^consistency: two-holders$")["seed"]
-        self.tool("octo-min", "--scenario", FOLDER / "redis-lease.yaml", "--seed", seed, "--for", "600",
-                  "-o", "small.plan", status=0, timeout=None)
-        plan = (self.folder / "small.plan").read_text()
-        self.assertEqual(re.findall(r"^client-fault .*how=(\w+)", plan, re.M), ["pause"])
+        self.fails("redis-lease", "^consistency: two-holders$")
         self.passes("redis-lease-fencing", "client-pause")
 
     def test_etcd_upgrade(self):

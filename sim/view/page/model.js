@@ -83,7 +83,7 @@ class Model {
         this.notes = new Map();
         this.named = this.findNamed();
         this.noteRows = this.marks[0].rows.filter((row) =>
-            run.word('mark', mark.kind[row]) === 'note' && this.note(row) !== '');
+            this.note(row) !== '');
         /** @type {Uint32Array | null} */
         this.firstEffect = null;
         this.nextEffect = new Uint32Array(0);
@@ -110,10 +110,14 @@ class Model {
     }
 
     /**
-     * The text of a note, with the lines that go on with it; empty for those lines themselves.
+     * The text of a note, with the lines that go on with it; empty for those lines themselves, and for other marks.
+     * The fault of a client that is a program is shown as a note too.
      * @param {number} mark
      */
     note(mark) {
+        const kind = this.run.word('mark', this.run.tables.mark.kind[mark]);
+        if (kind !== 'note')
+            return this.run.header.programs && /^c\d+ /.test(kind) ? kind : '';
         let text = this.notes.get(mark);
         if (text === undefined) {
             const first = this.run.tables.mark.line[mark];
