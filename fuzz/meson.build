@@ -31,7 +31,7 @@ if host_machine.system() == 'linux'
   fuzzers += {'diagnosis': files('fuzz_diagnosis.c', 'replay.c', '../sim/programs/linux/diagnosis_filter.c')}
 endif
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c')}
+  fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c'), 'code': files('fuzz_code.c', 'replay.c')}
   fuzz_needs += programs_engine
 endif
 quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])

@@ -15,69 +15,70 @@
 OCTO_C_BEGIN
 
 /* The table lists every decision purpose as (name, text). Each comment says what is decided. */
-#define OCTO_DECISIONS(D)                                                                        \
-    D(DRAWING, "drawing")                 /* the swarm configuration: fault kinds and rates */   \
-    D(MESSAGE_LATENCY, "message-latency") /* nanoseconds added to the base latency */            \
-    D(MESSAGE_LOST, "message-lost")                                                              \
-    D(MESSAGE_DUPLICATED, "message-duplicated")                                                  \
-    D(MESSAGE_DELAYED, "message-delayed")                                                        \
-    D(MESSAGE_CORRUPTED, "message-corrupted")                                                    \
-    D(DISK, "disk")                     /* a disk fault or latency (vfs/vfs.h) */                \
-    D(TIE, "tie")                       /* the order of simultaneous events */                   \
-    D(JITTER, "jitter")                 /* the boot seed of a node */                            \
-    D(CLOCK, "clock")                   /* clock offset and drift of an incarnation */           \
-    D(PARTITION, "partition")           /* a window's partition: shape, nodes, duration */       \
-    D(CRASH, "crash")                   /* a window's crash: node, kind, downtime */             \
-    D(CRASH_AT_IO, "crash-at-io")       /* a power loss at a disk operation */                   \
-    D(PAUSE, "pause")                   /* a window's process pause */                           \
-    D(DAMAGE, "damage")                 /* a window's disk fault */                              \
-    D(CLIENT_COMMAND, "client-command") /* the command that a client sends */                    \
-    D(CLIENT_TARGET, "client-target")   /* the node that a client contacts */                    \
-    D(CLIENT_THINK, "client-think")     /* a client's delay between operations */                \
-    D(CLIENT_CRASH, "client-crash")                                                              \
-    D(CLIENT_DUPLICATE, "client-duplicate")                                                      \
-    D(CLIENT_READ, "client-read")         /* whether a read bypasses the log */                  \
-    D(CLIENT_TOLD, "client-told")         /* whether a client is told of a step-down */          \
-    D(CLIENT_OPENS, "client-opens")       /* whether the cluster opens a session */              \
-    D(CLIENT_CLOSES, "client-closes")     /* whether a client closes its session */              \
-    D(ROOM, "room")                       /* whether capacity starts low and grows later */      \
-    D(SECTOR, "sector")                   /* whether sectors have 4096 bytes instead of 512 */   \
-    D(STAGE, "stage")                     /* the permanent fault outside a healthy quorum */     \
-    D(SNAPSHOT, "snapshot")               /* whether a node is asked for a snapshot */           \
-    D(TURN, "turn")                       /* whether nodes batch per event-loop iteration */     \
-    D(STEP, "step")                       /* whether a scenario step takes place */              \
-    D(NO_PRE_VOTE, "no-pre-vote")         /* whether pre-vote is disabled */                     \
-    D(NO_CHECK_QUORUM, "no-check-quorum") /* whether check-quorum is disabled */                 \
-    D(NODE_ASKS, "node-asks")             /* a request from one node to another */               \
-    D(SMALL_LOG, "small-log")             /* whether segments and log capacity are small */      \
-    D(LULL, "lull")                       /* whether the run has a fault-free interval */        \
-    D(MEMBERS, "members")                 /* a membership change */                              \
-    D(CHUNK, "chunk")                     /* whether snapshots are sent in small chunks */       \
-    D(TRANSFERS, "transfers")             /* leadership transfers and forced elections */        \
-    D(LEASES, "leases")                   /* whether leaders serve lease reads */                \
-    D(NEAR_READS, "near-reads")           /* whether clients read at a fixed, local node */      \
-    D(CHURN, "churn")                     /* whether the membership changes during the run */    \
-    D(SUCCESSOR, "successor")             /* whether a joining node reuses a slot */             \
-    D(READ_BACK_ROT, "read-back-rot")     /* whether a log sector rots under a read */           \
-    D(SERVER, "server")                   /* a setting of a world of whole servers */            \
-    D(STREAM, "stream")                   /* where a byte stream is split */                     \
-    D(CONNECTION_RESET, "connection-reset")                                                      \
-    D(ALLOCATION, "allocation")               /* whether an allocation fails */                  \
-    D(LOOK_UP, "look-up")                     /* how a name look-up ends */                      \
-    D(OPEN, "open")                           /* whether a data directory fails to open */       \
-    D(OPERATOR, "operator")                   /* a procedure or a mistake of the operator */     \
-    D(CLIENT_CONNECTION, "client-connection") /* how a client of a server uses its connection */ \
-    D(FILE_KEPT, "file-kept")                 /* an unsynced change survives a power loss */     \
-    D(ENGINE, "engine")                       /* an action or a restart of a user's engine */    \
-    D(FEATURE, "feature")                     /* a workload or a way to inject faults */         \
-    D(AIMED, "aimed")                         /* a fault just after a coverage probe */          \
-    D(FILE_LOST, "file-lost")                 /* an unsynced change is lost at a power loss */   \
-    D(FILE_FAULT, "file-fault")               /* what a file system makes of a disk error */     \
-    D(SETTING, "setting")                     /* a size or tunable; only a plan decides it */    \
-    D(BRANCH, "branch")                       /* the time from which another seed decides */     \
-    D(ACTION, "action")                       /* a window's action of an operator of programs */ \
-    D(RELEASE, "release")                     /* a window's upgrade or rollback of programs */   \
-    D(CLIENT_FAULT, "client-fault")           /* a window's fault of a client that is a program */
+#define OCTO_DECISIONS(D)                                                                          \
+    D(DRAWING, "drawing")                 /* the swarm configuration: fault kinds and rates */     \
+    D(MESSAGE_LATENCY, "message-latency") /* nanoseconds added to the base latency */              \
+    D(MESSAGE_LOST, "message-lost")                                                                \
+    D(MESSAGE_DUPLICATED, "message-duplicated")                                                    \
+    D(MESSAGE_DELAYED, "message-delayed")                                                          \
+    D(MESSAGE_CORRUPTED, "message-corrupted")                                                      \
+    D(DISK, "disk")                     /* a disk fault or latency (vfs/vfs.h) */                  \
+    D(TIE, "tie")                       /* the order of simultaneous events */                     \
+    D(JITTER, "jitter")                 /* the boot seed of a node */                              \
+    D(CLOCK, "clock")                   /* clock offset and drift of an incarnation */             \
+    D(PARTITION, "partition")           /* a window's partition: shape, nodes, duration */         \
+    D(CRASH, "crash")                   /* a window's crash: node, kind, downtime */               \
+    D(CRASH_AT_IO, "crash-at-io")       /* a power loss at a disk operation */                     \
+    D(PAUSE, "pause")                   /* a window's process pause */                             \
+    D(DAMAGE, "damage")                 /* a window's disk fault */                                \
+    D(CLIENT_COMMAND, "client-command") /* the command that a client sends */                      \
+    D(CLIENT_TARGET, "client-target")   /* the node that a client contacts */                      \
+    D(CLIENT_THINK, "client-think")     /* a client's delay between operations */                  \
+    D(CLIENT_CRASH, "client-crash")                                                                \
+    D(CLIENT_DUPLICATE, "client-duplicate")                                                        \
+    D(CLIENT_READ, "client-read")         /* whether a read bypasses the log */                    \
+    D(CLIENT_TOLD, "client-told")         /* whether a client is told of a step-down */            \
+    D(CLIENT_OPENS, "client-opens")       /* whether the cluster opens a session */                \
+    D(CLIENT_CLOSES, "client-closes")     /* whether a client closes its session */                \
+    D(ROOM, "room")                       /* whether capacity starts low and grows later */        \
+    D(SECTOR, "sector")                   /* whether sectors have 4096 bytes instead of 512 */     \
+    D(STAGE, "stage")                     /* the permanent fault outside a healthy quorum */       \
+    D(SNAPSHOT, "snapshot")               /* whether a node is asked for a snapshot */             \
+    D(TURN, "turn")                       /* whether nodes batch per event-loop iteration */       \
+    D(STEP, "step")                       /* whether a scenario step takes place */                \
+    D(NO_PRE_VOTE, "no-pre-vote")         /* whether pre-vote is disabled */                       \
+    D(NO_CHECK_QUORUM, "no-check-quorum") /* whether check-quorum is disabled */                   \
+    D(NODE_ASKS, "node-asks")             /* a request from one node to another */                 \
+    D(SMALL_LOG, "small-log")             /* whether segments and log capacity are small */        \
+    D(LULL, "lull")                       /* whether the run has a fault-free interval */          \
+    D(MEMBERS, "members")                 /* a membership change */                                \
+    D(CHUNK, "chunk")                     /* whether snapshots are sent in small chunks */         \
+    D(TRANSFERS, "transfers")             /* leadership transfers and forced elections */          \
+    D(LEASES, "leases")                   /* whether leaders serve lease reads */                  \
+    D(NEAR_READS, "near-reads")           /* whether clients read at a fixed, local node */        \
+    D(CHURN, "churn")                     /* whether the membership changes during the run */      \
+    D(SUCCESSOR, "successor")             /* whether a joining node reuses a slot */               \
+    D(READ_BACK_ROT, "read-back-rot")     /* whether a log sector rots under a read */             \
+    D(SERVER, "server")                   /* a setting of a world of whole servers */              \
+    D(STREAM, "stream")                   /* where a byte stream is split */                       \
+    D(CONNECTION_RESET, "connection-reset")                                                        \
+    D(ALLOCATION, "allocation")               /* whether an allocation fails */                    \
+    D(LOOK_UP, "look-up")                     /* how a name look-up ends */                        \
+    D(OPEN, "open")                           /* whether a data directory fails to open */         \
+    D(OPERATOR, "operator")                   /* a procedure or a mistake of the operator */       \
+    D(CLIENT_CONNECTION, "client-connection") /* how a client of a server uses its connection */   \
+    D(FILE_KEPT, "file-kept")                 /* an unsynced change survives a power loss */       \
+    D(ENGINE, "engine")                       /* an action or a restart of a user's engine */      \
+    D(FEATURE, "feature")                     /* a workload or a way to inject faults */           \
+    D(AIMED, "aimed")                         /* a fault just after a coverage probe */            \
+    D(FILE_LOST, "file-lost")                 /* an unsynced change is lost at a power loss */     \
+    D(FILE_FAULT, "file-fault")               /* what a file system makes of a disk error */       \
+    D(SETTING, "setting")                     /* a size or tunable; only a plan decides it */      \
+    D(BRANCH, "branch")                       /* the time from which another seed decides */       \
+    D(ACTION, "action")                       /* a window's action of an operator of programs */   \
+    D(RELEASE, "release")                     /* a window's upgrade or rollback of programs */     \
+    D(CLIENT_FAULT, "client-fault")           /* a window's fault of a client that is a program */ \
+    D(PREEMPTION, "preemption")               /* whether a thread of a program is preempted */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

@@ -307,7 +307,7 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 # Programs in the simulator have no sanitizers, whose runtimes make calls of their own.
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
-    'thread-loops': ['programs/threads/loops.c'],
+    'thread-loops': ['programs/threads/loops.c'], 'thread-races': ['programs/threads/races.c'],
     'linux-processor': ['programs/processor.c'], 'copied': ['programs/copied.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
@@ -344,6 +344,8 @@ test('programs-vary', python, args: [runner, files('programs/test_vary.py'), mes
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-assertions', python, args: [runner, files('programs/test_assertions.py'), meson.project_build_root(),
   'Lines', 'Searches', 'Setup'], depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-threads', python, args: [runner, files('programs/test_threads.py'), meson.project_build_root(), 'Short'],
+  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-loops', python, args: [runner, files('programs/test_loops.py'), meson.project_build_root(), 'Short'],
   depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-bundles', python, args: [runner, files('programs/test_bundles.py'), meson.project_build_root()],

@@ -49,6 +49,8 @@ const struct plan_key_names plan_key_names[KEY_NAMES] = {
     {"window", "at"},
     {"file", "sector"},
     {"connection", "nth"},
+    {"thread", "nth"},
+    {"site", "period"},
 };
 
 const struct plan_key_names *plan_key_names_of(const struct octo_key *key)
@@ -56,6 +58,8 @@ const struct plan_key_names *plan_key_names_of(const struct octo_key *key)
     const bool client =
         key->purpose >= OCTO_DECIDE_CLIENT_COMMAND && key->purpose <= OCTO_DECIDE_CLIENT_CLOSES;
 
+    if (key->purpose == OCTO_DECIDE_PREEMPTION)
+        return &plan_key_names[key->detail == PLAN_PREEMPTION_AT_SITE ? 8 : 7];
     if (is_stream(key))
         return &plan_key_names[6];
     if (plan_key_is_message(key))
@@ -96,6 +100,7 @@ static const char *other_word(uint8_t purpose, uint8_t detail)
         {OCTO_DECIDE_CLIENT_COMMAND, OCTO_COMMAND_REDIS, "redis"},
         {OCTO_PLAN_OP, OCTO_COMMAND_REDIS, "redis"},
         {OCTO_DECIDE_CLIENT_THINK, CLIENT_PAUSING, "back-off"},
+        {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_AT_SITE, "atomic"},
         {OCTO_DECIDE_CLOCK, CLOCK_OFFSET, "offset"},
         {OCTO_DECIDE_CLOCK, CLOCK_DRIFT, "drift"},
         {OCTO_DECIDE_CLOCK, CLOCK_STEP, "step"},

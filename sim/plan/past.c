@@ -78,7 +78,11 @@ static bool line_is_past(const struct run_past *past, const struct octo_plan_lin
         return false;
     if (line->key.purpose == OCTO_DECIDE_BRANCH)
         return plan_line_value(line, VALUE_FROM) < past->now;
-    return line->timed ? line->at_ns <= past->now : key_was_asked(past, &line->key);
+    struct octo_key key = line->key;
+    /* The site of such a line is armed when its period begins, which asks for this key. */
+    if (key.purpose == OCTO_DECIDE_PREEMPTION && key.detail == PLAN_PREEMPTION_AT_SITE)
+        key.identity[0] = key.attempt = 0;
+    return line->timed ? line->at_ns <= past->now : key_was_asked(past, &key);
 }
 
 static uint64_t plan_digest(const struct run_past *past, const struct octo_plan *plan)

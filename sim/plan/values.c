@@ -317,6 +317,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return form(V(HOW) | V(SEED), "whole torn zeros garbage");
     case OCTO_DECIDE_FILE_FAULT:
         return form(V(SEED), NULL);
+    case OCTO_DECIDE_PREEMPTION:
+        return form(V(HOW) | V(STEPS) | V(DELAY), "stall yield late store");
     case OCTO_DECIDE_OPEN:
         return form(V(HOW), "refused unreadable");
     case OCTO_DECIDE_LOOK_UP:

@@ -61,6 +61,7 @@ enum plan_type {
     V(OPERATIONS, "operations", NUMBER, 1, PLAN_OPERATIONS_MAX)         \
     V(SESSIONS, "sessions", NUMBER, 1, 1024)                            \
     V(FOUNDERS, vocabulary_founders, NUMBER, 1, OCTO_SIM_NODES_MAX)     \
+    V(STEPS, "steps", NUMBER, 0, 65536)                                 \
     V(VALUE, "value", NUMBER, 0, UINT64_MAX - 1)                        \
     V(FROM, "from", DURATION, 0, PLAN_TIME_MAX)                         \
     V(SEED, "seed", HEX, 0, UINT64_MAX)                                 \
@@ -189,6 +190,10 @@ struct plan_settings {
 /* After plan_settings_list, each world that this thread creates adds its settings to the list.
  * NULL ends that. */
 void plan_settings_list(struct plan_settings *list);
+
+/* A `preemption` line with this detail names a site, a period and a hit. One without names a thread
+ * and its stop. */
+#define PLAN_PREEMPTION_AT_SITE 1u
 
 /* The values of a `branch` line's `detail`. Each concerns the virtual time after its `from=`. */
 enum plan_branch_detail {

@@ -168,6 +168,9 @@ static bool create(struct octo_world *world)
         (void)programs_host(run->programs, id, settings.hosts[id]);
     for (uint32_t i = 0; i < run->programs->vary.count; i++)
         settings.environment[2 + i] = vary_setting(&world->options, i);
+    settings.preempts =
+        run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
+    settings.tests_threads = !programs_have_clients(run->programs);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};

@@ -205,6 +205,9 @@ static void operation_locate(const void *context, const struct history_source *s
                    event->time / 1000 % 1000);
 }
 
+#define FINDING_BYTES 4096u
+_Static_assert(FINDING_BYTES <= PROGRAMS_EVIDENCE_BYTES, "a finding is evidence");
+
 static void evidence_keep(struct programs_run *run, const struct history *history,
                           const struct octo_ops_finding *finding)
 {
@@ -217,7 +220,7 @@ static void evidence_keep(struct programs_run *run, const struct history *histor
     history_finding_print(out, history, finding, 4, operation_locate, run);
     const bool written = fclose(out) == 0;
     octo_assert(written);
-    size_t kept = octo_min_u64(size, sizeof run->evidence - sizeof cut);
+    size_t kept = octo_min_u64(size, FINDING_BYTES - sizeof cut);
     while (kept > 0 && text[kept - 1] != '\n')
         kept--;
     memcpy(run->evidence, text, kept);

@@ -106,9 +106,31 @@ static const char *last_line_clause(const struct octo_world *world, uint32_t com
     return text;
 }
 
+/* Keeps the stacks of a computer's threads, and writes a clause about its deadlock, or "". */
+static const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
+                                   char text[OCTO_WHY_BYTES])
+{
+    struct programs_run *const run = run_of(world);
+
+    if (!world->over)
+        linux_stacks(run->model, computer, run->evidence, sizeof run->evidence);
+    (void)snprintf(text, OCTO_WHY_BYTES, "; ");
+    return linux_deadlock(run->model, computer, text + 2, OCTO_WHY_BYTES / 2) ? text : "";
+}
+
+/* The same, for the first node that has a deadlock. */
+static const char *node_deadlock_clause(const struct octo_world *world, char text[OCTO_WHY_BYTES])
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (linux_deadlock(run_of(world)->model, id, text, OCTO_WHY_BYTES))
+            return deadlock_clause(world, id, text);
+    }
+    return "";
+}
+
 static void node_checks_look(struct octo_world *world)
 {
-    char line[OCTO_WHY_BYTES];
+    char line[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
 
     for (octo_node_id id = 1; id <= world->options.node_count && world->quiet; id++) {
         const struct computer_state *const computer_state = &run_of(world)->computers[id];
@@ -118,9 +140,9 @@ static void node_checks_look(struct octo_world *world)
             lasted > recovery_ns(world))
             world_break(world, OCTO_PROPERTY_LIVENESS,
                         "the command 'check-node' does not end; it has run on %s for %" PRIu64
-                        " ms%s",
+                        " ms%s%s",
                         linux_name(run_of(world)->model, id), lasted / (uint64_t)OCTO_MS,
-                        last_line_clause(world, id, line));
+                        deadlock_clause(world, id, deadlock), last_line_clause(world, id, line));
     }
 }
 
@@ -154,13 +176,14 @@ static void clients_stop(struct octo_world *world)
 void commands_stalled(struct octo_world *world, const char *why)
 {
     struct programs_run *const run = run_of(world);
-    char complaint[COMPLAINT_BYTES];
+    char complaint[COMPLAINT_BYTES], deadlock[OCTO_WHY_BYTES];
 
     linux_loops_judge(run->model, true);
     if (!operations_judge(world))
         return;
-    (void)snprintf(run->stall, sizeof run->stall, "%.280s%s", why,
-                   service_complaint(world, complaint));
+    const char *const cause = node_deadlock_clause(world, deadlock);
+    (void)snprintf(run->stall, sizeof run->stall, "%.280s%.*s", why, (int)COMPLAINT_BYTES,
+                   *cause != '\0' ? cause : service_complaint(world, complaint));
     if (has(world, PROGRAMS_CHECK))
         clients_stop(world);
     else
@@ -240,12 +263,13 @@ static void check_begin(struct octo_world *world)
 static void check_overdue(struct octo_world *world, octo_time_ns lasted)
 {
     const char *const stall = run_of(world)->stall;
-    char line[OCTO_WHY_BYTES];
+    char line[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
 
     if (operations_judge(world))
         world_break(world, OCTO_PROPERTY_LIVENESS,
-                    "%s%sthe command 'check' does not end; it has run for %" PRIu64 " ms%s", stall,
-                    *stall != '\0' ? "; " : "", lasted / (uint64_t)OCTO_MS,
+                    "%s%sthe command 'check' does not end; it has run for %" PRIu64 " ms%s%s",
+                    stall, *stall != '\0' ? "; " : "", lasted / (uint64_t)OCTO_MS,
+                    deadlock_clause(world, FIRST_CLIENT, deadlock),
                     last_line_clause(world, FIRST_CLIENT, line));
 }
 

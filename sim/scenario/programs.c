@@ -258,6 +258,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return false;
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;
+    if (number == PROGRAMS_PREEMPTION && !value_switch(apply, &programs->preempts))
+        return false;
     if (number == PROGRAMS_EXCUSED_SIGNALS && !signals_read(apply, text, programs))
         return false;
     if (text[strspn(text, " \t\n")] == '\0')

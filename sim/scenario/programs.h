@@ -39,7 +39,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") \
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
-    T(ROT_KINDS, "rot-kinds")
+    T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption")
 /* clang-format on */
 
 enum programs_text {
@@ -178,6 +178,7 @@ struct programs {
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
     bool duplicates;
+    bool preempts;      /* if the key `preemption` is given */
     uint32_t rot_kinds; /* bits of enum rot_how; 0: the usual ones */
     struct vary vary;
     struct programs_cluster cluster;
@@ -276,7 +277,7 @@ enum programs_check {
         PROGRAMS_CHECK_COUNT,
 };
 
-#define PROGRAMS_EVIDENCE_BYTES 4096u
+#define PROGRAMS_EVIDENCE_BYTES 16384u
 
 struct programs_support {
     /* This returns why the system cannot run programs, or NULL. */

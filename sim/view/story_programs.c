@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES          (VIEW_STORY_LINES - 2u)
-#define ACTION_AUTHORS 100u
-#define EVENTS_MAX     14u
-#define CITED_BYTES    120u /* of an operation that has a role to tell */
-#define OUTPUT_MAX     16u  /* lines of the program that the verdict cites */
+#define LINES           (VIEW_STORY_LINES - 2u)
+#define ACTION_AUTHORS  100u
+#define EVENTS_MAX      14u
+#define CITED_BYTES     120u /* of an operation that has a role to tell */
+#define PREEMPTIONS_MAX 4u
+#define OUTPUT_MAX      16u /* lines of the program that the verdict cites */
 
 struct telling {
     struct story *story;
@@ -156,6 +157,18 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
     }
 }
 
+/* These are the latest lines of one kind. */
+static void kind_tell(struct telling *telling, const char *kind, uint32_t most)
+{
+    for (uint32_t line = telling->focus + 1; line-- > 0 && most > 0;) {
+        if (view_line_at(telling->story->view, line)->what == WHAT_OTHER &&
+            text_is(story_read(telling->story, line).word, kind)) {
+            tell(telling, line);
+            most--;
+        }
+    }
+}
+
 static void faults_count(const struct telling *telling)
 {
     struct story *const story = telling->story;
@@ -291,6 +304,8 @@ bool story_of_programs(struct story *story)
             cited = author_of(parts);
     }
     events_tell(&telling, false, EVENTS_MAX);
+    kind_tell(&telling, "stall", PREEMPTIONS_MAX);
+    kind_tell(&telling, "preempt", PREEMPTIONS_MAX);
     output_tell(&telling, cited, OUTPUT_MAX);
     events_tell(&telling, true, 3);
     /* Further faults take the lines that the programs' output can spare. */

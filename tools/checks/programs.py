@@ -28,10 +28,12 @@ def programs(scope: Scope) -> None:
 
 
 def threads(scope: Scope) -> None:
-    """threads that wait by computing, in five languages"""
-    RELEASE.make(scope.report, "tools/octo-sim", "tests/thread-loops")
-    scope.report.check(Check("threads: loops", [sys.executable, "tests/run.py", "tests/programs/test_loops.py",
-                                                RELEASE.folder, "Long"]))
+    """threads that wait by computing; races and deadlocks in five languages, beside native reruns"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tests/thread-loops", "tests/thread-races")
+    cases = [("loops", "Long"), ("threads", "Classic"), ("threads", "Go"), ("threads", "Published")]
+    scope.report.in_parallel(Check(f"threads: {name}, {case}", show=True, command=[
+        sys.executable, "tests/run.py", f"tests/programs/test_{name}.py", RELEASE.folder, case])
+        for name, case in (cases[2:3] if scope.quick else cases))
 
 
 def suites(scope: Scope) -> None:

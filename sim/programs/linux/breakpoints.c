@@ -111,3 +111,17 @@ bool thread_execute(struct thread *thread)
         breakpoint_arm(thread, breakpoint, owners);
     return executed;
 }
+
+bool thread_stores(const struct thread *thread)
+{
+    struct breakpoint *const breakpoint =
+        breakpoint_find(thread->process->space, tracer_address(thread->tracee));
+    const unsigned owners = breakpoint != NULL ? breakpoint->owners : 0;
+
+    if (owners != 0)
+        breakpoint_disarm(thread, breakpoint, owners);
+    const bool stores = tracer_stores(thread->tracee);
+    if (owners != 0)
+        breakpoint_arm(thread, breakpoint, owners);
+    return stores;
+}

@@ -79,6 +79,8 @@ struct linux_settings {
     uint32_t clients, actions;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
+    bool preempts;           /* Seeds preempt threads between system calls. */
+    bool tests_threads;      /* No client loads the programs, so preemption may cost more. */
     bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
     struct block_pool *pool; /* for the nodes' disks; NULL: they have none, and lose nothing */
     enum octo_fs_profile file_system;
@@ -172,6 +174,10 @@ bool linux_just_missed(const struct linux_model *model, uint32_t number);
 /* linux_memory_hash hashes the memory of all processes that have exited or that linux_kill has
  * ended, and of those that run. It needs settings.hashes_memory. */
 uint64_t linux_memory_hash(const struct linux_model *model);
+/* linux_deadlock writes a sentence about threads of a computer that wait for each other, or returns
+ * false. linux_stacks writes indented lines about all of its threads. */
+bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size);
+void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size_t size);
 /* linux_dump describes the processes, threads and descriptors of a computer. */
 void linux_dump(const struct linux_model *model, uint32_t computer, const struct octo_watch *watch);
 /* linux_save copies the working directory of a computer to a new directory of the host.

@@ -89,6 +89,7 @@ void loops_begin(struct thread *thread)
     loops->misses_left = MISSES;
     if (loops->known < loops->count && loops->items[loops->known].event == model->world->events) {
         loops->misses_left = MISSES_FIRST;
+        sites_forget(thread);
         if (++loops->known == loops->count && loops->repeats)
             tracer_hand_over(thread->tracee, model->world->hash);
     }
@@ -129,6 +130,7 @@ bool loop_learn(struct thread *thread)
         (loops->count > 0 && loops->items[loops->count - 1].event == event))
         return false;
     loops_end(thread);
+    sites_forget(thread);
     loops->items[loops->count++] =
         (struct known_loop){thread->call.loop, thread->process->space->id, event};
     if (!tracer_rewind(thread->tracee, model->world->hash, repeat, model))

@@ -45,6 +45,15 @@ struct map {
     bool guarded;                   /* See pages.c. */
 };
 
+/* This is for the preemption of the threads that share an address space; see threads.h. */
+struct space_threads {
+    uint64_t period; /* 0: it has had only one thread */
+    octo_time_ns period_ends;
+    bool is_go;
+    uint32_t heat[2];       /* from recent preemptions at the start of a stretch, and at sites */
+    uint8_t contexts[2048]; /* These count hits by a hash of the site, its caller and the thread. */
+};
+
 /* Invariants: the maps are not empty, are sorted, and do not overlap. Each holds a reference to its
  * inode and to its file. Processes that were cloned with CLONE_VM have the same address space. */
 struct address_space {
@@ -62,6 +71,7 @@ struct address_space {
     struct breakpoint *breakpoints; /* See threads.h. */
     uint32_t breakpoint_count, breakpoint_capacity;
     struct aio_context *aio_contexts; /* A copy of the space has none. */
+    struct space_threads threads;
 };
 
 /* ---- maps.c ---------------------------------------------------------------------------------- */

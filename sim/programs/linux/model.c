@@ -1,6 +1,7 @@
 /* This creates the model and its computers, and has the services that all calls use. */
 #include "sim/plan/table.h"
 #include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/threads.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/world/timer.h"
 
@@ -229,6 +230,7 @@ void linux_reseed(struct linux_model *model)
     const uint64_t style = model_draw(model->computers[1], DRAW_STYLE, 0, 0);
     model->preemption_ppm = preemptions[style % 4];
     model->split_ppm = splits[style / 4 % 4];
+    preemptions_style(model, style / 16);
 }
 
 struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings)

@@ -65,7 +65,8 @@ enum draw {
     DRAW_TRANSIT,
     DRAW_SPLIT,
     DRAW_STYLE,
-    DRAW_BOOT_ID
+    DRAW_BOOT_ID,
+    DRAW_SITES
 };
 
 /* Each computer has its own of these. */
@@ -142,6 +143,9 @@ struct computer {
         datagrams[LINUX_COMPUTERS]; /* by target, in this incarnation */
     struct lack lacks[LACKS_KEPT];  /* the latest of this incarnation, as a ring */
     uint32_t lack_count;
+    int64_t credit; /* for breakpoints; see sites.c */
+    uint32_t credit_incarnation;
+    octo_time_ns stalls_from; /* No long stall is drawn before. */
     uint64_t missed_until_ns; /* Until cpu_ns reaches this, it has only just missed a file. */
 };
 
@@ -257,6 +261,8 @@ struct thread {
     guest_ptr robust_list;
     const struct loop *loop; /* Its latest stop was in this loop, or NULL. */
     uint64_t spins;          /* its latest stops in a row that were in a loop */
+    uint64_t late_ns;        /* With a low priority, it wakes this much later, */
+    uint32_t late_wakes;     /* so many more times. */
     uint64_t idle_polls;     /* its latest calls in a row that found nothing and did not wait */
     uint64_t cpu_ns;
     struct thread_options options;
@@ -291,7 +297,8 @@ struct linux_model {
     struct tracer *tracer;
     uint64_t seed;
     uint32_t preemption_ppm, split_ppm;
-    struct computer *computers[LINUX_COMPUTERS]; /* NULL: there is none */
+    uint32_t preempts_first_ppm, preempts_least_ppm, yields_in_four; /* See preemptions.c. */
+    struct computer *computers[LINUX_COMPUTERS];                     /* NULL: there is none */
     struct thread *threads[THREADS_MAX];
     uint64_t serial; /* This orders waiters, and identifies items. */
     struct tree *tree;
@@ -372,6 +379,8 @@ void model_misses(const struct thread *thread, const char *path);
 /* thread_wake lets a thread run soon. thread_sleep lets it run after `ns` of its clock. */
 void thread_wake(struct thread *thread);
 void thread_sleep(struct thread *thread, uint64_t ns);
+/* thread_delay lets it run after so much virtual time. */
+void thread_delay(struct thread *thread, octo_time_ns ns);
 void thread_item(struct linux_model *model, const struct octo_item *item);
 /* computer_wake wakes the threads that wait for anything, or for `file`, which may be NULL. */
 void computer_wake(struct computer *computer, const struct file *file);

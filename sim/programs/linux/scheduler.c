@@ -45,10 +45,16 @@ static uint64_t latency_ns(const struct thread *thread)
 
 void thread_wake(struct thread *thread)
 {
-    const octo_time_ns wake = model_of(thread)->world->now + latency_ns(thread);
+    const octo_time_ns wake = model_of(thread)->world->now + latency_ns(thread) +
+                              (thread->late_wakes > 0 ? thread->late_ns : 0);
 
     if (wake < thread->wake)
         thread_schedule(thread, wake);
+}
+
+void thread_delay(struct thread *thread, octo_time_ns ns)
+{
+    thread_schedule(thread, model_of(thread)->world->now + ns);
 }
 
 void thread_sleep(struct thread *thread, uint64_t ns)
@@ -145,6 +151,8 @@ static void thread_compute(struct thread *thread)
 {
     struct stop *const stop = &thread->call;
 
+    if (preemption_at_start(thread))
+        return;
     for (loops_begin(thread);;) {
         tracer_run(thread->tracee, stop);
         if (stop->kind == STOP_ENDLESS && loop_learn(thread))
@@ -159,6 +167,8 @@ static void thread_compute(struct thread *thread)
             stop->kind = STOP_SPIN;
             break;
         }
+        if (!watched && preemption_at_site(thread, breakpoint))
+            break;
         if (!watched && breakpoint->owners != 0)
             (void)thread_execute(thread);
     }
@@ -198,6 +208,9 @@ static bool thread_advance(struct thread *thread)
         break;
     case STOP_SPIN:
         thread_spin(thread);
+        break;
+    case STOP_PREEMPTED:
+        stop_record(thread, "is preempted");
         break;
     case STOP_ENDLESS:
         loop_report(thread, stop->loop.address != 0 ? stop->loop.address : stop->address);
@@ -312,6 +325,7 @@ static void thread_run(struct thread *thread)
     struct octo_world *const world = model_of(thread)->world;
 
     thread->wake = OCTO_NEVER;
+    thread->late_wakes -= thread->late_wakes > 0;
     (void)computer_wall(thread->computer); /* This sets the clocks that programs read. */
     thread->computer->clock->budget =
         thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;

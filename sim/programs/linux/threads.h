@@ -9,12 +9,18 @@
 
 /* ---- breakpoints.c --------------------------------------------------------------------------- */
 
-enum breakpoint_owner { FOR_LOOP = 1, FOR_PREEMPTION = 2 };
+enum breakpoint_owner { FOR_LOOP = 1, FOR_SEED = 2, FOR_PLAN = 4 };
+
+#define WEIGHT_SHARED 4u
 
 struct breakpoint {
     uint64_t address;
     uint8_t owners; /* bits of enum breakpoint_owner; without any, the code is as it was */
     uint8_t before; /* the byte that it replaces */
+    /* The rest is for a site. */
+    uint8_t weight; /* 0 until a thread has reached it, then 1, and WEIGHT_SHARED after a second */
+    uint32_t visitor;            /* the latest thread or goroutine */
+    uint32_t hits, last_planned; /* in this period */
 };
 
 /* A pointer to a breakpoint is valid until its table changes. breakpoint_find returns NULL if there
@@ -29,6 +35,8 @@ struct breakpoint *breakpoint_reached(struct thread *thread);
 /* thread_execute executes one instruction, even if it has a breakpoint. It returns false, and
  * disarms that breakpoint, if the instruction would cause a stop. */
 bool thread_execute(struct thread *thread);
+/* thread_stores is tracer_stores for the instruction as it is without a breakpoint. */
+bool thread_stores(const struct thread *thread);
 /* breakpoints_forget follows the removal of a span of memory, and breakpoints_inherit a fork. */
 void breakpoints_forget(struct address_space *space, struct span span);
 void breakpoints_inherit(struct address_space *child, const struct address_space *parent);
@@ -49,10 +57,38 @@ void loop_report(const struct thread *thread, uint64_t address);
  * or with `all` in any loop. */
 void loops_judge(const struct process *process, bool all);
 
+/* ---- sites.c --------------------------------------------------------------------------------- */
+
+#define STEP_COST 32 /* of a single step, in a computer's credit */
+
+/* sites_prepare precedes each stretch of a process with threads. It returns true if it has begun a
+ * period. */
+bool sites_prepare(struct thread *thread);
+/* site_key returns the key of the next hit of a site, or of the whole period if that is NULL. */
+struct octo_key site_key(const struct thread *thread, const struct breakpoint *site);
+/* site_count counts a hit by a thread or goroutine, and may disarm the site. */
+void site_count(const struct thread *thread, struct breakpoint *site, uint64_t visitor);
+/* sites_afford_steps pays for single steps, and returns how many there is credit for. */
+uint64_t sites_afford_steps(struct computer *computer, uint64_t steps);
+/* sites_forget removes all breakpoints, and all that hits in the present stretch have changed. */
+void sites_forget(const struct thread *thread);
+
+/* ---- preemptions.c --------------------------------------------------------------------------- */
+
+/* preemptions_style chooses how often this seed preempts, from random bits. preemptions_are_drawn
+ * returns false if only the lines of a plan do. */
+void preemptions_style(struct linux_model *model, uint64_t bits);
+bool preemptions_are_drawn(const struct linux_model *model);
+/* These return true if they have ended the stretch, with STOP_PREEMPTED. */
+bool preemption_at_start(struct thread *thread);
+bool preemption_at_site(struct thread *thread, struct breakpoint *site);
+
 /* ---- stacks.c -------------------------------------------------------------------------------- */
 
 /* place_name writes "function (file)", or what is known instead, and returns `text`. */
 #define PLACE_BYTES 160u
 const char *place_name(const struct process *process, uint64_t address, char text[PLACE_BYTES]);
+/* thread_place does so for a thread. If that is in a library of locks, it adds the caller. */
+void thread_place(const struct thread *thread, char *text, size_t size);
 
 #endif

@@ -47,6 +47,20 @@ struct offsets {
 };
 
 struct offsets pauses_find(const uint8_t *file, size_t size);
+struct offsets atomics_find(const uint8_t *file, size_t size, bool *is_go);
+
+/* ---- unwind.c ---- */
+
+/* The top of a frame is just above its return address. Offsets may be negative, modulo 2^64. */
+struct frame_rule {
+    bool from_rbp; /* The top is `offset` above rbp, or else above rsp. */
+    uint64_t offset;
+    uint64_t rbp_offset; /* of the caller's rbp, from the top; 0: it is still in the register */
+    bool is_last;
+};
+
+/* frame_rule_find returns false if the file has no rule that it understands for this offset. */
+bool frame_rule_find(const uint8_t *bytes, size_t size, size_t offset, struct frame_rule *rule);
 
 /* ---- sites.c ---- */
 

@@ -36,6 +36,7 @@ struct decoder {
     uint8_t rex, opcode, modrm;
     enum table table;
     bool short_operand, short_address, repeats;
+    bool off_stack; /* Its operand is in memory, and does not depend on rsp or rbp. */
 };
 
 static void prefixes_read(struct decoder *decoder)
@@ -97,6 +98,7 @@ static void modrm_read(struct decoder *decoder, struct instruction *instruction)
         memcpy(&instruction->distance, decoder->bytes + decoder->at, 4);
     if (base == 4)
         base = decoder->bytes[decoder->at++] & 7u;
+    decoder->off_stack = (decoder->rex & REX_B) != 0 || (base != 4 && (base != 5 || mode == 0));
     if (mode == 1)
         decoder->at += 1;
     else if (mode == 2 || base == 5)
@@ -161,6 +163,21 @@ static enum flow flow_of(const struct decoder *decoder, char letter)
     return letter == 'j' || letter == 'J' ? FLOW_BRANCH : FLOW_NEXT;
 }
 
+static bool is_store(const struct decoder *decoder)
+{
+    static const uint8_t moves[] = {0x88, 0x89, 0xc6, 0xc7},
+                         vector_moves[] = {0x11, 0x29, 0x7f, 0xd6};
+    const uint8_t opcode = decoder->opcode;
+
+    if (decoder->table != TABLE_ONE_BYTE)
+        return memchr(vector_moves, opcode, sizeof vector_moves) != NULL;
+    if (opcode >= 0x80 && opcode <= 0x83)
+        return extension(decoder) != 7; /* cmp */
+    if (opcode >= 0xfe)
+        return extension(decoder) <= 1; /* inc and dec */
+    return (opcode < 0x38 && (opcode & 6) == 0) || memchr(moves, opcode, sizeof moves) != NULL;
+}
+
 static enum query query_of(const struct decoder *decoder)
 {
     if (decoder->table != TABLE_TWO_BYTES)
@@ -205,6 +222,7 @@ bool instruction_decode(const uint8_t *code, size_t size, struct instruction *in
     instruction->operand = (uint8_t)((decoder.modrm & 7u) | (decoder.rex & REX_B) << 3);
     instruction->flow = flow_of(&decoder, letter);
     instruction->query = query_of(&decoder);
+    instruction->stores = decoder.off_stack && is_store(&decoder);
     const bool xop =
         decoder.table == TABLE_ONE_BYTE && decoder.opcode == 0x8f && extension(&decoder) != 0;
     /* Intel and AMD disagree on the length of a jump with 16 bits. */

@@ -44,6 +44,7 @@ struct instruction {
     uint8_t operand_bytes;
     enum flow flow;
     enum query query;
+    bool stores;      /* It is a common one that writes to memory, and not by way of rsp or rbp. */
     bool refers;      /* It has an operand in memory at `distance`. */
     int32_t distance; /* from the next instruction */
 };

@@ -91,15 +91,6 @@ void tracer_breakpoint_clear(const struct tracee *tracee, uint64_t address, uint
     (void)code_replace(tracee, address, OPCODE_BREAKPOINT, before);
 }
 
-bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
-{
-    const struct file_view file = view_open(handle);
-    const bool named = function_name(file.bytes, file.size, offset, name, capacity);
-
-    view_close(file);
-    return named;
-}
-
 static void sites_apply(struct tracee *tracee, const struct sites *sites,
                         const struct code_range *range, uint64_t offset)
 {
@@ -136,4 +127,58 @@ void patches_apply(struct tracee *tracee, const struct code_range *range, int ha
         sites_apply(tracee, &sites, range, offset);
         free(sites.items);
     }
+}
+
+/* ---- Sites of preemption --------------------------------------------------------------------- */
+
+/* These too are kept for all runs. A file that programs can change is known by its contents. */
+static struct scanned_file {
+    struct scanned_file *next;
+    struct stat facts;
+    uint64_t digest; /* 0: it cannot change */
+    struct offsets offsets;
+    bool is_go;
+} * scanned_files;
+
+static uint64_t contents_digest(int handle)
+{
+    const struct file_view view = view_open(handle);
+    const uint64_t digest = octo_hash(view.bytes, view.size, 0) | 1;
+
+    view_close(view);
+    return digest;
+}
+
+static const struct scanned_file *file_scanned(int handle, const struct stat *facts)
+{
+    const uint64_t digest = storage_is_fixed(handle) ? 0 : contents_digest(handle);
+    struct scanned_file *file = scanned_files;
+
+    while (file != NULL &&
+           (file->digest != digest || (digest == 0 && !is_same_version(&file->facts, facts))))
+        file = file->next;
+    if (file != NULL)
+        return file;
+    const struct file_view view = view_open(handle);
+    file = malloc(sizeof *file);
+    octo_assert(file != NULL);
+    *file = (struct scanned_file){.next = scanned_files, .facts = *facts, .digest = digest};
+    file->offsets = atomics_find(view.bytes, view.size, &file->is_go);
+    view_close(view);
+    return scanned_files = file;
+}
+
+struct tracer_sites tracer_sites(int handle, uint64_t from, uint64_t to)
+{
+    struct stat facts;
+
+    if (fstat(handle, &facts) != 0)
+        return (struct tracer_sites){.count = 0};
+    const struct scanned_file *const file = file_scanned(handle, &facts);
+    struct tracer_sites sites = {file->offsets.items, file->offsets.count, file->is_go};
+    for (; sites.count > 0 && sites.offsets[0] < from; sites.count--)
+        sites.offsets++;
+    while (sites.count > 0 && sites.offsets[sites.count - 1] >= to)
+        sites.count--;
+    return sites;
 }

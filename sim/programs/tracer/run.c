@@ -231,6 +231,14 @@ bool tracer_step(struct tracee *tracee)
     return true;
 }
 
+bool tracer_stores(const struct tracee *tracee)
+{
+    struct instruction instruction;
+    uint8_t opcode;
+
+    return processor_fetch(tracee, &instruction, &opcode) && instruction.stores;
+}
+
 /* The watchdog's signal has raced with another stop. This undoes that stop, which will then occur
  * again, and takes the signal. */
 static void race_undo(struct tracee *tracee, int status)

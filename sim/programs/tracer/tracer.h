@@ -57,14 +57,15 @@ struct shared_clock *tracer_clock(struct tracer *tracer);
 /* ---- Running ---- */
 
 enum stop_kind {
-    STOP_CALL,    /* number, arguments */
-    STOP_COUNTER, /* It reads the time-stamp counter; answer with tracer_counter. */
-    STOP_FAULT,   /* signal */
-    STOP_SPIN,    /* It is in a loop that only another thread can end. */
-    STOP_ENDLESS, /* loop; it has computed for TRACER_ENDLESS_SECONDS. */
-    STOP_SLOW,    /* Its process has exceeded TRACER_SLOW_SECONDS. */
-    STOP_MEMORY,  /* Its process exceeds TRACER_MEMORY_MIB. */
-    STOP_LOST,    /* Something outside the simulator has killed it. */
+    STOP_CALL,      /* number, arguments */
+    STOP_COUNTER,   /* It reads the time-stamp counter; answer with tracer_counter. */
+    STOP_FAULT,     /* signal */
+    STOP_SPIN,      /* It is in a loop that only another thread can end. */
+    STOP_ENDLESS,   /* loop; it has computed for TRACER_ENDLESS_SECONDS. */
+    STOP_SLOW,      /* Its process has exceeded TRACER_SLOW_SECONDS. */
+    STOP_PREEMPTED, /* Only the model gives a stop this kind. */
+    STOP_MEMORY,    /* Its process exceeds TRACER_MEMORY_MIB. */
+    STOP_LOST,      /* Something outside the simulator has killed it. */
 };
 
 #define LOOP_REGISTERS 6u
@@ -116,6 +117,8 @@ uint64_t tracer_address(const struct tracee *tracee);
 void tracer_jump(struct tracee *tracee, uint64_t address);
 /* tracer_step executes that instruction. It returns false if that would cause a stop. */
 bool tracer_step(struct tracee *tracee);
+/* tracer_stores says whether it writes to memory that other threads may use. */
+bool tracer_stores(const struct tracee *tracee);
 /* tracer_in_loop says whether a thread is at the address of a loop, with its registers. */
 bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop);
 
@@ -125,6 +128,32 @@ bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop);
 bool tracer_rewind(struct tracee *tracee, uint64_t hash, void (*repeat)(void *context),
                    void *context);
 _Noreturn void tracer_hand_over(struct tracee *tracee, uint64_t hash);
+
+/* These are the places in a part of a file where threads meet: its atomic instructions and, in Go,
+ * the calls that operate on channels, locks and goroutines. They stay valid in this process. */
+struct tracer_sites {
+    const size_t *offsets; /* They ascend. */
+    size_t count;
+    bool is_go;
+};
+
+struct tracer_sites tracer_sites(int handle, uint64_t from, uint64_t to);
+
+/* ---- Stacks ---- */
+
+struct stack_frame {
+    uint64_t address, stack, base; /* rip, rsp and rbp */
+};
+
+/* tracer_frame returns a thread's innermost frame. tracer_unwind replaces a frame with that of its
+ * caller, given the file of its code, or -1, and the offset there. False: none was found. */
+struct stack_frame tracer_frame(const struct tracee *tracee);
+bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
+                   struct stack_frame *frame);
+/* tracer_goroutine returns the address of the goroutine that a thread runs, or 0. After
+ * tracer_goroutine_yield, that goes to the end of the run queue at its next call of a function. */
+uint64_t tracer_goroutine(const struct tracee *tracee);
+void tracer_goroutine_yield(const struct tracee *tracee);
 
 /* tracer_function writes the name of the function at an offset of a file of storage.h. False: the
  * file has no name for it. */

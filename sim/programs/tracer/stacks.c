@@ -1,0 +1,75 @@
+/* This reads the stack of a thread, and the goroutine that it runs. */
+#include "sim/programs/tracer/code.h"
+#include "sim/programs/tracer/state.h"
+
+#define GO_PREEMPT     0xfffffffffffffadeull /* stackPreempt */
+#define GO_GUARD_BYTES 8192u                 /* at most, at the bottom of a stack */
+
+bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
+{
+    const struct file_view file = view_open(handle);
+    const bool named = function_name(file.bytes, file.size, offset, name, capacity);
+
+    view_close(file);
+    return named;
+}
+
+struct stack_frame tracer_frame(const struct tracee *tracee)
+{
+    const struct user_regs_struct *const registers = &tracee->registers;
+
+    return (struct stack_frame){registers->rip, registers->rsp, registers->rbp};
+}
+
+bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
+                   struct stack_frame *frame)
+{
+    const struct file_view file = view_open(handle);
+    struct frame_rule rule;
+
+    if (!frame_rule_find(file.bytes, file.size, offset, &rule)) /* It may have a frame pointer. */
+        rule = (struct frame_rule){.from_rbp = true, .offset = 16, .rbp_offset = -(uint64_t)16};
+    view_close(file);
+    const uint64_t top = (rule.from_rbp ? frame->base : frame->stack) + rule.offset;
+    if (rule.is_last || top <= frame->stack)
+        return false;
+    frame->stack = top;
+    return tracer_read(tracee, top - 8, &frame->address, 8) &&
+           (rule.rbp_offset == 0 || tracer_read(tracee, top + rule.rbp_offset, &frame->base, 8));
+}
+
+/* ---- Go -------------------------------------------------------------------------------------- */
+
+/* This is the start of runtime.g, which compiled code knows too. Since Go 1.17, r14 points to it.
+ */
+struct goroutine {
+    uint64_t stack_low, stack_high;
+    uint64_t guard, c_guard; /* The latter is all ones, except for the runtime's own stacks. */
+    uint64_t panic, defer, thread;
+};
+
+uint64_t tracer_goroutine(const struct tracee *tracee)
+{
+    const struct user_regs_struct *const registers = &tracee->registers;
+    struct goroutine goroutine;
+    uint64_t scheduler; /* the first member of runtime.m */
+
+    return tracer_read(tracee, registers->r14, &goroutine, sizeof goroutine) &&
+                   goroutine.c_guard == UINT64_MAX && goroutine.stack_low <= registers->rsp &&
+                   registers->rsp < goroutine.stack_high &&
+                   goroutine.guard - goroutine.stack_low < GO_GUARD_BYTES &&
+                   tracer_read(tracee, goroutine.thread, &scheduler, sizeof scheduler) &&
+                   scheduler != registers->r14
+               ? registers->r14
+               : 0;
+}
+
+/* The runtime's monitor does the same, at any moment. */
+void tracer_goroutine_yield(const struct tracee *tracee)
+{
+    const uint64_t goroutine = tracer_goroutine(tracee);
+
+    if (goroutine != 0)
+        (void)tracer_write(tracee, goroutine + offsetof(struct goroutine, guard),
+                           &(uint64_t){GO_PREEMPT}, sizeof(uint64_t));
+}

@@ -1,0 +1,180 @@
+"""Preemptions, stalls and deadlocks. The classes other than Short need g++, Go, Rust and Java, and take minutes.
+
+The variables SEEDS and CORRECTED replace the numbers of seeds for bugs and for their corrected forms."""
+import json
+import os
+import re
+import resource
+import shutil
+import subprocess
+import unittest
+
+from scenario import BUILD, HERE, Case, execute
+
+RACES = BUILD / "tests/thread-races"
+CLASSIC = ("opposite-order", "split-update", "check-then-act", "lost-wake-up")
+SEEDS = int(os.environ.get("SEEDS", 200))
+CORRECTED = int(os.environ.get("CORRECTED", 1000))
+
+
+def cpu_seconds():
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
+
+
+class Threads(Case):
+    def checks(self, command, **keys):
+        self.scenario(check=f"exec {command}", time="100ms", recovery="5s", **keys)
+
+    def search(self, last, *words):
+        """Returns the runs that fail. None is undecided."""
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", f"1..{last}", "--json", *words, timeout=None)
+        runs = [run for run in map(json.loads, done.stdout.splitlines()) if "seed" in run and "verdict" in run]
+        self.assertIn(done.returncode, (0, 1), done.stdout[-2000:] + done.stderr)
+        self.assertTrue(runs)
+        return [run for run in runs if run["verdict"] != "ok"]
+
+    def build(self, *words, **how):
+        self.needs(words[0])
+        done = execute(*words, **{"cwd": self.folder, **how})
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
+class Short(Threads):
+    def test_races_are_found_in_a_stripped_program_and_replay(self):
+        self.build("strip", "-o", "races", RACES)
+        for bug in CLASSIC:
+            with self.subTest(bug):
+                self.checks(f"$OCTO_FILES/races {bug}")
+                [failure] = self.search(200)
+                again = self.run_seed("--record", "plan", seed=failure["seed"])
+                self.assertEqual((again["verdict"], again["hash"]), ("broken", failure["hash"]))
+                replay = self.tool("octo-sim", "--replay", "plan", "--strict", "--json", status=1)
+                self.assertEqual(json.loads(replay.stdout)["hash"], failure["hash"])
+                self.checks(f"$OCTO_FILES/races {bug} corrected")
+                self.assertEqual(self.search(10), [])
+
+    def test_the_minimizer_leaves_the_preemption_that_matters(self):
+        self.checks(f"{RACES} opposite-order")
+        told = self.tool("octo-min", "--scenario", "test.yaml", "--seed", self.search(200)[0]["seed"]).stdout
+        self.assertIn(len(re.findall(r"(?m)^preemption ", told)), (1, 2), told)
+        self.assertRegex(told, r"c1 thread \d+ \(thread-races\) is preempted for .* opposite_order \(thread-races\)")
+
+    def test_a_plan_without_preemptions_gets_none(self):
+        self.checks(f"{RACES} split-update")
+        self.run_seed("--record", "plan", seed=self.search(200)[0]["seed"])
+        plan = self.folder / "plan"
+        plan.write_text(re.sub(r"(?m)^(preemption|expect) .*\n", "", plan.read_text()))
+        self.tool("octo-sim", "--replay", "plan", "--trace", "trace", status=0)
+        self.assertNotIn(" preempt ", (self.folder / "trace").read_text())
+
+    def test_a_scenario_can_turn_them_off(self):
+        self.checks(f"{RACES} split-update", preemption="off")
+        self.assertEqual(self.search(20), [])
+
+    def test_a_deadlock_is_named_with_stacks(self):
+        self.checks(f"{RACES} certain-deadlock")
+        report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=1).stdout
+        self.assertRegex(report, r"thread-races on c1 has a deadlock: thread (\d+) waits for the lock at \w+, which "
+                                 r"thread (\d+) holds, and thread \2 waits for the lock at \w+, which thread \1 holds")
+        self.assertEqual(report.count("certain_deadlock (thread-races)\n"), 2 - report.count("the same stack"))
+        self.assertRegex(report, r"waits for thread \d+ to end\n(.*\n)+? +main \(thread-races\)")
+        self.assertEqual(self.run_seed()["signature"], "liveness: the command 'check' does not end")
+
+    def test_a_deadlock_of_a_node_is_named(self):
+        self.scenario(node=f"exec {RACES} no-signal", clients=1, recovery="1s",
+                      client="echo 0 :invoke :read nil; sleep 99")
+        self.assertIn("thread-races on n1 has a deadlock: every thread waits for a futex", self.run_seed()["why"])
+
+    def stalls(self, more, seeds):
+        """Returns the start and the length of each delay, in milliseconds."""
+        self.scenario(node=f"exec {RACES} stalls", check="sleep 0.2", time="1s", more=more)
+        for seed in seeds:
+            self.assertEqual(self.run_seed("--trace", "trace", seed=seed)["verdict"], "ok")
+            for line in (self.folder / "trace").read_text().splitlines():
+                if found := re.search(r"^ *\d+ +([\d.]+) .* is preempted for ([\d.]+) ms", line):
+                    yield float(found[1]) / 1000, float(found[2])
+
+    def test_only_faults_stall_a_thread_for_long(self):
+        self.assertTrue(3 < max(length for _, length in self.stalls("", range(1, 4))) <= 10)
+        long = (delay for delay in self.stalls("faults:\n  pause: on\n", range(1, 60)) if delay[1] > 10)
+        start, length = next(long)
+        self.assertLessEqual(start + length, 1000.001)
+
+
+class Classic(Threads):
+    def test_each_is_found_and_its_correction_passes(self):
+        for bug in CLASSIC:
+            with self.subTest(bug):
+                self.checks(f"{RACES} {bug}")
+                self.assertTrue(self.search(SEEDS))
+                self.checks(f"{RACES} {bug} corrected")
+                self.assertEqual(self.search(CORRECTED), [])
+
+
+class Go(Threads):
+    def test_nine_in_ten_shapes_are_found(self):
+        binary = self.folder / "shapes"
+        self.build("go", "test", "-c", "-ldflags=-s -w", "-o", binary, cwd=HERE / "threads/shapes")
+        names, missed = execute(binary, "-test.list", ".").stdout.split(), []
+        for name in names:
+            self.checks(f"$OCTO_FILES/shapes -test.run {name}")
+            failures = self.search(SEEDS)
+            print(name, f"seed {failures[0]['seed']}" if failures else "not found")
+            missed += [name] * (not failures)
+            if failures:
+                self.assertEqual(self.run_seed("--check-determinism", seed=failures[0]["seed"])["hash"],
+                                 failures[0]["hash"])
+        self.assertLessEqual(len(missed), len(names) // 10, missed)
+
+
+class Published(Threads):
+    def rerun(self, words, seconds, limit):
+        """Returns how often a program has run and failed in that much CPU time."""
+        end, runs, failures = cpu_seconds() + seconds, 0, 0
+        while cpu_seconds() < end and failures < 10:
+            runs += 1
+            try:
+                failures += subprocess.run(words, cwd=self.folder, capture_output=True, timeout=limit).returncode != 0
+            except subprocess.TimeoutExpired:
+                failures += 1
+        return runs, failures
+
+    def compare(self, bugs, *words, dear=1):
+        """A program that is `dear` times as costly as the others gets fewer seeds."""
+        for bug in bugs:
+            with self.subTest(bug):
+                command = " ".join(words).replace("./", "$OCTO_FILES/")
+                self.checks(f"{command} {bug}")
+                before, seeds = cpu_seconds(), SEEDS // dear
+                found = len(self.search(seeds, "--keep-going"))
+                seconds = cpu_seconds() - before
+                runs, failures = self.rerun([*words, bug], seconds, 2 * dear)
+                print(f"{bug}: {found} of {seeds} seeds in {seconds:.1f} s; natively {failures} of {runs} runs")
+                self.assertTrue(found or self.search(SEEDS))
+                self.checks(f"{command} {bug} corrected")
+                self.assertEqual(self.search(CORRECTED // dear // dear), [])
+
+    def source(self, name):
+        return shutil.copy(HERE / "threads/published" / name, self.folder)
+
+    def test_cxx(self):
+        self.build("g++", "-O2", "-s", "-pthread", "-o", "bugs", self.source("bugs.cpp"))
+        self.compare(("rocksdb", "jubatus", "reactor"), "./bugs")
+
+    def test_go(self):
+        self.build("go", "build", "-ldflags=-s -w", self.source("bugs.go"))
+        self.compare(("nats-expiry", "nats-consumer", "etcd"), "./bugs")
+
+    def test_rust(self):
+        self.build("rustc", "--edition=2021", "-O", "-Cstrip=symbols", self.source("bugs.rs"))
+        self.compare(("tikv", "turso"), "./bugs")
+
+    def test_java(self):
+        self.build("javac", self.source("Bugs.java"))
+        self.compare(("pulsar-dispatcher", "pulsar-tracker"), "java", "-Xint", "-XX:+UseHeavyMonitors", "-cp", "./",
+                     "Bugs", dear=5)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,132 @@
+/* Classic bugs of threads. The first argument names one, and a second corrects it. The program
+ * exits with 1, or hangs, if the bug shows. */
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ROUNDS 200
+
+static bool corrected;
+static pthread_mutex_t locks[2] = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER};
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static volatile int counts[2], turn;
+static volatile bool taken[2 * ROUNDS];
+static atomic_int ticks;
+static atomic_bool claimed[2 * ROUNDS];
+
+static void opposite_order(int me)
+{
+    const int first = corrected ? 0 : me;
+
+    for (int i = 0; i < ROUNDS; i++) {
+        pthread_mutex_lock(&locks[first]);
+        pthread_mutex_lock(&locks[!first]);
+        counts[0]++;
+        pthread_mutex_unlock(&locks[!first]);
+        pthread_mutex_unlock(&locks[first]);
+    }
+}
+
+static void split_update(int me)
+{
+    (void)me;
+    for (int i = 0; i < ROUNDS; i++) {
+        pthread_mutex_lock(&locks[0]);
+        const int seen = counts[0];
+        if (!corrected) {
+            pthread_mutex_unlock(&locks[0]);
+            pthread_mutex_lock(&locks[0]);
+        }
+        counts[0] = seen + 1;
+        pthread_mutex_unlock(&locks[0]);
+    }
+}
+
+static void check_then_act(int me)
+{
+    for (int i = 0; i < 2 * ROUNDS; i++) {
+        if (corrected ? !atomic_exchange(&claimed[i], true) : !taken[i]) {
+            counts[me]++;
+            taken[i] = true;
+        }
+    }
+}
+
+static void lost_wake_up(int me)
+{
+    for (int i = 0; i < ROUNDS / 10; i++) {
+        pthread_mutex_lock(&locks[0]);
+        while (turn != me) {
+            if (!corrected) {
+                pthread_mutex_unlock(&locks[0]);
+                pthread_mutex_lock(&locks[0]);
+            }
+            pthread_cond_wait(&changed, &locks[0]);
+        }
+        turn = !me;
+        counts[0] += 10;
+        pthread_mutex_unlock(&locks[0]);
+        pthread_cond_broadcast(&changed);
+    }
+}
+
+/* Each holds one lock for long enough. */
+static void certain_deadlock(int me)
+{
+    pthread_mutex_lock(&locks[me]);
+    usleep(200000);
+    pthread_mutex_lock(&locks[!me]);
+}
+
+static void no_signal(int me)
+{
+    pthread_mutex_lock(&locks[me]);
+    pthread_cond_wait(&(pthread_cond_t)PTHREAD_COND_INITIALIZER, &locks[me]);
+}
+
+/* One thread ticks every 2 ms, and the other prints how many ticks a call has taken at most. */
+static void stalls(int me)
+{
+    for (int most = 0;; usleep(2000)) {
+        const int before = ticks += me;
+        close(dup(1));
+        if (me == 0 && ticks - before > most)
+            printf("%d\n", most = ticks - before);
+    }
+}
+
+static void (*chosen)(int me);
+
+static void *thread_main(void *me)
+{
+    chosen(me != NULL);
+    return NULL;
+}
+
+int main(int count, char **words)
+{
+    static const struct {
+        const char *name;
+        void (*run)(int me);
+    } bugs[] = {{"opposite-order", opposite_order},
+                {"split-update", split_update},
+                {"check-then-act", check_then_act},
+                {"lost-wake-up", lost_wake_up},
+                {"certain-deadlock", certain_deadlock},
+                {"no-signal", no_signal},
+                {"stalls", stalls}};
+    pthread_t threads[2];
+
+    corrected = count > 2;
+    for (size_t i = 0; count > 1 && i < sizeof bugs / sizeof bugs[0]; i++)
+        chosen = strcmp(words[1], bugs[i].name) == 0 ? bugs[i].run : chosen;
+    if (chosen == NULL || pthread_create(&threads[0], NULL, thread_main, NULL) != 0 ||
+        pthread_create(&threads[1], NULL, thread_main, threads) != 0)
+        return 2;
+    pthread_join(threads[0], NULL);
+    pthread_join(threads[1], NULL);
+    return counts[0] + counts[1] != 2 * ROUNDS;
+}
