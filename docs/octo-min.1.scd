@@ -64,7 +64,8 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 
 *-o*, *--output* _PLAN_
 	Write the plan to this file instead of standard output. If the given plan is a
-	bundle, this acts as *--pack*, unless the name ends in _.plan_.
+	bundle, this acts as *--pack*, unless the name ends in _.plan_. For programs,
+	the file gets each better plan as soon as it is found.
 
 *--pack* _FILE_
 	Programs: also write the minimized plan as a bundle, with the files that it
@@ -78,18 +79,24 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	another bug.
 
 *--jobs* _N_
-	Replay candidates in _N_ processes, 1 to 64. The default is one per core. The
-	result does not depend on _N_.
+	Replay candidates in _N_ processes, 1 to 64. The default is one per core, and one
+	for programs. The result does not depend on _N_.
 
-*--for* _SECONDS_
-	Stop after this time, 1 to 86400, with the best plan so far. With 0, stop
-	only when nothing improves. The default is 60.
+*--for* _TIME_
+	Stop after this time, such as _90s_, _10m_ or _2h_, with the best plan so far, and
+	say so. A number from 1 to 86400 means seconds. With 0, stop only when nothing
+	improves. The default is 60s. For programs it is the time of 100 runs, if that
+	is longer.
+
+*--no-checkpoints*
+	Programs: begin every replay at the start. The result is the same.
 
 *--json*
 	Print the figures as one JSON object instead of the report. The plan is
 	written only if *--output* is given. _seed_ is the seed of the plan, _moved_
 	says whether it comes from another run, and _no_return_ns_ is the point of no
-	return, or null if the search stopped before it.
+	return, or null if the search stopped before it. _finished_ is false if time ran
+	out, or the search was interrupted.
 
 *-q*, *--quiet*
 	Print only the plan.

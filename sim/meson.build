@@ -260,6 +260,7 @@ sim_sources = files(
 # The minimizer: a machine's own program has it, too.
 min_sources = files(
   'min/arguments.c',
+  'min/changes.c',
   'min/commands.c',
   'min/crashes.c',
   'min/fewer.c',
@@ -272,8 +273,10 @@ min_sources = files(
   'min/picture.c',
   'min/pool.c',
   'min/programs.c',
+  'min/progress.c',
   'min/readable.c',
   'min/repeat.c',
+  'min/replay.c',
   'min/report.c',
   'min/reseed.c',
   'min/search.c',

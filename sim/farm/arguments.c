@@ -52,15 +52,6 @@ static bool seeds_take(void *values, const char *word)
     return command_range(word, FARM_SEED_MAX, &arguments->first, &arguments->last);
 }
 
-static bool duration_take(void *member, const char *word)
-{
-    uint64_t value;
-    const char *rest = command_digits(word, &value);
-
-    return rest != NULL && 0 < value && value <= 1000000 && strlen(rest) == 1 &&
-           command_measure(word, COMMAND_TIME, member);
-}
-
 static bool shard_take(void *values, const char *word)
 {
     struct farm_arguments *arguments = values;
@@ -167,7 +158,7 @@ static const struct command_flag flags[] = {
      COMMAND_CUSTOM, .take = seeds_take,
      .wants = "A..B with whole numbers A <= B up to 9223372036854775807"},
     {"for", 0, "TIME", "run for so long (90s, 10m, 2h), sharing the time between the scenarios",
-     COMMAND_CUSTOM, INTO(for_ns), .take = duration_take, .wants = "a time as 90s, 10m or 2h"},
+     COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
     {"shard", 0, "I/N", "run only every Nth seed, starting with the Ith", COMMAND_CUSTOM,
      .take = shard_take, .wants = "I/N with 1 <= I <= N, as in 2/4"},
     {"jobs", 0, "N",

@@ -33,6 +33,15 @@ bool sim_ops_take(void *member, const char *value)
     return true;
 }
 
+bool sim_duration_take(void *member, const char *word)
+{
+    uint64_t value;
+    const char *rest = command_digits(word, &value);
+
+    return rest != NULL && 0 < value && value <= 1000000 && strlen(rest) == 1 &&
+           command_measure(word, COMMAND_TIME, member);
+}
+
 bool sim_faults_take(void *faults, const char *value)
 {
     return octo_sim_faults_parse(value, faults);

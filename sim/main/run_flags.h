@@ -54,6 +54,7 @@
 bool sim_host_take(void *host, const char *value);
 bool sim_nodes_take(void *member, const char *value);
 bool sim_ops_take(void *member, const char *value);
+bool sim_duration_take(void *member, const char *word); /* 90s, 10m or 2h, into nanoseconds */
 bool sim_faults_take(void *faults, const char *value);
 bool sim_machine_memory_take(void *member, const char *value);
 bool sim_file_system_take(void *profile, const char *value);

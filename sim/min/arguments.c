@@ -3,12 +3,21 @@
 #include "sim/min/program.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
-#define SECONDS_DEFAULT 60u
+#define SECONDS_MAX 86400u /* of --for without a unit */
 
 const char *min_called = "octo-min";
 const char *min_simulator = "octo-sim";
+
+static bool limit_take(void *member, const char *value)
+{
+    uint64_t seconds;
+
+    if (!command_number(value, 0, SECONDS_MAX, &seconds))
+        return sim_duration_take(member, value);
+    *(uint64_t *)member = seconds * OCTO_SECOND;
+    return true;
+}
 
 #define INTO(field) COMMAND_INTO(struct arguments, field)
 
@@ -29,11 +38,14 @@ static const struct command_flag flags[] = {
     {"same-seed", 0, "",
      "never move to another run, even if it fails in the same way and is much shorter",
      COMMAND_SWITCH, INTO(same_seed)},
-    {"jobs", 0, "N", "processes: 1 to 64 (default: one a core)", COMMAND_NUMBER, INTO(jobs), 1, 64},
-    {"for", 0, "SECONDS",
-     "stop after so long with the best so far: 1 to 86400, or 0: when nothing helps any more "
-     "(default 60)",
-     COMMAND_NUMBER, INTO(seconds), 0, 86400},
+    {"jobs", 0, "N", "processes: 1 to 64 (default: one a core; for programs, one)", COMMAND_NUMBER,
+     INTO(jobs), 1, 64},
+    {"for", 0, "TIME",
+     "stop after so long (90s, 10m, 2h) with the best so far; 0: when nothing helps any more "
+     "(default 60s; for programs, at least the time of 100 runs)",
+     COMMAND_CUSTOM, INTO(for_ns), .take = limit_take,
+     .wants = "a time as 90s, 10m or 2h, or seconds from 0 to 86400"},
+    SIM_CHECKPOINTS_FLAG,
     {"json", 0, "", "one JSON object with the figures, instead of the report", COMMAND_SWITCH,
      INTO(json)},
     {"quiet", 'q', "", "no report, only the plan", COMMAND_SWITCH, INTO(quiet)},
@@ -101,12 +113,7 @@ static bool name_take(int argc, char **argv, const struct octo_machine *machine)
 void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
                          const struct octo_machine *machine)
 {
-    const long cores = sysconf(_SC_NPROCESSORS_ONLN);
-
-    *arguments =
-        (struct arguments){.options = octo_sim_options_default(),
-                           .jobs = cores < 1 ? 1 : (uint32_t)octo_min_u64(64, (uint64_t)cores),
-                           .seconds = SECONDS_DEFAULT};
+    *arguments = (struct arguments){.options = octo_sim_options_default(), .for_ns = OCTO_NEVER};
     arguments->users = name_take(argc, argv, machine);
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (take_all(arguments, argc, argv) != 0 && arguments->plan != NULL)

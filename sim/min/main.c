@@ -1,6 +1,7 @@
 /* octo_min_main finds the shortest plan that still violates the same property in the same way, for
  * any state machine. */
 #include "sim/engine/registry.h"
+#include "sim/main/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/run/pack.h"
 #include "sim/min/program.h"
@@ -28,27 +29,27 @@ enum {
 #define GIVEN_RUN_EVENTS 2000000u
 #define PROMISING_LINES  100u
 
+/* Without --for, the search has this long. For programs it has at least the time of so many runs.
+ */
+#define DEFAULT_MS    60000u
+#define PROGRAMS_RUNS 100u
+#define JOBS_MAX      64u
+
 #define VACUOUS "non-vacuous:" /* the run fails only because it exercised too little */
 
-static uint64_t clock_ns(clockid_t clock)
+static uint64_t cpu_ns(void)
 {
     struct timespec time;
-    (void)clock_gettime(clock, &time);
+    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time);
     return (uint64_t)time.tv_sec * OCTO_SECOND + (uint64_t)time.tv_nsec;
 }
 
-static uint64_t clock_ms(void)
+static bool of_programs(const struct octo_plan *plan)
 {
-    return clock_ns(CLOCK_MONOTONIC) / OCTO_MS;
+    return plan->options.host == OCTO_SIM_HOST_PROGRAMS;
 }
 
 /* ---- The search ------------------------------------------------------------------------------ */
-
-struct program {
-    const struct arguments *arguments;
-    uint64_t began_ms;
-    bool terminal; /* standard error is a terminal, so progress is shown there */
-};
 
 static volatile sig_atomic_t interrupted; /* by a signal other than the timer's */
 
@@ -62,8 +63,8 @@ static void stop(int signal)
 /* Stops the search `percent` of --for after its beginning. */
 static void stop_after(const struct program *program, uint32_t percent)
 {
-    const uint64_t limit_ms = program->arguments->seconds * UINT64_C(10) * percent;
-    const uint64_t spent_ms = clock_ms() - program->began_ms;
+    const uint64_t limit_ms = program->limit_ms * percent / 100;
+    const uint64_t spent_ms = min_elapsed_ms(program);
     const uint64_t left_ms = spent_ms < limit_ms ? limit_ms - spent_ms : 1;
     const struct itimerval timer = {.it_value = {.tv_sec = (time_t)(left_ms / 1000),
                                                  .tv_usec = (suseconds_t)(left_ms % 1000 * 1000)}};
@@ -74,19 +75,6 @@ static void stop_after(const struct program *program, uint32_t percent)
         (void)setitimer(ITIMER_REAL, &timer, NULL);
     if (interrupted)
         min_stop = 1;
-}
-
-static void progress(void *context, const struct min_search *search, const char *phase)
-{
-    const struct program *program = context;
-
-    if (!program->terminal || program->arguments->quiet)
-        return;
-    fprintf(stderr, "\r\033[K%5.1f s  %-16s %u lines, %llu events, %llu messages, %llu replays",
-            (double)(clock_ms() - program->began_ms) / 1000.0, phase, min_lines(&search->best),
-            (unsigned long long)search->cost.events, (unsigned long long)search->cost.deliveries,
-            (unsigned long long)min_pool_replays(search->pool));
-    fflush(stderr);
 }
 
 /* Reads the plan that was given. */
@@ -137,9 +125,14 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         octo_plan_free(&given);
         return EXIT_USAGE;
     }
-    seed_prefer(&given, search->machine);
-    best->form = OCTO_PLAN_BITS;
-    const bool ran = min_record(&given, search->machine, best, before);
+    /* A run of programs is slow, so this one also shows what the verdict cites. */
+    const bool programs = of_programs(&given);
+    const struct octo_watch watch = {.context = &search->cited, .line = min_citations_watch};
+    if (!programs)
+        seed_prefer(&given, search->machine);
+    best->form = programs ? OCTO_PLAN_READABLE : OCTO_PLAN_BITS;
+    const bool ran =
+        min_record_watched(&given, search->machine, programs ? &watch : NULL, best, before);
     memcpy(best->scenario, given.scenario, sizeof given.scenario);
     memcpy(best->bug, given.bug, sizeof given.bug);
     if (given.base == OCTO_BASE_CALM)
@@ -171,8 +164,10 @@ static int take_run(const struct arguments *arguments, struct min_search *search
                      best->data_size, MIN_DATA_MAX / 2);
         return EXIT_USAGE;
     }
-    if (!min_normalize(best, search->machine, UINT64_MAX, &again) ||
-        strcmp(again.signature, before->signature) != 0) {
+    if (programs) {
+        min_plan_arrange(best);
+    } else if (!min_normalize(best, search->machine, UINT64_MAX, &again) ||
+               strcmp(again.signature, before->signature) != 0) {
         min_complain(
             "the recording of this run does not break as the run did (%s); " SIM_CONFIRM_CAUSE,
             before->signature);
@@ -241,27 +236,51 @@ static void runs_shrink(const struct program *program, struct min_search *search
         min_shrink(search);
 }
 
-static int search_run(struct program *program, struct min_search *search, uint64_t usual_ns)
+/* Each process needs checkpoints of its own, and few candidates for programs can run ahead. */
+static bool pool_start(struct program *program, struct min_search *search)
 {
     const struct arguments *arguments = program->arguments;
-    struct min_search other;
-    struct min_replay replay;
+    const bool programs = of_programs(&search->best);
+    const long cores = programs ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
+    const uint32_t jobs = arguments->jobs != 0 ? arguments->jobs
+                          : cores < 1          ? 1
+                                               : (uint32_t)octo_min_u64(JOBS_MAX, (uint64_t)cores);
 
-    search->pool =
-        min_pool_create(arguments->jobs, &search->best.options, search->machine, usual_ns);
-    if (search->pool == NULL || !min_copy(&other, search)) {
+    program->limit_ms =
+        arguments->for_ns != OCTO_NEVER
+            ? arguments->for_ns / OCTO_MS
+            : octo_max_u64(DEFAULT_MS, programs ? PROGRAMS_RUNS * min_elapsed_ms(program) : 0);
+    if (arguments->no_checkpoints)
+        checkpoints_memory_limit(0);
+    search->pool = min_pool_create(jobs, &search->best.options, search->machine,
+                                   cpu_ns() - program->began_cpu_ns);
+    if (search->pool != NULL && programs)
+        min_pool_follow(search->pool, &search->best, &search->cost);
+    return search->pool != NULL;
+}
+
+static int search_run(struct program *program, struct min_search *search, struct summary *summary)
+{
+    struct min_search other;
+
+    if (!pool_start(program, search) || !min_copy(&other, search)) {
         min_complain("cannot start processes: %s", strerror(errno));
         return EXIT_HARNESS;
     }
     (void)signal(SIGINT, stop);
     (void)signal(SIGTERM, stop);
     (void)signal(SIGALRM, stop);
-    if (search->best.options.host == OCTO_SIM_HOST_PROGRAMS) {
+    if (of_programs(&search->best)) {
+        memcpy(search->best.expect, search->signature, sizeof search->best.expect);
+        min_progress(search, "recorded");
         stop_after(program, PROGRAMS_PERCENT);
-        min_programs(search);
+        min_programs(search, program->limit_ms == 0);
     } else {
         runs_shrink(program, search, &other);
     }
+    summary->ending = !min_stop     ? SEARCH_FINISHED
+                      : interrupted ? SEARCH_INTERRUPTED
+                                    : SEARCH_TIMED_OUT;
     octo_plan_free(&other.best);
     stop_after(program, SHRINK_PERCENT);
     min_variables(search);
@@ -269,32 +288,88 @@ static int search_run(struct program *program, struct min_search *search, uint64
     if (user_engine() != NULL)
         min_fewer_losses(search);
     (void)alarm(0);
-    if (program->terminal && !arguments->quiet)
-        fputs("\r\033[K", stderr);
     memcpy(search->best.expect, search->signature, sizeof search->best.expect);
-    if (min_normalize(&search->best, search->machine, UINT64_MAX, &replay) &&
-        strcmp(replay.signature, search->signature) == 0 &&
-        min_confirm(&search->best, search->machine))
-        return EXIT_OK;
-    min_complain(
-        "the shortest plan does not break when it is replayed once more; " SIM_CONFIRM_CAUSE);
-    return EXIT_HARNESS;
+    return EXIT_OK;
 }
 
-/* Gives the plan its final form, and records its point of no return. */
-static void plan_finish(const struct program *program, struct min_search *search,
-                        struct summary *summary)
+/* One run from the start confirms the plan of programs, drops the lines that it does not use, and
+ * fills *times. A plan that is left without operations would have them generated again. */
+static bool programs_confirm(struct min_search *search, struct min_times *times)
 {
+    const struct octo_watch watch = min_times_begin(times, &search->best);
+    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
+    struct min_replay replay;
+    const bool alike = min_record_watched(&search->best, search->machine, &watch, &plan, &replay) &&
+                       min_alike(search, &replay);
+
+    min_plan_header(&plan, &search->best);
+    if (alike && (plan_operations(&plan) > 0 || plan_operations(&search->best) == 0))
+        min_adopt(search, &plan, &replay);
+    octo_plan_free(&plan);
+    return alike;
+}
+
+static bool engine_confirm(struct min_search *search)
+{
+    struct min_replay replay;
+
+    if (!min_normalize(&search->best, search->machine, UINT64_MAX, &replay) ||
+        strcmp(replay.signature, search->signature) != 0 ||
+        !min_confirm(&search->best, search->machine))
+        return false;
     if (!min_make_readable(search))
         min_complain(
             "note: the failure depends on how commands are generated, so the plan has bits");
-    stop_after(program, 100);
-    summary->no_return = min_no_return_find(search);
-    (void)alarm(0);
+    return true;
+}
+
+/* Gives the plan its final form, and records its point of no return. */
+static int plan_finish(const struct program *program, struct min_search *search,
+                       struct summary *summary)
+{
+    struct min_times times = {.count = 0};
+
+    min_progress_clear(program);
+    const bool confirmed =
+        of_programs(&search->best) ? programs_confirm(search, &times) : engine_confirm(search);
+    if (confirmed) {
+        stop_after(program, 100);
+        summary->no_return = min_no_return_find(search, &times);
+        (void)alarm(0);
+        min_progress_clear(program);
+    }
+    free(times.items);
+    if (!confirmed) {
+        min_complain(
+            "the shortest plan does not break when it is replayed once more; " SIM_CONFIRM_CAUSE);
+        return EXIT_HARNESS;
+    }
     if (summary->no_return.at_ns != OCTO_NEVER &&
         !plan_no_return_set(&search->best, summary->no_return.at_ns))
         summary->no_return.at_ns = OCTO_NEVER;
-    summary->seconds = (double)(clock_ms() - program->began_ms) / 1000.0;
+    if (min_tells_story(program->arguments) || program->arguments->html != NULL)
+        summary->routine = min_routine(&search->best, search->machine);
+    summary->seconds = (double)min_elapsed_ms(program) / 1000.0;
+    return EXIT_OK;
+}
+
+/* A search for programs is slow, so it saves each better plan. The new file exists only while it is
+ * written, because programs may see it. */
+static int search_and_finish(struct program *program, struct min_search *search,
+                             struct summary *summary, struct min_output *output)
+{
+    const bool saves = of_programs(&search->best) && output->moves;
+
+    if (saves) {
+        min_output_drop(output);
+        program->output = output;
+    }
+    int status = search_run(program, search, summary);
+    if (status == EXIT_OK)
+        status = plan_finish(program, search, summary);
+    if (saves && !min_output_reopen(output) && status == EXIT_OK)
+        status = min_cannot_write(output);
+    return status;
 }
 
 /* The result of minimizing a bundle travels as well, unless the user asks for a plan. Only the
@@ -327,14 +402,17 @@ static bool bundle_end(const struct min_search *search, struct min_output *bundl
 
 static int minimize(struct arguments *arguments, const struct octo_machine *machine)
 {
-    struct program program = {arguments, clock_ms(), isatty(STDERR_FILENO) == 1};
-    struct min_search search = {.machine = machine, .progress = progress, .context = &program};
+    struct program program = {.arguments = arguments,
+                              .began_ns = sim_clock_ns(),
+                              .began_cpu_ns = cpu_ns(),
+                              .terminal = isatty(STDERR_FILENO) == 1};
+    struct min_search search = {
+        .machine = machine, .progress = min_progress_report, .context = &program};
     struct summary summary = {.lines = 0};
     struct min_output output = {.path = NULL}, page = {.path = NULL}, bundle = {.path = NULL};
 
     if (arguments->pack != NULL || arguments->output != NULL)
         (void)plan_watch(true);
-    const uint64_t core_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
     int status = take_run(arguments, &search, &summary.replay);
     summary.seed = search.best.options.seed;
     summary.lines = min_lines(&search.best);
@@ -347,14 +425,13 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     else if (status == EXIT_OK && !min_output_open(&page, arguments->html))
         status = min_cannot_write(&page);
     if (status == EXIT_OK)
-        status = search_run(&program, &search, clock_ns(CLOCK_PROCESS_CPUTIME_ID) - core_ns);
+        status = search_and_finish(&program, &search, &summary, &output);
     if (status == EXIT_OK) {
-        plan_finish(&program, &search, &summary);
         status = min_result_write(arguments, &output, &search, &summary);
         if (arguments->pack != NULL && !bundle_end(&search, &bundle))
             status = status == EXIT_OK ? EXIT_USAGE : status;
         if (arguments->html != NULL &&
-            !min_picture(&search.best, machine,
+            !min_picture(&search, summary.routine,
                          arguments->output != NULL ? arguments->output : arguments->pack, &page))
             status = status == EXIT_OK ? min_cannot_write(&page) : status;
         if (status == EXIT_OK && arguments->users && !min_repeats(&search))
@@ -365,6 +442,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     }
     min_output_drop(&bundle);
     min_pool_destroy(search.pool);
+    free(summary.routine);
     octo_plan_free(&search.best);
     return status;
 }

@@ -2,12 +2,14 @@
  *
  * - main.c orders the phases, and program.h lists its other parts. output.c writes files.
  * - pool.c replays candidates on every core, and search.c keeps the best one.
+ * - replay.c replays and records a plan in this process.
  * - shrink.c deletes and simplifies the lines of a plan. reseed.c looks for another run.
  * - operations.c turns the workload into `op` lines, and fewer.c removes and simplifies those.
  * - waiting.c and settings.c remove the operations that only pass time or reach a threshold.
  * - perturb.c removes the last few, by changing times and settings at random.
  * - crashes.c removes crashes that later lines count, and losses.c the lost changes of files.
  * - programs.c is the search for unmodified programs, and workload.c for their operations.
+ * - changes.c finds the time from which such a candidate differs from the best plan.
  * - variables.c finds the values of `vary` that their failure needs.
  * - readable.c replaces bits by named values.
  * - no_return.c finds the time from which the failure was nearly certain.
@@ -29,6 +31,7 @@
 #include "sim/plan/values.h"
 #include "sim/scenario/vary.h"
 #include "sim/sim.h"
+#include "sim/view/view.h"
 
 struct min_cost {
     uint64_t events, deliveries;
@@ -55,6 +58,16 @@ struct min_pool; /* worker processes that replay plans */
 struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *largest,
                                  const struct octo_machine *machine, uint64_t usual_ns);
 void min_pool_destroy(struct min_pool *pool);
+
+/* min_pool_follow names the plan that candidates for programs are derived from, and its cost. Both
+ * must stay valid. A replay then leaves checkpoints up to its first change. min_pool_note returns,
+ * once, why replays have begun at the start, or NULL. */
+void min_pool_follow(struct min_pool *pool, const struct octo_plan *best,
+                     const struct min_cost *cost);
+const char *min_pool_note(struct min_pool *pool);
+/* min_pool_effort estimates the events of all such candidates after their first change. It depends
+ * neither on checkpoints nor on the number of processes. */
+uint64_t min_pool_effort(const struct min_pool *pool);
 
 /* Builds candidate `number` of a list, or returns false if there is none. It may be called
  * speculatively, and more often than needed. The callee fills *plan, including its lines, and the
@@ -86,9 +99,12 @@ extern volatile sig_atomic_t min_stop; /* set by a signal, or when a limit is re
 extern const char *min_simulator;
 
 /* min_record replays `from` in this process and records it, on the calm base, into *plan. It
- * returns false if memory is exhausted. */
+ * returns false if memory is exhausted. min_record_watched also takes a watcher, or NULL. */
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
                 struct octo_plan *plan, struct min_replay *replay);
+bool min_record_watched(const struct octo_plan *from, const struct octo_machine *machine,
+                        const struct octo_watch *watch, struct octo_plan *plan,
+                        struct min_replay *replay);
 
 /* min_normalize replays the plan in this process. It keeps only the lines that the run used and
  * that differ from the calm base, each with the time at which it took effect. *replay receives the
@@ -110,6 +126,17 @@ bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, u
 /* What the best plan does with another value of a variable of `vary`. */
 enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES };
 
+/* The operations of programs that the verdict of the given run cites. */
+#define MIN_CITED_MAX 64u
+struct min_citations {
+    struct {
+        uint32_t client;
+        octo_time_ns began;
+    } items[MIN_CITED_MAX];
+    uint32_t count;
+    octo_time_ns serves; /* The cluster serves from then on, or from 0. */
+};
+
 struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
@@ -121,6 +148,10 @@ struct min_search {
     struct octo_plan best; /* arranged: see min_plan_arrange */
     struct min_cost cost;  /* of best */
     uint8_t values[VARY_VARIABLES_MAX][VARY_VALUES_MAX]; /* Each is an enum min_value. */
+    struct min_citations cited;
+    uint32_t tries;  /* A change to a plan of programs gets this many orders of threads. */
+    uint64_t effort; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */
+    bool sufficed;   /* and then this is set. */
     void (*progress)(void *context, const struct min_search *search, const char *phase);
     void *context;
 };
@@ -197,8 +228,10 @@ bool min_setting_set(struct octo_plan *plan, uint8_t detail, uint64_t value) OCT
 
 /* min_make_readable records best with named values, commands and results. It returns false, and
  * changes nothing, if that recording does not have the same failure. min_round_times then rounds
- * its times and durations. */
+ * its times and durations. It begins with min_round_all, which tries all of them at once, and
+ * returns true if the coarsest grain works. */
 bool min_make_readable(struct min_search *search);
+bool min_round_all(struct min_search *search);
 void min_round_times(struct min_search *search);
 
 /* min_profile_fix replaces the profile `any` by the one that the plan's seed draws, because the
@@ -212,16 +245,31 @@ void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine)
 bool min_fewer_crashes(struct min_search *search);
 void min_fewer_losses(struct min_search *search);
 
-/* min_shrink makes best as short as it can. min_programs does so for unmodified programs. */
+/* min_shrink makes best as short as it can. min_programs does so for a readable recording of
+ * unmodified programs. Unless it is `thorough`, it limits its effort for small changes. */
 void min_shrink(struct min_search *search);
-void min_programs(struct min_search *search);
+void min_programs(struct min_search *search, bool thorough);
 
-/* These are for the generated workload of programs, and need a readable recording. The first keeps
- * what the verdict cites, if that is enough, and returns when the cluster served. The second moves
- * the operations of a plan without faults to that time. The third removes operations, parts of
- * transactions and clients. */
-octo_time_ns min_workload_guess(struct min_search *search);
-void min_workload_sooner(struct min_search *search, octo_time_ns serves_ns);
+/* min_is_small says whether a line of programs is a fault of one message, file or clock, and
+ * min_is_luck whether it only changes the order of threads. */
+bool min_is_small(const struct octo_plan_line *line);
+bool min_is_luck(const struct octo_plan_line *line);
+
+/* min_first_change estimates the time from which the runs of two such plans differ, or returns
+ * OCTO_NEVER. min_luck_change gives a candidate its order of threads `number` from then on; 0 is
+ * that of `best`. If memory is exhausted, it frees the plan and returns false. */
+octo_time_ns min_first_change(const struct octo_plan *a, const struct octo_plan *b);
+bool min_luck_change(struct octo_plan *plan, const struct octo_plan *best, uint32_t number);
+
+/* min_citations_watch is a watcher that fills a zeroed struct min_citations. */
+void min_citations_watch(void *context, uint64_t event, const char *text);
+
+/* These are for the generated workload of programs. The first keeps what the verdict cites, if that
+ * is enough. The second removes operations until at most `enough` are left. The third moves those
+ * of a plan without faults to the start. The last removes operations, their parts, and clients. */
+void min_workload_guess(struct min_search *search);
+void min_operations_cut(struct min_search *search, uint32_t enough);
+void min_workload_sooner(struct min_search *search);
 void min_workload_shrink(struct min_search *search);
 
 /* min_variables fills search->values, and leaves best alone. min_variables_write prints them, with
@@ -247,13 +295,30 @@ struct min_no_return {
     octo_time_ns after_ns;
 };
 
-struct min_no_return min_no_return_find(const struct min_search *search);
+/* The times at which the point is sought, ascending. The caller frees `items`. */
+struct min_times {
+    octo_time_ns *items;
+    size_t count, capacity;
+    bool failed;
+    bool coarse;        /* Only faults and operations count, */
+    octo_time_ns first; /* from this time on. */
+};
+
+/* min_times_begin returns a watcher that fills *times from a run of the plan. min_no_return_find
+ * makes that run itself unless *times has been filled. */
+struct octo_watch min_times_begin(struct min_times *times, const struct octo_plan *plan);
+struct min_no_return min_no_return_find(const struct min_search *search, struct min_times *times);
 
 /* ---- Story ----------------------------------------------------------------------------------- */
 
+/* min_routine returns what the programs of a plan print without its faults, for the caller to free.
+ * It returns NULL if the plan has no programs or no faults, or if memory is exhausted. */
+struct view_routine *min_routine(const struct octo_plan *plan, const struct octo_machine *machine);
+
 /* min_story returns lines of text that describe the relevant events of a replay and the final
  * violation. The caller frees the text. It returns NULL if memory is exhausted. */
-char *min_story(const struct octo_plan *plan, const struct octo_machine *machine);
+char *min_story(const struct octo_plan *plan, const struct octo_machine *machine,
+                const struct view_routine *routine);
 
 /* ---- Output ---------------------------------------------------------------------------------- */
 
@@ -267,6 +332,8 @@ struct min_output {
 /* min_output_open begins a new file, without changing any existing file at `path`. On an error it
  * returns false and sets errno. */
 bool min_output_open(struct min_output *output, const char *path) OCTO_MUST_USE;
+/* min_output_reopen begins the file again, after it has been dropped or closed. */
+bool min_output_reopen(struct min_output *output) OCTO_MUST_USE;
 
 /* min_output_drop discards the new file. min_output_close moves it into place if it was written
  * successfully. On an error it returns false, sets errno, and leaves the old file unchanged. */
@@ -277,7 +344,7 @@ bool min_output_close(struct min_output *output, bool wrote) OCTO_MUST_USE;
 
 /* min_picture writes a replay as a page, and closes the page. `path` is the plan's file, or NULL if
  * it has none. On an error it returns false and sets errno. */
-bool min_picture(const struct octo_plan *plan, const struct octo_machine *machine, const char *path,
-                 struct min_output *page) OCTO_MUST_USE;
+bool min_picture(const struct min_search *search, const struct view_routine *routine,
+                 const char *path, struct min_output *page) OCTO_MUST_USE;
 
 #endif

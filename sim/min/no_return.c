@@ -13,16 +13,9 @@ struct effort {
 };
 
 /* A replay of programs takes seconds. */
-static const struct effort usual = {16, 2, UINT32_MAX}, for_programs = {3, 0, 6};
+static const struct effort usual = {16, 2, UINT32_MAX}, for_programs = {3, 0, 5};
 
-/* The times of a run's events, ascending from 0. */
-struct times {
-    octo_time_ns *items;
-    size_t count, capacity;
-    bool failed;
-};
-
-static void time_add(struct times *times, octo_time_ns time)
+static void time_add(struct min_times *times, octo_time_ns time)
 {
     if (times->failed || (times->count > 0 && time <= times->items[times->count - 1]))
         return;
@@ -40,11 +33,36 @@ static void time_add(struct times *times, octo_time_ns time)
 /* Reads the second column of the trace (docs/formats.md). */
 static void times_watch(void *context, uint64_t event, const char *text)
 {
+    struct min_times *const times = context;
+    const char *const what = strlen(text) > MIN_TRACE_WHAT ? text + MIN_TRACE_WHAT : "";
     unsigned long long us, ns;
+    char word[8] = "";
 
     (void)event;
-    if (sscanf(text, "%*u %llu.%llu", &us, &ns) == 2)
-        time_add(context, us * 1000 + ns);
+    if (sscanf(text, "%*u %llu.%llu", &us, &ns) != 2)
+        return;
+    if (!times->coarse ||
+        (us * 1000 + ns >= times->first && sscanf(what, "%7s", word) == 1 &&
+         (strcmp(word, "fault") == 0 || strcmp(word, "request") == 0 ||
+          strcmp(word, "reply") == 0 || strcmp(word, "boot") == 0 || strcmp(word, "calm") == 0)))
+        time_add(times, us * 1000 + ns);
+}
+
+/* Programs have many events, and few steps. Nothing before their plan's first line is likely to
+ * matter, unless a failure needs no line at all. */
+struct octo_watch min_times_begin(struct min_times *times, const struct octo_plan *plan)
+{
+    *times = (struct min_times){.coarse = plan->options.host == OCTO_SIM_HOST_PROGRAMS,
+                                .first = OCTO_NEVER};
+    time_add(times, 0);
+    for (uint32_t i = 0; i < plan->count && times->coarse; i++) {
+        if (plan->lines[i].at_ns != 0)
+            times->first = octo_min_u64(times->first, plan->lines[i].at_ns);
+    }
+    times->first = times->first == OCTO_NEVER ? 0 : times->first;
+    if (times->first > 0)
+        time_add(times, times->first - 1);
+    return (struct octo_watch){.context = times, .line = times_watch};
 }
 
 struct futures {
@@ -87,7 +105,7 @@ static bool is_certain(const struct min_search *search, const struct effort *eff
     return true;
 }
 
-static struct min_no_return bisect(const struct min_search *search, const struct times *times)
+static struct min_no_return bisect(const struct min_search *search, const struct min_times *times)
 {
     const struct effort *effort =
         search->best.options.host == OCTO_SIM_HOST_PROGRAMS ? &for_programs : &usual;
@@ -99,28 +117,29 @@ static struct min_no_return bisect(const struct min_search *search, const struct
             high = middle;
         else if (!min_stop)
             low = middle + 1;
+        min_progress(search, "no return");
     }
     if (low == 0 && high == times->count - 1 && low < high)
         return (struct min_no_return){OCTO_NEVER, OCTO_NEVER};
     return (struct min_no_return){.at_ns = times->items[high],
-                                  .after_ns = low == high ? OCTO_NEVER
-                                                          : times->items[low == 0 ? 0 : low - 1]};
+                                  .after_ns = low == high && (!times->coarse || low == 0)
+                                                  ? OCTO_NEVER
+                                                  : times->items[low == 0 ? 0 : low - 1]};
 }
 
-struct min_no_return min_no_return_find(const struct min_search *search)
+struct min_no_return min_no_return_find(const struct min_search *search, struct min_times *times)
 {
-    struct times times = {.count = 0};
-    const struct octo_watch watch = {.context = &times, .line = times_watch};
-    struct min_no_return point = {OCTO_NEVER, OCTO_NEVER};
-    struct octo_sim_result result;
+    const struct min_no_return unknown = {OCTO_NEVER, OCTO_NEVER};
+    struct octo_sim_result result = {.virtual_ns = search->cost.ns};
 
-    time_add(&times, 0);
     min_pool_require(search->pool, search->symptom, 0);
-    if (!min_stop && min_run(&search->best, search->machine, UINT64_MAX, &watch, &result)) {
-        time_add(&times, result.virtual_ns);
-        if (!times.failed)
-            point = bisect(search, &times);
+    if (min_stop)
+        return unknown;
+    if (times->count == 0) {
+        const struct octo_watch watch = min_times_begin(times, &search->best);
+        if (!min_run(&search->best, search->machine, UINT64_MAX, &watch, &result))
+            return unknown;
     }
-    free(times.items);
-    return point;
+    time_add(times, result.virtual_ns);
+    return times->failed ? unknown : bisect(search, times);
 }

@@ -34,8 +34,15 @@ bool min_output_open(struct min_output *output, const char *path)
         return false;
     (void)snprintf(output->beside, sizeof output->beside, "%s.new", output->place);
     programs_output_add(output->beside);
-    output->file = fopen(output->moves ? output->beside : path, "w");
-    if (output->file != NULL && output->moves && there)
+    return min_output_reopen(output);
+}
+
+bool min_output_reopen(struct min_output *output)
+{
+    struct stat status;
+
+    output->file = fopen(output->moves ? output->beside : output->path, "w");
+    if (output->file != NULL && output->moves && stat(output->place, &status) == 0)
         (void)fchmod(fileno(output->file), status.st_mode & 07777);
     return output->file != NULL;
 }

@@ -11,16 +11,17 @@ static void take_line(void *context, uint64_t event, const char *text)
     (void)view_line(context, text, strlen(text)); /* view_page reports any failure */
 }
 
-bool min_picture(const struct octo_plan *plan, const struct octo_machine *machine, const char *path,
-                 struct min_output *page)
+bool min_picture(const struct min_search *search, const struct view_routine *routine,
+                 const char *path, struct min_output *page)
 {
+    const struct octo_plan *const plan = &search->best;
     struct view *const view = view_create();
     const struct octo_watch watch = {.context = view, .line = take_line};
     struct octo_sim_result result;
     char command[PATH_MAX + 32], title[96];
 
     errno = ENOMEM;
-    bool good = view != NULL && min_run(plan, machine, UINT64_MAX, &watch, &result);
+    bool good = view != NULL && min_run(plan, search->machine, UINT64_MAX, &watch, &result);
     if (good) {
         (void)snprintf(command, sizeof command, "%s --replay %s", min_simulator,
                        path == NULL ? "PLAN" : path);
@@ -29,6 +30,7 @@ bool min_picture(const struct octo_plan *plan, const struct octo_machine *machin
                        plan->count - (plan_no_return(plan) != OCTO_NEVER),
                        plan->options.node_count);
         const struct view_about about = {.title = title, .whole = true};
+        view_routine_use(view, routine);
         good = view_page(view, &about, page->file);
     }
     view_destroy(view);

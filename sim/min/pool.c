@@ -4,9 +4,10 @@
  * (sim/world/trap.h). Any other death counts as a candidate that does not have the same failure. So
  * does a replay that takes far more CPU time than the original run. The load on the computer does
  * not affect the result. */
-#include "sim/min/min.h"
+#include "sim/min/replay.h"
 
 #include "sim/main/isolation/isolate.h"
+#include "sim/main/run/checkpoints.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -21,20 +22,17 @@
 #define TRIAL_S     20u /* a replay's CPU limit is this many seconds, */
 #define TRIAL_TIMES 10u /* plus this multiple of the recording's CPU time */
 
+#define CHECKPOINTS   6u /* at equal distances in a run of programs, besides those before changes */
 #define CREATE_EVENTS 300u /* Creating a world takes about as long as this many events. */
-
-/* If the failure is an endless loop, most candidates loop too, so the search cannot wait for the
- * full limit on a callback's CPU time. It waits LOOP_NS, plus LOOP_TIMES times the longest call
- * that returned. */
-#define LOOP_NS    (20 * OCTO_MS)
-#define LOOP_TIMES 10u
-#define EXIT_USAGE 2
 
 volatile sig_atomic_t min_stop;
 
 struct order {
     struct octo_plan plan; /* its lines follow */
     uint64_t events;
+    octo_time_ns keeps_until; /* These two are as in struct checkpoint_order. */
+    uint64_t keeps_every;
+    char note[CHECKPOINT_NOTE_BYTES]; /* of the worker's cache, or "" */
     struct traps traps;
     struct sim_crash_cause death;
     struct octo_plan_line lines[MIN_LINES_MAX];
@@ -44,6 +42,7 @@ struct order {
 struct cached {
     uint64_t name; /* hash of the plan and the bound; 0: free */
     struct min_replay replay;
+    bool charged; /* to the effort */
 };
 
 struct min_pool {
@@ -57,186 +56,13 @@ struct min_pool {
     uint64_t symptom, culprit;
     struct cached *cache;
     uint64_t replays, hits;
-    uint64_t budget; /* events */
+    uint64_t budget;              /* events */
+    const struct octo_plan *best; /* NULL: the plans are not for programs */
+    const struct min_cost *cost;
+    uint64_t effort;
+    char note[CHECKPOINT_NOTE_BYTES];
+    bool note_is_new;
 };
-
-static struct {
-    bool known;
-    struct sim_isolation settings;
-    uint64_t limit_ns; /* limit on a callback's CPU time during the search */
-    uint64_t original; /* hash of the recording of the original run; 0: not yet known */
-} isolation;
-
-static uint64_t plan_name(const struct octo_plan *plan, uint64_t events);
-
-/* ---- Replays --------------------------------------------------------------------------------- */
-
-static void *block_map(size_t bytes)
-{
-    void *block = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return block == MAP_FAILED ? NULL : block;
-}
-
-static void block_unmap(void *block, size_t bytes)
-{
-    octo_memory_unpoison(block, bytes);
-    (void)munmap(block, bytes);
-}
-
-static void replay_take(const struct octo_sim_result *result, struct min_replay *replay)
-{
-    *replay = (struct min_replay){
-        .cost = {result->events, result->deliveries, result->virtual_ns},
-        .symptom = result->symptom,
-        .culprit = result->culprit,
-    };
-    octo_sim_signature(&result->verdict, replay->signature);
-}
-
-static bool replay_in(void *block, size_t bytes, const struct octo_plan *plan, uint64_t events,
-                      const struct octo_machine *machine, const struct octo_watch *watch,
-                      struct octo_sim_result *result)
-{
-    struct octo_world *world = octo_world_create_planned(block, bytes, plan, machine);
-    if (world == NULL)
-        return false;
-    octo_world_watch(world, watch);
-    octo_world_run(world, events);
-    octo_world_destroy(world);
-    octo_world_watch(world, NULL);
-    octo_world_result(world, result);
-    return true;
-}
-
-struct probe {
-    const struct octo_plan *plan;
-    const struct octo_machine *machine;
-    uint64_t events;
-    bool watched;
-    void *block;
-    size_t bytes;
-    struct octo_plan *recording; /* Recording makes additional calls of `text`. */
-};
-
-static void line_ignore(void *context, uint64_t event, const char *text)
-{
-    (void)context;
-    (void)event;
-    (void)text;
-}
-
-static void probe_run(void *context)
-{
-    const struct probe *probe = context;
-    const struct octo_watch watch = {.line = line_ignore};
-    struct octo_sim_result result;
-
-    if (probe->recording != NULL)
-        octo_plan_record(probe->recording);
-    (void)replay_in(probe->block, probe->bytes, probe->plan, probe->events, probe->machine,
-                    probe->watched ? &watch : NULL, &result);
-}
-
-static bool is_loop(const struct trap *trap)
-{
-    return trap->loops;
-}
-
-/* Sets the traps under which this process survives a replay. The first replay is the original run,
- * and has the full limit. */
-static void traps_find(struct probe *probe)
-{
-    const bool first = !isolation.known;
-    char error[SIM_ISOLATE_ERROR_BYTES];
-
-    if (first && !sim_isolation_read(&isolation.settings, probe->machine, error)) {
-        fprintf(stderr, "%s min: %s\n", min_simulator, error);
-        exit(EXIT_USAGE);
-    }
-    if (first)
-        isolation.limit_ns = isolation.settings.limit_ns;
-    isolation.known = true;
-    trap_set(NULL);
-    if (!isolation.settings.wanted)
-        return;
-    const uint64_t longest_ns = sim_isolate_probe(probe_run, probe, isolation.limit_ns);
-    if (first && is_loop(&trap_get()->call))
-        isolation.limit_ns = octo_min_u64(isolation.limit_ns, LOOP_NS + LOOP_TIMES * longest_ns);
-}
-
-bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
-             const struct octo_watch *watch, struct octo_sim_result *result)
-{
-    const size_t bytes = octo_world_bytes(&plan->options) + octo_plan_room(plan->count);
-    void *block = block_map(bytes);
-    if (block == NULL)
-        return false;
-    traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes, NULL});
-    const bool ran = replay_in(block, bytes, plan, events, machine, watch, result);
-    block_unmap(block, bytes);
-    return ran;
-}
-
-bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
-                struct octo_plan *plan, struct min_replay *replay)
-{
-    const size_t bytes = octo_world_bytes(&from->options) + octo_plan_room(from->count);
-    void *block = block_map(bytes);
-    if (block == NULL)
-        return false;
-    traps_find(&(struct probe){from, machine, UINT64_MAX, false, block, bytes, plan});
-    octo_plan_record(plan);
-    struct octo_world *world = octo_world_create_planned(block, bytes, from, machine);
-    if (world != NULL) {
-        octo_world_run(world, UINT64_MAX);
-        octo_world_destroy(world);
-        octo_plan_record_end(plan, world);
-        struct octo_sim_result result;
-        octo_world_result(world, &result);
-        replay_take(&result, replay);
-    }
-    octo_plan_record(NULL);
-    block_unmap(block, bytes);
-    return world != NULL;
-}
-
-bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
-                   struct min_replay *replay)
-{
-    struct octo_plan asked = {.form = OCTO_PLAN_BITS};
-    struct octo_sim_result result;
-
-    octo_plan_record(&asked);
-    const bool ran = min_run(plan, machine, events, NULL, &result);
-    octo_plan_record(NULL);
-    if (ran)
-        replay_take(&result, replay);
-    if (!ran || asked.count > plan->count) {
-        octo_plan_free(&asked);
-        return ran;
-    }
-    min_plan_header(&asked, plan);
-    octo_plan_free(plan);
-    *plan = asked;
-    min_plan_arrange(plan);
-    if (isolation.original == 0)
-        isolation.original = plan_name(plan, 0);
-    return true;
-}
-
-bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machine)
-{
-    const uint64_t limit_ns = isolation.limit_ns;
-    struct octo_sim_result result;
-
-    if (limit_ns == isolation.settings.limit_ns || plan_name(plan, 0) == isolation.original)
-        return true;
-    isolation.limit_ns = isolation.settings.limit_ns;
-    const bool ran = min_run(plan, machine, UINT64_MAX, NULL, &result);
-    isolation.limit_ns = limit_ns;
-    return ran && is_loop(&trap_get()->call);
-}
 
 /* ---- Workers --------------------------------------------------------------------------------- */
 
@@ -253,27 +79,54 @@ struct work {
     int socket;
 };
 
+struct exchange {
+    uint64_t events;
+    struct min_replay replay;
+};
+
+static void finish(struct octo_world *world, void *context)
+{
+    struct exchange *const exchange = context;
+    struct octo_sim_result result;
+
+    octo_world_run(world, exchange->events);
+    octo_world_destroy(world);
+    octo_world_result(world, &result);
+    min_replay_take(&result, &exchange->replay);
+}
+
 static void work_loop(void *context)
 {
     const struct work *work = context;
     const struct min_pool *pool = work->pool;
-    const struct order *order = work->order;
-    void *block = block_map(pool->block_bytes);
+    struct order *order = work->order;
+    const struct sim_block block = {min_block_map(pool->block_bytes), pool->block_bytes};
+    struct checkpoints *const cache = checkpoints_create(
+        &(struct checkpoint_settings){.machine = pool->machine,
+                                      .block = &block,
+                                      .finish = finish,
+                                      .exchange_bytes = sizeof(struct exchange),
+                                      .memory_bytes = checkpoints_memory(pool->jobs)});
     char go;
 
-    while (block != NULL && sim_worker_receive(work->socket, &go, 1)) {
-        struct min_replay replay = {0};
-        struct octo_sim_result result;
+    while (block.base != NULL && cache != NULL && sim_worker_receive(work->socket, &go, 1)) {
+        struct exchange exchange = {.events = order->events};
         struct octo_plan plan = order->plan;
-        plan.lines = work->order->lines;
-        plan.data = work->order->data;
+        plan.lines = order->lines;
+        plan.data = order->data;
+        const struct checkpoint_order run = {.source = {&plan.options, &plan},
+                                             .keeps_until = order->keeps_until,
+                                             .keeps_every = order->keeps_every};
         trap_set(&order->traps);
         trial_limit(pool->trial_s);
-        if (replay_in(block, pool->block_bytes, &plan, order->events, pool->machine, NULL, &result))
-            replay_take(&result, &replay);
+        if (!checkpoints_run(cache, &run, &exchange))
+            exchange.replay = (struct min_replay){.symptom = 0};
         trial_limit(0);
-        sim_worker_send(work->socket, &replay, sizeof replay);
+        const char *const note = checkpoints_note(cache);
+        (void)snprintf(order->note, sizeof order->note, "%s", note != NULL ? note : "");
+        sim_worker_send(work->socket, &exchange.replay, sizeof exchange.replay);
     }
+    checkpoints_destroy(cache);
 }
 
 static void work(void *context, uint32_t job, int socket)
@@ -284,7 +137,7 @@ static void work(void *context, uint32_t job, int socket)
     (void)signal(SIGPROF, SIG_DFL); /* ends a replay that takes too long */
     sim_child_silence();
     sim_crash_cause_watch(&order->death, NULL);
-    sim_crash_cause_limit(isolation.limit_ns, false);
+    sim_crash_cause_limit(min_callback_limit_ns(), false);
     sim_isolate_call(work_loop, &(struct work){pool, order, socket});
 }
 
@@ -321,12 +174,35 @@ void min_pool_destroy(struct min_pool *pool)
     if (pool == NULL)
         return;
     for (uint32_t i = 0; i < pool->jobs; i++) {
+        /* An idle worker ends by itself, once it has reaped its checkpoints. */
+        if (pool->best != NULL && pool->workers.processes[i] != 0)
+            (void)sim_worker_collect(&pool->workers, i);
         (void)sim_worker_end(&pool->workers, i);
         if (pool->orders[i] != NULL)
             (void)munmap(pool->orders[i], sizeof(struct order));
     }
     free(pool->cache);
     free(pool);
+}
+
+void min_pool_follow(struct min_pool *pool, const struct octo_plan *best,
+                     const struct min_cost *cost)
+{
+    pool->best = best;
+    pool->cost = cost;
+}
+
+const char *min_pool_note(struct min_pool *pool)
+{
+    const bool is_new = pool->note_is_new;
+
+    pool->note_is_new = false;
+    return is_new ? pool->note : NULL;
+}
+
+uint64_t min_pool_effort(const struct min_pool *pool)
+{
+    return pool->effort;
 }
 
 void min_pool_require(struct min_pool *pool, uint64_t symptom, uint64_t culprit)
@@ -351,21 +227,6 @@ uint64_t min_pool_cached(const struct min_pool *pool)
 }
 
 /* ---- Verdicts that are known ----------------------------------------------------------------- */
-
-static uint64_t plan_name(const struct octo_plan *plan, uint64_t events)
-{
-    const struct octo_sim_options *options = &plan->options;
-    const uint64_t words[] = {
-        options->seed,        events,     (uint64_t)options->node_count << 32 | options->operations,
-        (uint64_t)plan->base, plan->luck, plan->quiet_ns,
-    };
-    uint64_t name = 0;
-
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-        name = octo_mix(name ^ words[i]); /* mix each word separately, since XORs can collide */
-    name = octo_hash(options->tuning.engine_values, sizeof options->tuning.engine_values, name);
-    return octo_mix(name ^ plan_hash(plan)) | 1;
-}
 
 static struct cached *cache_slot(struct min_pool *pool, uint64_t name)
 {
@@ -417,8 +278,13 @@ static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *
                 return false;
             }
         }
-        if (sim_worker_receive(pool->workers.sockets[job], replay, sizeof *replay))
+        if (sim_worker_receive(pool->workers.sockets[job], replay, sizeof *replay)) {
+            if (order->note[0] != '\0' && strcmp(order->note, pool->note) != 0) {
+                memcpy(pool->note, order->note, sizeof pool->note);
+                pool->note_is_new = true;
+            }
             return true;
+        }
         const int status = sim_worker_end(&pool->workers, job);
         const bool trapped = sim_isolate_learn(&order->death, status, &order->traps);
         worker_replace(pool, job);
@@ -431,7 +297,8 @@ static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *
 struct trial {
     struct octo_plan plan;
     struct min_replay replay;
-    uint32_t worker; /* UINT32_MAX: `replay` already holds the result */
+    octo_time_ns change; /* It differs from the best plan from then on. */
+    uint32_t worker;     /* UINT32_MAX: `replay` already holds the result */
     bool exists;
 };
 
@@ -442,7 +309,9 @@ static void trial_begin(struct min_pool *pool, struct trial *trial, uint32_t job
     trial->exists = !pool->failed && candidate(context, number, &trial->plan);
     if (!trial->exists)
         return;
-    const uint64_t name = plan_name(&trial->plan, events);
+    if (pool->best != NULL)
+        trial->change = octo_min_u64(min_first_change(&trial->plan, pool->best), pool->cost->ns);
+    const uint64_t name = min_plan_name(&trial->plan, events);
     const struct cached *known = cache_slot(pool, name);
     if (known->name == name) {
         trial->replay = known->replay;
@@ -450,6 +319,8 @@ static void trial_begin(struct min_pool *pool, struct trial *trial, uint32_t job
         return;
     }
     trial->worker = job;
+    pool->orders[job]->keeps_until = trial->change;
+    pool->orders[job]->keeps_every = pool->best != NULL ? pool->cost->events / CHECKPOINTS : 0;
     order_send(pool, job, &trial->plan, events);
 }
 
@@ -458,10 +329,25 @@ static void trial_end(struct min_pool *pool, struct trial *trial, uint64_t event
     if (!trial->exists || trial->worker == UINT32_MAX)
         return;
     if (answer_take(pool, trial->worker, &trial->replay)) {
-        const uint64_t name = plan_name(&trial->plan, events);
-        *cache_slot(pool, name) = (struct cached){name, trial->replay};
+        const uint64_t name = min_plan_name(&trial->plan, events);
+        *cache_slot(pool, name) = (struct cached){name, trial->replay, false};
     }
     trial->worker = UINT32_MAX;
+}
+
+/* The events are taken to be evenly spread over the time of the run. A candidate that the search
+ * has asked for before costs nothing. One that only ran ahead does, so that the sum is the same
+ * for any number of processes. */
+static uint64_t trial_effort(struct min_pool *pool, const struct trial *trial, uint64_t events)
+{
+    const struct min_cost cost = trial->replay.cost;
+
+    if (pool->best == NULL || cost.ns <= trial->change)
+        return 0;
+    struct cached *const known = cache_slot(pool, min_plan_name(&trial->plan, events));
+    const bool charged = known->charged;
+    known->charged = true;
+    return charged ? 0 : (uint64_t)((octo_u128)cost.events * (cost.ns - trial->change) / cost.ns);
 }
 
 uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min_cost bound,
@@ -480,6 +366,7 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
             break;
         trial_end(pool, trial, bound.events);
         pool->budget -= octo_min_u64(pool->budget, trial->replay.cost.events + CREATE_EVENTS);
+        pool->effort += trial_effort(pool, trial, bound.events);
         if (pool->budget == 0)
             min_stop = 1;
         if (strcmp(trial->replay.signature, signature) == 0 &&

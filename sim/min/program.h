@@ -1,4 +1,5 @@
-/* The parts of the program around the search: arguments.c, main.c, repeat.c and report.c. */
+/* The parts of the program around the search: arguments.c, main.c, progress.c, repeat.c and
+ * report.c. */
 #ifndef OCTO_SIM_MIN_PROGRAM_H
 #define OCTO_SIM_MIN_PROGRAM_H
 
@@ -14,9 +15,9 @@ struct arguments {
     const char *output;   /* NULL: standard output */
     const char *pack;     /* a bundle of the shortest plan; NULL: none */
     const char *html;     /* a diagram of the shortest plan; NULL: none */
-    uint32_t jobs;
-    uint32_t seconds; /* 0: no limit */
-    bool same_seed, quiet, json;
+    uint32_t jobs;        /* 0: not given */
+    uint64_t for_ns;      /* 0: no limit; OCTO_NEVER: not given */
+    bool no_checkpoints, same_seed, quiet, json;
     bool users; /* The program has a user's code, and is its own simulator. */
 };
 
@@ -27,6 +28,22 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
 extern const char *min_called; /* how the program was started: "octo-min", or "PROGRAM min" */
 #define min_complain(...) octo_complain_as(min_called, __VA_ARGS__)
 
+struct program {
+    const struct arguments *arguments;
+    uint64_t began_ns, began_cpu_ns;
+    uint64_t limit_ms; /* for the search; 0: none */
+    bool terminal;     /* Standard error is a terminal. */
+    uint64_t shown_ms; /* The last line of progress was written then. */
+    /* Unless this is NULL, it is closed, and gets each better plan. `saved` identifies the last. */
+    struct min_output *output;
+    uint64_t saved;
+};
+
+/* min_progress_report is `progress` of a search whose context is a struct program. */
+void min_progress_report(void *context, const struct min_search *search, const char *phase);
+void min_progress_clear(const struct program *program);
+uint64_t min_elapsed_ms(const struct program *program);
+
 /* Figures about the given run, and results of the search other than the plan. */
 struct summary {
     struct min_replay replay;
@@ -34,11 +51,16 @@ struct summary {
     uint32_t lines, operations;
     double seconds;
     struct min_no_return no_return;
+    enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_INTERRUPTED } ending;
+    struct view_routine *routine; /* of the best plan, or NULL */
 };
 
 /* min_repeats warns unless the best plan has its failure in a fresh process of a user's program. It
  * returns false if that process passed, or failed in another way. */
 bool min_repeats(const struct min_search *search);
+
+/* min_tells_story says whether any output has the story. */
+bool min_tells_story(const struct arguments *arguments);
 
 /* min_result_write writes the report, the plan and its story, and closes `output`.
  * min_cannot_write reports errno for a file. Both return an exit status. */

@@ -69,16 +69,21 @@ static bool rounded(void *context, uint32_t grain, struct octo_plan *plan)
     return true;
 }
 
+bool min_round_all(struct min_search *search)
+{
+    struct rounding rounding = {search, 0, search->best.count * PLACES};
+
+    return !min_stop && min_take_first(search, rounded, &rounding, min_bound(search)) == 0;
+}
+
 void min_round_times(struct min_search *search)
 {
     const uint32_t places = search->best.count * PLACES;
-    struct rounding rounding = {search, 0, places};
 
-    if (min_stop || min_take_first(search, rounded, &rounding, min_bound(search)) == 0 ||
-        search->best.count > LINES_ROUNDED_MAX)
+    if (min_round_all(search) || search->best.count > LINES_ROUNDED_MAX)
         return;
     for (uint32_t i = 0; i < places && !min_stop; i++) {
-        rounding = (struct rounding){search, i, i + 1};
+        struct rounding rounding = {search, i, i + 1};
         if (time_at(&search->best.lines[i / PLACES], i % PLACES) != NULL)
             (void)min_take_first(search, rounded, &rounding, min_bound(search));
     }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define NOTE_BYTES 256u
 #define PRINTED_NS 1000u /* Times are printed with this precision. */
@@ -24,6 +25,18 @@ static bool move_describe(const struct min_search *search, const struct summary 
     (void)snprintf(note + size, NOTE_BYTES - (size_t)size,
                    ", which has the same signature but may show another bug; see --same-seed.");
     return search->moved;
+}
+
+/* Returns why a longer search may find a shorter plan, or NULL. */
+static const char *ending_text(const struct min_search *search, const struct summary *summary)
+{
+    if (summary->ending == SEARCH_TIMED_OUT)
+        return "Time ran out before the search had finished. To go on, give it this plan and "
+               "--for.";
+    if (summary->ending == SEARCH_INTERRUPTED)
+        return "The search was interrupted before it had finished. To go on, give it this plan.";
+    return search->sufficed ? "The search left out some small changes. With --for 0 it tries all."
+                            : NULL;
 }
 
 static void no_return_write(FILE *out, const struct min_no_return *point)
@@ -57,6 +70,7 @@ static void report_json(FILE *out, const struct min_search *search, const struct
     octo_json_number(&object, "cached", min_pool_cached(search->pool));
     octo_json_format(&object, "seconds", "%.1f", summary->seconds);
     octo_json_number(&object, "seed", options->seed);
+    octo_json_bool(&object, "finished", summary->ending == SEARCH_FINISHED);
     octo_json_bool(&object, "moved", search->moved);
     if (summary->no_return.at_ns == OCTO_NEVER)
         octo_json_text(&object, "no_return_ns", NULL);
@@ -93,6 +107,8 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     no_return_write(out, &summary->no_return);
     if (move_describe(search, summary, note))
         fprintf(out, "%s\n", note);
+    if (ending_text(search, summary) != NULL)
+        fprintf(out, "%s\n", ending_text(search, summary));
     fputc('\n', out);
 }
 
@@ -125,21 +141,57 @@ static void needs_write(const struct min_search *search, const char *before, FIL
     min_variables_write(search, before, out);
 }
 
+bool min_tells_story(const struct arguments *arguments)
+{
+    return arguments->output != NULL || (!arguments->quiet && !arguments->json);
+}
+
+/* Between the report and the story, a plan of programs has only the lines that a replay on this
+ * computer needs. The last two kinds stand in for a scenario's file that is missing. */
+static bool brief_write(const struct octo_plan *plan, const char *build)
+{
+    static const char *const omitted[] = {"# made by ", "machine ",   "host ",   "ops ",
+                                          "input ",     "processor ", "folder ", "| "};
+    const size_t count =
+        sizeof omitted / sizeof omitted[0] - (access(plan->scenario, R_OK) != 0 ? 2 : 0);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const whole = open_memstream(&text, &size);
+    bool wrote = whole != NULL && octo_plan_write(plan, whole, build);
+
+    wrote = whole != NULL && fclose(whole) == 0 && wrote;
+    for (const char *line = text; wrote && *line != '\0'; line = strchr(line, '\n') + 1) {
+        size_t i = 0;
+        while (i < count && strncmp(line, omitted[i], strlen(omitted[i])) != 0)
+            i++;
+        if (i == count)
+            printf("%.*s\n", (int)strcspn(line, "\n"), line);
+    }
+    free(text);
+    return wrote;
+}
+
 int min_result_write(const struct arguments *arguments, struct min_output *output,
                      const struct min_search *search, const struct summary *summary)
 {
-    const bool words = output->path != NULL || (!arguments->quiet && !arguments->json);
-    char *story = words ? min_story(&search->best, search->machine) : NULL;
-    char note[NOTE_BYTES], build[NOTE_BYTES + 64];
+    const bool words = min_tells_story(arguments);
+    const bool programs = search->best.options.host == OCTO_SIM_HOST_PROGRAMS;
+    char *story = words ? min_story(&search->best, search->machine, summary->routine) : NULL;
+    char note[NOTE_BYTES], build[2 * NOTE_BYTES];
     const bool moved = move_describe(search, summary, note);
+    const bool brief = programs && output->path == NULL && words;
+    const bool unfinished = programs && summary->ending != SEARCH_FINISHED && !brief;
     bool wrote = true;
 
-    /* The plan's first comment has the note, so that it is also seen with --quiet. */
-    (void)snprintf(build, sizeof build, "octo-min %s%s%s", OCTO_VERSION, moved ? "\n# " : "",
-                   moved ? note : "");
+    /* The plan's first comment has the notes, so that they are also seen with --quiet. */
+    (void)snprintf(build, sizeof build, "octo-min %s%s%s%s%s", OCTO_VERSION, moved ? "\n# " : "",
+                   moved ? note : "", unfinished ? "\n# " : "",
+                   unfinished ? ending_text(search, summary) : "");
     if (!arguments->quiet)
         report(stdout, arguments, search, summary);
-    if (output->path != NULL || !arguments->json)
+    if (brief)
+        wrote = brief_write(&search->best, build);
+    else if (output->path != NULL || !arguments->json)
         wrote = octo_plan_write(&search->best, output->file, build);
     if (output->path != NULL && story != NULL) {
         needs_write(search, "# ", output->file);

@@ -17,7 +17,7 @@ uint32_t min_lines(const struct octo_plan *plan)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < plan->count; i++)
-        count += !is_command(&plan->lines[i]) &&
+        count += !is_command(&plan->lines[i]) && !min_is_luck(&plan->lines[i]) &&
                  !plan_line_is_branch(&plan->lines[i], PLAN_BRANCH_NO_RETURN);
     return count;
 }
@@ -121,6 +121,10 @@ uint32_t min_take_first(struct min_search *search, min_candidate candidate, void
     const bool pinned =
         !search->any_culprit && plan_operations(&search->best) == search->best.count;
 
+    if (search->effort != 0 && min_pool_effort(search->pool) >= search->effort) {
+        search->sufficed = true;
+        return UINT32_MAX;
+    }
     min_pool_require(search->pool, search->symptom,
                      pinned && search->best.count > 0 ? search->culprit : 0);
     const uint32_t number =

@@ -35,7 +35,40 @@ static bool replay_read(const struct octo_plan *plan, const struct octo_machine 
     return true;
 }
 
-char *min_story(const struct octo_plan *plan, const struct octo_machine *machine)
+static void routine_watch(void *context, uint64_t event, const char *text)
+{
+    (void)event;
+    view_routine_add(context, text);
+}
+
+struct view_routine *min_routine(const struct octo_plan *plan, const struct octo_machine *machine)
+{
+    struct octo_plan calm;
+    struct octo_sim_result result;
+
+    if (plan->options.host != OCTO_SIM_HOST_PROGRAMS || min_lines(plan) == 0 ||
+        !octo_plan_copy(&calm, plan))
+        return NULL;
+    calm.count = 0;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan->lines[i].key.purpose == OCTO_PLAN_OP)
+            calm.lines[calm.count++] = plan->lines[i];
+    }
+    struct view_routine *routine = calloc(1, sizeof *routine);
+    const struct octo_watch watch = {.context = routine, .line = routine_watch};
+    /* If that run fails too, what it prints is not routine. */
+    if (routine != NULL && (!min_run(&calm, machine, UINT64_MAX, &watch, &result) ||
+                            (result.verdict.property != OCTO_PROPERTY_NONE &&
+                             result.verdict.property != OCTO_PROPERTY_NON_VACUOUS))) {
+        free(routine);
+        routine = NULL;
+    }
+    octo_plan_free(&calm);
+    return routine;
+}
+
+char *min_story(const struct octo_plan *plan, const struct octo_machine *machine,
+                const struct view_routine *routine)
 {
     struct reader reader = {.from = 0};
     struct octo_sim_result result;
@@ -48,6 +81,8 @@ char *min_story(const struct octo_plan *plan, const struct octo_machine *machine
         reader = (struct reader){.from = result.events - TAIL_EVENTS};
         told = replay_read(plan, machine, &reader, &result);
     }
+    if (told)
+        view_routine_use(reader.view, routine);
     FILE *const out = told ? open_memstream(&text, &size) : NULL;
     told = out != NULL && view_story(reader.view, result.verdict.why, out);
     told = out != NULL && fclose(out) == 0 && told;

@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 
-#define CITED_MAX   64u
 #define FEW         8u /* With at most so many operations, each change gets several tries. */
 #define MERGE_ABOVE 3u
 #define MARGIN_NS   (500 * OCTO_MS)
@@ -37,7 +36,7 @@ static void lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
 struct tries {
-    const struct octo_plan *plan;
+    const struct octo_plan *plan, *best;
     uint32_t count;
 };
 
@@ -50,15 +49,15 @@ static bool try_make(void *context, uint32_t number, struct octo_plan *plan)
         return false;
     for (uint32_t first = first_op(plan), i = first; number == 1 && i < plan->count; i++)
         plan->lines[i].at_ns = plan->lines[first].at_ns;
-    plan->luck += number == 2;
-    return true;
+    return min_luck_change(plan, tries->best, number == 2);
 }
 
 /* This frees the plan. One without operations would have them generated again. */
 static bool try(struct min_search *search, struct octo_plan *plan, uint32_t count)
 {
     const uint32_t operations = plan_operations(plan);
-    struct tries tries = {plan, operations <= FEW ? count : 1};
+    struct tries tries = {plan, &search->best,
+                          operations <= FEW ? (uint32_t)octo_min_u64(count, search->tries) : 1};
     const bool taken = operations > 0 && !min_stop &&
                        min_take_first(search, try_make, &tries, min_bound(search)) != UINT32_MAX;
 
@@ -70,21 +69,17 @@ static bool try(struct min_search *search, struct octo_plan *plan, uint32_t coun
 /* ---- What the verdict cites ------------------------------------------------------------------ */
 
 struct citations {
-    struct {
-        uint32_t client;
-        octo_time_ns began;
-    } items[CITED_MAX];
-    uint32_t count;
-    octo_time_ns first, last; /* of those that are lines of the plan */
-    octo_time_ns serves;
-    int64_t keys[CITED_MAX * GENERATED_PARTS_MAX]; /* once for each of those that uses it */
+    const struct min_citations *given;
+    uint32_t matches;                                  /* among the lines of the plan */
+    octo_time_ns first, last;                          /* of those */
+    int64_t keys[MIN_CITED_MAX * GENERATED_PARTS_MAX]; /* once for each of those that uses it */
     uint32_t key_count;
 };
 
 /* Reads the lines `cites` and `serves` of the trace (docs/programs.md). */
-static void citations_watch(void *context, uint64_t event, const char *text)
+void min_citations_watch(void *context, uint64_t event, const char *text)
 {
-    struct citations *const cited = context;
+    struct min_citations *const cited = context;
     const char *const what = strlen(text) > MIN_TRACE_WHAT ? text + MIN_TRACE_WHAT : "";
     unsigned long long us, ns;
     unsigned client;
@@ -93,20 +88,22 @@ static void citations_watch(void *context, uint64_t event, const char *text)
     if (strncmp(what + strspn(what, " "), "serves ", 7) == 0 &&
         sscanf(text, "%*u %llu.%llu", &us, &ns) == 2)
         cited->serves = us * 1000 + ns;
-    if (cited->count < CITED_MAX &&
+    if (cited->count < MIN_CITED_MAX &&
         sscanf(what, " cites client=%u sequence=%*u began-ns=%llu", &client, &ns) == 2) {
         cited->items[cited->count].client = client - 1;
         cited->items[cited->count++].began = ns;
     }
 }
 
-static bool is_cited(const struct citations *cited, const struct octo_plan_line *line)
+static uint32_t citations_of(const struct citations *cited, const struct octo_plan_line *line)
 {
-    for (uint32_t i = 0; i < cited->count; i++) {
-        if (cited->items[i].began == line->at_ns && cited->items[i].client == op_line_client(line))
-            return true;
-    }
-    return false;
+    const struct min_citations *const given = cited->given;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < given->count; i++)
+        count +=
+            given->items[i].began == line->at_ns && given->items[i].client == op_line_client(line);
+    return count;
 }
 
 static uint32_t key_uses(const struct citations *cited, uint32_t from, int64_t key)
@@ -122,7 +119,7 @@ static void citations_match(struct citations *cited, const struct octo_plan *pla
 {
     cited->first = OCTO_NEVER;
     for (uint32_t i = first_op(plan); i < plan->count; i++) {
-        if (!is_cited(cited, &plan->lines[i]))
+        if (citations_of(cited, &plan->lines[i]) == 0)
             continue;
         const struct generated_op op = op_at(plan, i);
         const uint32_t own = cited->key_count;
@@ -130,6 +127,7 @@ static void citations_match(struct citations *cited, const struct octo_plan *pla
             if (key_uses(cited, own, op.parts[k].key) == 0)
                 cited->keys[cited->key_count++] = op.parts[k].key;
         }
+        cited->matches += citations_of(cited, &plan->lines[i]);
         cited->first = octo_min_u64(cited->first, plan->lines[i].at_ns);
         cited->last = octo_max_u64(cited->last, plan->lines[i].at_ns);
     }
@@ -137,21 +135,39 @@ static void citations_match(struct citations *cited, const struct octo_plan *pla
 
 /* What is kept of the operations. */
 struct guess {
-    bool faults;
+    enum { FAULTS_NONE, FAULTS_LARGE, FAULTS_ALL } faults;
     bool others;   /* that are not cited, up to the last cited one, */
     bool earlier;  /* also long before the first */
     uint32_t uses; /* Only parts are kept whose key so many cited operations use. */
 };
 
+/* If the verdict cites no final read, the faults after its last operation do not matter. Those of
+ * clocks at the start are kept, because they change the whole run. */
+static void faults_guess(struct octo_plan *plan, const struct citations *cited, struct guess guess)
+{
+    const uint32_t count = first_op(plan);
+    const bool ends = cited->matches == cited->given->count && plan->stage_ns >= plan->quiet_ns;
+
+    if (ends || guess.faults == FAULTS_NONE)
+        plan->quiet_ns = octo_min_u64(plan->quiet_ns, cited->last + MARGIN_NS);
+    plan->count = 0;
+    for (uint32_t i = 0; i < count && guess.faults != FAULTS_NONE; i++) {
+        const struct octo_plan_line line = plan->lines[i];
+        if (line.at_ns < plan->quiet_ns &&
+            (guess.faults == FAULTS_ALL || !min_is_small(&line) || line.at_ns == 0))
+            plan->lines[plan->count++] = line;
+    }
+}
+
 static bool guess_try(struct min_search *search, const struct citations *cited, struct guess guess)
 {
     const struct octo_plan *const best = &search->best;
     struct octo_plan plan;
-    bool changed = !guess.faults;
 
-    if ((!guess.faults && first_op(best) == 0) || !octo_plan_copy(&plan, best))
+    if (!octo_plan_copy(&plan, best))
         return false;
-    plan.count = guess.faults ? first_op(best) : 0;
+    faults_guess(&plan, cited, guess);
+    bool changed = plan.count < first_op(best);
     for (uint32_t i = first_op(best); i < best->count; i++) {
         struct octo_plan_line line = best->lines[i];
         const struct generated_op whole = op_at(best, i);
@@ -159,8 +175,8 @@ static bool guess_try(struct min_search *search, const struct citations *cited, 
         const bool near =
             line.at_ns <= cited->last && (guess.earlier || line.at_ns + MARGIN_NS >= cited->first);
         op.count = 0;
-        for (uint32_t k = 0; k < whole.count && (is_cited(cited, &line) || (guess.others && near));
-             k++) {
+        for (uint32_t k = 0;
+             k < whole.count && (citations_of(cited, &line) > 0 || (guess.others && near)); k++) {
             if (key_uses(cited, 0, whole.parts[k].key) >= guess.uses)
                 op.parts[op.count++] = whole.parts[k];
         }
@@ -169,53 +185,53 @@ static bool guess_try(struct min_search *search, const struct citations *cited, 
             plan.lines[plan.count++] = line;
     }
     plan.count = changed ? plan.count : 0;
-    return try(search, &plan, guess.faults ? 2 : 1);
+    return try(search, &plan, 2);
 }
 
-octo_time_ns min_workload_guess(struct min_search *search)
+void min_workload_guess(struct min_search *search)
 {
     static const struct guess guesses[] = {
-        {.uses = 2},
-        {.faults = true, .uses = 2},
-        {.faults = true},
-        {.faults = true, .others = true, .uses = 1},
-        {.faults = true, .others = true, .earlier = true, .uses = 1},
-        {.faults = true, .others = true, .earlier = true},
+        {FAULTS_NONE, .uses = 2},
+        {FAULTS_LARGE, .uses = 2},
+        {FAULTS_LARGE, .uses = 0},
+        {FAULTS_ALL, .uses = 0},
+        {FAULTS_ALL, .others = true, .uses = 1},
+        {FAULTS_ALL, .others = true, .earlier = true, .uses = 1},
+        {FAULTS_ALL, .others = true, .earlier = true},
     };
-    struct citations cited = {.count = 0};
-    const struct octo_watch watch = {.context = &cited, .line = citations_watch};
-    struct octo_sim_result result;
-
-    if (!min_run(&search->best, search->machine, UINT64_MAX, &watch, &result))
-        return 0;
-    citations_match(&cited, &search->best);
-    for (size_t i = 0; i < sizeof guesses / sizeof guesses[0] && cited.key_count > 0; i++) {
-        if (guess_try(search, &cited, guesses[i]))
-            return cited.serves;
-    }
-    /* A failure that cites nothing, such as a crash, may need no operation. */
+    struct citations cited = {.given = &search->cited};
+    const uint32_t tries = search->tries;
+    bool taken = false;
     struct octo_plan plan;
-    if (plan_operations(&search->best) > 1 && octo_plan_copy(&plan, &search->best)) {
+
+    citations_match(&cited, &search->best);
+    /* Without faults, the operations may have to overlap. */
+    search->tries = min_lines(&search->best) == 0 ? 2 : tries;
+    for (size_t i = 0; i < sizeof guesses / sizeof guesses[0] && cited.key_count > 0 && !taken; i++)
+        taken = guess_try(search, &cited, guesses[i]);
+    search->tries = tries;
+    /* A failure that cites nothing, such as a crash, may need no operation. */
+    if (!taken && plan_operations(&search->best) > 1 && octo_plan_copy(&plan, &search->best)) {
         plan.count = first_op(&plan) + 1;
         (void)try(search, &plan, 1);
     }
-    return cited.serves;
 }
 
 /* ---- One change after another ---------------------------------------------------------------- */
 
-static void operations_remove(struct min_search *search)
+/* Another order of threads is a line before the operations, so these count from the first. */
+void min_operations_cut(struct min_search *search, uint32_t enough)
 {
-    const uint32_t first = first_op(&search->best);
+    const struct octo_plan *const best = &search->best;
     struct octo_plan plan;
 
-    for (uint32_t size = plan_operations(&search->best) / 2; size > 0 && !min_stop;
-         size = size == 1 ? 0 : (size + 1) / 2) {
-        for (uint32_t to = search->best.count; to > first && !min_stop;) {
-            const uint32_t from = to - (uint32_t)octo_min_u64(size, to - first);
-            if (!octo_plan_copy(&plan, &search->best))
+    for (uint32_t size = plan_operations(best) / 2; size > 0 && !min_stop;
+         size = size == 1 ? 0 : (uint32_t)(octo_min_u64(size, plan_operations(best)) + 1) / 2) {
+        for (uint32_t to = plan_operations(best); to > 0 && !min_stop;) {
+            const uint32_t from = to - (uint32_t)octo_min_u64(size, to);
+            if (plan_operations(best) <= enough || !octo_plan_copy(&plan, best))
                 return;
-            lines_remove(&plan, from, to);
+            lines_remove(&plan, first_op(best) + from, first_op(best) + to);
             (void)try(search, &plan, plan_operations(&plan) > 2 ? 3 : 1);
             to = from;
         }
@@ -282,14 +298,15 @@ static void clients_remove(struct min_search *search)
 }
 
 /* Without faults, nothing has to wait for them. */
-void min_workload_sooner(struct min_search *search, octo_time_ns serves_ns)
+void min_workload_sooner(struct min_search *search)
 {
-    const octo_time_ns start = serves_ns + MARGIN_NS;
+    const octo_time_ns start = search->cited.serves + MARGIN_NS;
     struct octo_plan plan;
 
-    if (search->best.count == 0 || first_op(&search->best) > 0 ||
+    if (search->best.count == 0 || min_lines(&search->best) > 0 ||
         !octo_plan_copy(&plan, &search->best))
         return;
+    lines_remove(&plan, 0, first_op(&plan));
     const octo_time_ns shift = plan.lines[0].at_ns - octo_min_u64(plan.lines[0].at_ns, start);
     for (uint32_t i = 0; i < plan.count; i++)
         plan.lines[i].at_ns -= octo_min_u64(shift, plan.lines[i].at_ns);
@@ -300,7 +317,7 @@ void min_workload_sooner(struct min_search *search, octo_time_ns serves_ns)
 void min_workload_shrink(struct min_search *search)
 {
     do {
-        operations_remove(search);
+        min_operations_cut(search, 1);
         parts_remove(search);
     } while (!min_stop && transactions_merge(search));
     clients_remove(search);

@@ -290,6 +290,7 @@ struct view {
     bool is_history;                    /* The lines are the operations of a client history. */
     char hosts[VIEW_NODES][WORD_BYTES]; /* the names of nodes that have roles; otherwise "" */
     bool of_programs;                   /* The nodes run unmodified programs. */
+    const struct view_routine *routine; /* of those; NULL: it is not known */
     bool untimed;
     bool failed, ended;
 };

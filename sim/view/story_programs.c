@@ -1,5 +1,6 @@
 /* The story of a run of unmodified programs: the operations that the verdict cites, the faults
  * before them, and what the programs printed meanwhile. */
+#include "sim/view/routine.h"
 #include "sim/view/story.h"
 
 #include <stdlib.h>
@@ -11,6 +12,10 @@
 #define CITED_BYTES     120u /* of an operation that has a role to tell */
 #define PREEMPTIONS_MAX 4u
 #define OUTPUT_MAX      16u /* lines of the program that the verdict cites */
+/* If the routine output is known, the story has this many of the last lines of that program, and
+ * otherwise only unusual lines: at most this many for each node. */
+#define LAST_MAX    4u
+#define UNUSUAL_MAX 4u
 
 struct telling {
     struct story *story;
@@ -118,6 +123,40 @@ static void output_tell(struct telling *telling, uint32_t author, uint32_t most)
     }
 }
 
+/* Returns false if a line is no unusual output of the author. */
+static bool unusual_kind(struct telling *telling, uint32_t line, uint32_t author, uint64_t *kind)
+{
+    if (view_line_at(telling->story->view, line)->what != WHAT_OTHER)
+        return false;
+    const struct parts parts = story_read(telling->story, line);
+    if (!text_is(parts.word, "log") || author_of(parts) != author)
+        return false;
+    *kind = routine_kind(parts.detail);
+    return !routine_has(telling->story->view->routine, *kind);
+}
+
+/* The first half shows how a program noticed the fault, and the rest what it did last. Each kind of
+ * line is told once. */
+static void unusual_tell(struct telling *telling, uint32_t author, uint32_t most)
+{
+    uint64_t kinds[OUTPUT_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t first = 0, end = telling->focus + 1;
+         first < end && count < most && count < OUTPUT_MAX;) {
+        const uint32_t line = count < most / 2 ? first++ : --end;
+        uint32_t same = 0;
+        if (!unusual_kind(telling, line, author, &kinds[count]))
+            continue;
+        while (kinds[same] != kinds[count])
+            same++;
+        if (same == count) {
+            tell(telling, line);
+            count++;
+        }
+    }
+}
+
 static bool is_small_fault(struct parts parts)
 {
     const struct text name = text_word(&parts.detail);
@@ -166,6 +205,24 @@ static void kind_tell(struct telling *telling, const char *kind, uint32_t most)
             tell(telling, line);
             most--;
         }
+    }
+}
+
+/* This tells what the first client and the nodes have printed, besides the author `cited`. */
+static void others_tell(struct telling *telling, uint32_t cited)
+{
+    const struct story *const story = telling->story;
+    const uint32_t nodes = story->view->node_count;
+    const bool explained = cited != 0 || story->citation_count > 0;
+
+    if (cited == 0)
+        (story->view->routine != NULL ? unusual_tell : output_tell)(telling, VIEW_NODES + 1, 2);
+    for (uint32_t node = 1; node <= nodes; node++) {
+        const uint32_t share = telling->left / (nodes - node + 1);
+        if (story->view->routine == NULL)
+            output_tell(telling, node, explained ? 2 : share);
+        else
+            unusual_tell(telling, node, share > UNUSUAL_MAX ? UNUSUAL_MAX : share);
     }
 }
 
@@ -306,17 +363,15 @@ bool story_of_programs(struct story *story)
     events_tell(&telling, false, EVENTS_MAX);
     kind_tell(&telling, "stall", PREEMPTIONS_MAX);
     kind_tell(&telling, "preempt", PREEMPTIONS_MAX);
-    output_tell(&telling, cited, OUTPUT_MAX);
+    const bool knows_routine = story->view->routine != NULL;
+    output_tell(&telling, cited, knows_routine ? LAST_MAX : OUTPUT_MAX);
+    if (knows_routine && cited != 0)
+        unusual_tell(&telling, cited, OUTPUT_MAX - LAST_MAX);
     events_tell(&telling, true, 3);
     /* Further faults take the lines that the programs' output can spare. */
     if (telling.left > 2 * nodes + 2)
         events_tell(&telling, false, telling.left - (2 * nodes + 2));
-    if (cited == 0)
-        output_tell(&telling, VIEW_NODES + 1, 2);
-    for (uint32_t node = 1; node <= nodes; node++)
-        output_tell(&telling, node,
-                    cited != 0 || story->citation_count > 0 ? 2
-                                                            : telling.left / (nodes - node + 1));
+    others_tell(&telling, cited);
     for (uint32_t line = 0; line < story->end; line++) {
         if (!telling.told[line])
             continue;

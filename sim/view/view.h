@@ -61,6 +61,16 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
 bool view_perfetto(struct view *view, FILE *out) __attribute__((warn_unused_result));
 bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result));
 
+/* This is the set of the kinds of line that programs print in a run without faults. A zeroed one is
+ * empty. view_routine_add takes each line of that run's trace. After view_routine_use, the story of
+ * the view leaves such output out, and the set must stay valid. NULL is accepted there. */
+#define VIEW_ROUTINE_BYTES 65536u
+struct view_routine {
+    uint8_t bits[VIEW_ROUTINE_BYTES];
+};
+void view_routine_add(struct view_routine *routine, const char *line);
+void view_routine_use(struct view *view, const struct view_routine *routine);
+
 #define VIEW_STORY_LINES 40u
 
 /* view_story writes why the run violated a property: the events that led to the violation, one

@@ -170,7 +170,7 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
 
     host->clock_offset_ns = 0;
     host->clock_drift_ppm = 0;
-    if (world_rests(world) || (world->roles.spared >> id & 1) != 0)
+    if (world_rests(world) || world->start.shared || (world->roles.spared >> id & 1) != 0)
         return;
     if (swarm->on[OCTO_FAULT_CLOCK_OFFSET]) {
         key.detail = CLOCK_OFFSET;
@@ -188,6 +188,21 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
         octo_assert(host->clock_drift_ppm > -PPM);
         record_fault(world, OCTO_FAULT_CLOCK_DRIFT, id, 0, (uint64_t)host->clock_drift_ppm);
     }
+}
+
+/* The offset becomes a step of the wall clock, and the monotonic clock goes on from its reading. */
+void host_clock_begin(struct octo_world *world, octo_node_id id)
+{
+    struct octo_host_node *const host = &world->hosts[id];
+    const octo_time_ns reading = clock_now(world, host);
+
+    host->clock_window_end = 0;
+    if (!host->up)
+        return;
+    clock_draw(world, id);
+    rate_follow(host);
+    host->clock_steps_ns += (int64_t)host->clock_offset_ns;
+    host->clock_offset_ns += reading - clock_now(world, host);
 }
 
 /* ---- The timer ------------------------------------------------------------------------------- */

@@ -110,6 +110,8 @@ octo_time_ns host_wall(struct octo_world *world, const struct octo_host_node *ho
 octo_time_ns host_clock_reaches(struct octo_world *world, octo_node_id id, octo_time_ns deadline);
 octo_time_ns host_virtual_time(const struct octo_host_node *host, octo_time_ns clock,
                                octo_time_ns deadline);
+/* host_clock_begin gives a node its offset and drift at the end of a shared start. */
+void host_clock_begin(struct octo_world *world, octo_node_id id);
 /* host_clock_away sets the extra drift of a runaway clock. With 0 it runs at its old rate. */
 void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm);
 

@@ -150,7 +150,7 @@ void world_start_end(struct octo_world *world, void (*draw)(struct octo_world *w
     draw(world);
     world_faults_update(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        world->hosts[id].clock_window_end = 0;
+        host_clock_begin(world, id);
     schedule_timed_queue(world);
     schedule_windows_begin(world);
 }

@@ -1,0 +1,17 @@
+/* What the pool's workers share with the replays in the minimizer's own process. */
+#ifndef OCTO_SIM_MIN_REPLAY_H
+#define OCTO_SIM_MIN_REPLAY_H
+
+#include "sim/min/min.h"
+
+/* min_block_map reserves address space for a world, or returns NULL. */
+void *min_block_map(size_t bytes);
+void min_replay_take(const struct octo_sim_result *result, struct min_replay *replay);
+
+/* min_plan_name hashes a plan and a bound on its events. The result is not 0. */
+uint64_t min_plan_name(const struct octo_plan *plan, uint64_t events);
+
+/* min_callback_limit_ns returns the limit on a callback's CPU time during the search. */
+uint64_t min_callback_limit_ns(void);
+
+#endif
