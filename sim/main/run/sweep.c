@@ -3,7 +3,9 @@
  * so a failure can be replayed or minimized without the sweep.
  *
  * The power fails just before an operation. That leaves the same files as a power loss just after
- * the previous operation, and the program has promised at least as much by then. */
+ * the previous operation, and the program has promised at least as much by then.
+ *
+ * A trial begins at a checkpoint before its point. */
 #include "sim/main/run/sweep.h"
 
 #include "oracle/verdict/verdict.h"
@@ -12,8 +14,10 @@
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
 #include "sim/main/report/report.h"
+#include "sim/main/run/checkpoints.h"
 #include "sim/main/run/interruption.h"
 #include "sim/scenario/programs.h"
+#include "sim/world/world.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -26,15 +30,29 @@
 #define LINES_MAX   3u /* most lines in a trial's plan */
 #define DOWN_NS     (100 * OCTO_MS)
 
+/* The changes that are unsynced at a point. */
+struct changes {
+    struct octo_key keys[SINGLES_MAX]; /* from the newest */
+    uint32_t count;                    /* This includes those that do not fit. */
+    uint32_t newest_outcomes;          /* bits of enum fs_outcome */
+};
+
+/* A trial may run in another process, with which it exchanges this. */
+struct trial {
+    struct octo_key point;
+    struct changes changes;
+    struct sim_outcome outcome;
+};
+
 struct sweep {
     const struct sim_program *program;
     struct sim_block block;
+    struct checkpoints *cache;
     struct sim_groups groups;
-    struct octo_plan plan;                /* of the current trial */
-    struct octo_plan points;              /* a line that cuts the power, for each point */
-    struct octo_key changes[SINGLES_MAX]; /* at the current point, from the newest */
-    uint32_t change_count;                /* This includes those that do not fit. */
-    uint32_t newest_outcomes;             /* bits of enum fs_outcome */
+    struct octo_plan plan;   /* of the current trial */
+    struct octo_plan points; /* a line that cuts the power, for each point */
+    struct trial trial;
+    const struct octo_world *world; /* that lists the points */
     uint64_t swept, runs, broken, undecided;
     enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
 };
@@ -57,8 +75,9 @@ static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
 /* A point after an acknowledgement is needed only if no operation follows it on its node. */
 static void point_seen(void *context, const struct octo_key *key, uint32_t outcomes)
 {
-    struct octo_plan *const points = context;
-    struct octo_plan_line line = {.key = *key, .readable = true};
+    struct sweep *const sweep = context;
+    struct octo_plan *const points = &sweep->points;
+    struct octo_plan_line line = {.key = *key, .at_ns = sweep->world->now, .readable = true};
     uint32_t last = points->count;
 
     (void)outcomes;
@@ -77,17 +96,17 @@ static void point_seen(void *context, const struct octo_key *key, uint32_t outco
 
 static void change_seen(void *context, const struct octo_key *key, uint32_t outcomes)
 {
-    struct sweep *const sweep = context;
-    const struct octo_key *const point = &sweep->plan.lines[0].key;
+    struct trial *const trial = context;
+    struct changes *const changes = &trial->changes;
 
-    if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != point->actor ||
-        key->incarnation != point->incarnation)
+    if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != trial->point.actor ||
+        key->incarnation != trial->point.incarnation)
         return;
-    if (sweep->change_count == 0)
-        sweep->newest_outcomes = outcomes;
-    if (sweep->change_count < SINGLES_MAX)
-        sweep->changes[sweep->change_count] = *key;
-    sweep->change_count++;
+    if (changes->count == 0)
+        changes->newest_outcomes = outcomes;
+    if (changes->count < SINGLES_MAX)
+        changes->keys[changes->count] = *key;
+    changes->count++;
 }
 
 /* ---- Trials ---------------------------------------------------------------------------------- */
@@ -165,44 +184,84 @@ static void interruption_report(const struct sim_program *program, void *sweep)
     sums_print(program, sweep, true);
 }
 
-/* Runs sweep->plan, unless the sweep is over. */
-static enum sim_exit trial_run(struct sweep *sweep, const struct fs_survey *survey)
+static void world_finish(struct octo_world *world, struct trial *trial,
+                         const struct fs_survey *survey)
+{
+    simfs_survey = survey;
+    sim_outcome_finish(&trial->outcome, world, NULL);
+    simfs_survey = NULL;
+    missed_check(world, &trial->outcome.result.verdict);
+}
+
+static void trial_finish(struct octo_world *world, void *trial)
+{
+    world_finish(world, trial, &(struct fs_survey){trial, change_seen});
+}
+
+/* Runs sweep->plan from the start, in this process. */
+static bool plan_record(struct sweep *sweep, const struct fs_survey *survey,
+                        struct octo_plan *recording)
+{
+    octo_plan_record(recording);
+    struct octo_world *const world = octo_world_create_planned(
+        sweep->block.base, sweep->block.size, &sweep->plan, sweep->program->machine);
+    sweep->world = world;
+    if (world != NULL) {
+        world_finish(world, &sweep->trial, survey);
+        octo_plan_record_end(recording, world);
+    }
+    octo_plan_record(NULL);
+    return world != NULL;
+}
+
+static bool plan_try(struct sweep *sweep)
+{
+    const struct octo_plan_line *const point = &sweep->plan.lines[0];
+    const struct checkpoint_order order = {.source = {&sweep->plan.options, &sweep->plan},
+                                           .keeps_until = point->at_ns};
+
+    sweep->trial.point = point->key;
+    sweep->trial.changes = (struct changes){.count = 0};
+    const bool ran = checkpoints_run(sweep->cache, &order, &sweep->trial);
+    const char *const note = checkpoints_note(sweep->cache);
+    if (note != NULL)
+        sim_complain(sweep->program, "note: %s", note);
+    return ran;
+}
+
+/* Runs sweep->plan, unless the sweep is over. A plan without lines lists the points. Any other is
+ * recorded only if its result is reported. */
+static enum sim_exit trial_run(struct sweep *sweep)
 {
     const struct sim_program *const program = sweep->program;
+    struct sim_outcome *const outcome = &sweep->trial.outcome;
+    const bool lists = sweep->plan.count == 0;
     const uint64_t begin = sim_clock_ns();
     struct octo_plan recording = {0};
-    struct sim_outcome outcome;
 
     if (is_over(sweep))
         return SIM_EXIT_UNDECIDED;
     sim_interruption_prepare(program, interruption_report, sweep);
     sim_crash_expect(program, &sweep->plan.options);
-    octo_plan_record(&recording);
-    struct octo_world *const world = octo_world_create_planned(sweep->block.base, sweep->block.size,
-                                                               &sweep->plan, program->machine);
-    if (world == NULL) {
-        octo_plan_record(NULL);
-        octo_plan_free(&recording);
-        sim_complain(program, "cannot create a world for seed %" PRIu64, sweep->plan.options.seed);
-        return sweep->error = SIM_EXIT_HARNESS;
-    }
-    simfs_survey = survey;
-    octo_world_run(world, UINT64_MAX);
-    simfs_survey = NULL;
-    octo_world_destroy(world);
-    octo_plan_record(NULL);
-    octo_plan_record_end(&recording, world);
-    sim_outcome_take(&outcome, world, &sweep->plan.options, sim_clock_ns() - begin);
-    missed_check(world, &outcome.result.verdict);
-
-    const enum sim_exit status = sim_outcome_exit(&outcome);
-    sweep->runs++;
+    outcome->options = sweep->plan.options;
+    bool ran = lists ? plan_record(sweep, &(struct fs_survey){sweep, point_seen}, &recording)
+                     : plan_try(sweep);
+    const enum sim_exit status = ran ? sim_outcome_exit(outcome) : SIM_EXIT_HARNESS;
+    const uint64_t wall_ns = sim_clock_ns() - begin;
+    sweep->runs += ran;
     sweep->broken += status == SIM_EXIT_BROKEN;
-    if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, &outcome) == SIM_FAILURE_NEW
-                                  : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0)
-        failure_report(sweep, &outcome, &recording);
+    if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
+                                  : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0) {
+        ran = lists || plan_record(sweep, NULL, &recording);
+        outcome->wall_ns = wall_ns;
+        if (ran)
+            failure_report(sweep, outcome, &recording);
+    }
     octo_plan_free(&recording);
-    return status;
+    if (ran)
+        return status;
+    sim_complain(program, "cannot create a world for seed %" PRIu64, sweep->plan.options.seed);
+    return sweep->error = SIM_EXIT_HARNESS;
 }
 
 /* Runs the current point. One change has `outcome`, unless it is NULL, and the others are all kept
@@ -230,26 +289,27 @@ static void state_try(struct sweep *sweep, bool others_kept, const struct octo_k
             plan_line_set(&line, VALUE_SEED, octo_mix(sweep->runs) % (2 * FS_TEAR_SECTORS));
         line_add(&sweep->plan, &line);
     }
-    (void)trial_run(sweep, NULL);
+    (void)trial_run(sweep);
 }
 
 static void point_try(struct sweep *sweep, const struct octo_plan_line *point)
 {
     sweep->swept++;
-    sweep->change_count = sweep->plan.count = 0;
+    sweep->plan.count = 0;
     line_add(&sweep->plan, point);
-    (void)trial_run(sweep, &(struct fs_survey){sweep, change_seen}); /* All are lost. */
-    if (sweep->change_count == 0)
+    (void)trial_run(sweep); /* All are lost. */
+    const struct changes changes = sweep->trial.changes;
+    if (changes.count == 0)
         return;
     state_try(sweep, true, NULL, FS_WHOLE);
     for (enum fs_outcome damage = FS_WHOLE + 1; damage <= FS_GARBAGE; damage++) {
-        if ((sweep->newest_outcomes >> damage & 1) != 0)
-            state_try(sweep, true, &sweep->changes[0], damage);
+        if ((changes.newest_outcomes >> damage & 1) != 0)
+            state_try(sweep, true, &changes.keys[0], damage);
     }
-    if (sweep->change_count > 2)
-        state_try(sweep, false, &sweep->changes[0], FS_WHOLE);
-    for (uint32_t i = 0; sweep->change_count > 1 && i < sweep->change_count && i < SINGLES_MAX; i++)
-        state_try(sweep, true, &sweep->changes[i], FS_LOST);
+    if (changes.count > 2)
+        state_try(sweep, false, &changes.keys[0], FS_WHOLE);
+    for (uint32_t i = 0; changes.count > 1 && i < changes.count && i < SINGLES_MAX; i++)
+        state_try(sweep, true, &changes.keys[i], FS_LOST);
 }
 
 static void seed_sweep(struct sweep *sweep, uint64_t seed)
@@ -264,7 +324,7 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     sweep->plan.base = OCTO_BASE_CALM;
     sweep->plan.quiet_ns = sweep->plan.stage_ns =
         sweep->plan.options.tuning.engine_values[PROGRAMS_TIME];
-    const enum sim_exit listed = trial_run(sweep, &(struct fs_survey){&sweep->points, point_seen});
+    const enum sim_exit listed = trial_run(sweep);
     if (listed == SIM_EXIT_UNDECIDED)
         return;
     if (listed == SIM_EXIT_OK && sweep->points.count == 0) {
@@ -299,7 +359,15 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
     const struct sim_arguments *const arguments = &sweep->program->arguments;
     const uint64_t last = arguments->many ? arguments->last : arguments->options.seed;
 
-    if (!sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL)) {
+    sweep->cache = checkpoints_create(&(struct checkpoint_settings){
+        .machine = sweep->program->machine,
+        .block = &sweep->block,
+        .finish = trial_finish,
+        .exchange_bytes = sizeof sweep->trial,
+        .memory_bytes = arguments->no_checkpoints ? 0 : checkpoints_memory(1)});
+    if (sweep->cache == NULL ||
+        !sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL)) {
+        checkpoints_destroy(sweep->cache);
         sim_complain(sweep->program, "no address space for a world: %s", strerror(errno));
         return SIM_EXIT_HARNESS;
     }
@@ -308,6 +376,7 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
         if (seed == last)
             break;
     }
+    checkpoints_destroy(sweep->cache);
     sim_block_unmap(&sweep->block);
     octo_plan_free(&sweep->plan);
     octo_plan_free(&sweep->points);
