@@ -348,7 +348,7 @@ static int plan_finish(const struct program *program, struct min_search *search,
         !plan_no_return_set(&search->best, summary->no_return.at_ns))
         summary->no_return.at_ns = OCTO_NEVER;
     if (min_tells_story(program->arguments) || program->arguments->html != NULL)
-        summary->routine = min_routine(&search->best, search->machine);
+        summary->routine = min_routine(search);
     summary->seconds = (double)min_elapsed_ms(program) / 1000.0;
     return EXIT_OK;
 }

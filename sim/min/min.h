@@ -311,9 +311,9 @@ struct min_no_return min_no_return_find(const struct min_search *search, struct 
 
 /* ---- Story ----------------------------------------------------------------------------------- */
 
-/* min_routine returns what the programs of a plan print without its faults, for the caller to free.
+/* min_routine returns what the programs of best print without its faults, for the caller to free.
  * It returns NULL if the plan has no programs or no faults, or if memory is exhausted. */
-struct view_routine *min_routine(const struct octo_plan *plan, const struct octo_machine *machine);
+struct view_routine *min_routine(const struct min_search *search);
 
 /* min_story returns lines of text that describe the relevant events of a replay and the final
  * violation. The caller frees the text. It returns NULL if memory is exhausted. */

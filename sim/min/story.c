@@ -41,8 +41,10 @@ static void routine_watch(void *context, uint64_t event, const char *text)
     view_routine_add(context, text);
 }
 
-struct view_routine *min_routine(const struct octo_plan *plan, const struct octo_machine *machine)
+/* Without its failure, a run may go on for much longer. */
+struct view_routine *min_routine(const struct min_search *search)
 {
+    const struct octo_plan *const plan = &search->best;
     struct octo_plan calm;
     struct octo_sim_result result;
 
@@ -57,9 +59,10 @@ struct view_routine *min_routine(const struct octo_plan *plan, const struct octo
     struct view_routine *routine = calloc(1, sizeof *routine);
     const struct octo_watch watch = {.context = routine, .line = routine_watch};
     /* If that run fails too, what it prints is not routine. */
-    if (routine != NULL && (!min_run(&calm, machine, UINT64_MAX, &watch, &result) ||
-                            (result.verdict.property != OCTO_PROPERTY_NONE &&
-                             result.verdict.property != OCTO_PROPERTY_NON_VACUOUS))) {
+    if (routine != NULL &&
+        (!min_run(&calm, search->machine, 2 * search->cost.events, &watch, &result) ||
+         (result.verdict.property != OCTO_PROPERTY_NONE &&
+          result.verdict.property != OCTO_PROPERTY_NON_VACUOUS))) {
         free(routine);
         routine = NULL;
     }

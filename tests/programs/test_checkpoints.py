@@ -13,6 +13,7 @@ from scenario import BUILD, TOOLS, Case
 from harness import WAIT_SECONDS, wait_for
 
 PAUSE = "steps:\n  - at 600ms pause n1 for 100ms\n"
+KILLS = "faults:\n  kill: on\n  pause: on\nschedule:\n  down: 100ms\n  pause: 100ms\n"
 SLOW_START = "dd if=/dev/zero of=/dev/null bs=1 count={} 2>/dev/null; "
 TIMED = ("wall_ns", "events_per_second", "events_per_s")
 
@@ -41,9 +42,8 @@ def family(first):
 
 class Checkpoints(Case):
     def copied(self, mode="", **keys):
-        """If cpuid is patched, lazy binding leaves bytes on the stack that differ even between runs from the start."""
         shutil.copy(BUILD / "tests/copied", self.folder)
-        self.scenario(**{"node": f"LD_BIND_NOW=1 exec $OCTO_FILES/copied {mode}", "check": "true", "time": "1400ms",
+        self.scenario(**{"node": f"exec $OCTO_FILES/copied {mode}", "check": "true", "time": "1400ms",
                          "more": PAUSE, **keys})
 
     def served(self, flaws="", workload="set", start=300, **keys):
@@ -170,6 +170,57 @@ class Starts(Checkpoints):
         for keys in {"check": "true"}, {"check": "true", "mix": "swarm"}, {"check-node": "true", "more": PAUSE}:
             self.scenario(node="od -An -N8 -tx8 /dev/urandom; exec sleep 99", **keys)
             self.assertEqual(len({re.search(r" log +(\w{16})", self.trace(seed))[1] for seed in (1, 2, 3)}), 3, keys)
+
+
+class Searches(Checkpoints):
+    def forgetful(self, **keys):
+        """n1 loses its data when it is killed. Each node logs three lines at its start, and one more at a restart."""
+        self.served(**{"mix": "none", "recovery": "300ms", "time": "600ms", "more": KILLS, "nodes": 2, "node": (
+            "echo starts; [ -e ran ] && echo recovers from 1 crash; : >ran; echo listens; echo is ready; " +
+            SLOW_START.format(300) + "exec $OCTO_FILES/workloads serve set forgets"), **keys})
+        return next(run["seed"] for seed in range(1, 8) if (run := self.run_seed(seed=seed))["verdict"] == "broken")
+
+    def minimize(self, seed, *words):
+        return self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, *words, status=0)
+
+    def test_the_minimized_plan_depends_on_neither_checkpoints_nor_jobs(self):
+        seed = self.forgetful()
+        done = self.minimize(seed, "--for", "1h", "--jobs", 2)
+        self.assertNotIn("note", done.stderr)
+        self.assertEqual(self.minimize(seed, "--for", 3600, "--no-checkpoints").stdout.split("\n\n", 1)[1],
+                         done.stdout.split("\n\n", 1)[1])
+        self.assertLessEqual(done.stdout.count("\n"), 50)
+        report, plan, story = re.fullmatch(r"(?s)(.*)\n(octo-plan .*)What happens:(.*)", done.stdout).groups()
+        self.assertNotRegex(report + plan, "Time ran out|\ninput ")
+        self.assertEqual(re.findall(r"(?m)^(crash|op) ", plan), ["crash", "op"])
+        self.assertEqual(re.findall(r"n1 \| (.*)", story), ["recovers from 1 crash"])
+        (self.folder / "brief.plan").write_text(plan)
+        self.assertEqual(self.tool("octo-sim", "--replay", "brief.plan", "--strict", status=1).stderr, "")
+
+    def test_a_search_saves_its_plan_and_says_that_time_ran_out(self):
+        """The first candidate lacks the pause, so it does not fail, and goes on to a thousand slow system calls."""
+        self.scenario(node="sleep 0.65; case $(date +%N) in 7*) echo octo: violated x y;; esac; " + SLOW_START.format(300) +
+                      "exec dd if=/dev/zero of=/dev/null bs=256M", check="true", time="1h", more=PAUSE)
+        words = ["--scenario", "test.yaml", "--seed", 1, "-o", "best.plan"]
+        with self.spawn(TOOLS / "octo-min", *words, "--for", 0):
+            wait_for((self.folder / "best.plan").exists, "a plan")
+        self.assertIn("had not finished", (self.folder / "best.plan").read_text())
+        self.assertEqual(self.tool("octo-sim", "--replay", "best.plan", status=1).stderr, "")
+        self.assertIn("Time ran out", self.tool("octo-min", *words, "--for", "1s", status=0).stdout)
+        self.assertIn("Time ran out", (self.folder / "best.plan").read_text())
+
+    def test_a_sweep_is_the_same_from_checkpoints(self):
+        shutil.copy(BUILD / "tests/linux-saver", self.folder / "saver")
+        self.scenario(setup="head -c 8 /dev/zero >state", time="100ms", more="faults:\n  crash-at-io: on\n",
+                      node=SLOW_START.format(300) + "exec $OCTO_FILES/saver write",
+                      **{"check-node": "exec $OCTO_FILES/saver write check"})
+        sweeps = []
+        for words in [], ["--no-checkpoints"]:
+            done = self.tool("octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "--keep-going", *words, status=1)
+            self.assertEqual(done.stderr, "")
+            sweeps.append([re.sub(r" in [\d.]+ s", "", done.stdout),
+                           *(plan.read_text() for plan in sorted((self.folder / "plans").iterdir()))])
+        self.assertEqual(*sweeps)
 
 
 if __name__ == "__main__":
