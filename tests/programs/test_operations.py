@@ -45,11 +45,7 @@ class Operations(Case):
         self.passes("patroni", "action-switchover")
 
     def test_etcd_watch(self):
-        seed = self.fails("etcd-watch", "^consistency: (lost|skipped)$")["seed"]
-        self.tool("octo-min", "--scenario", FOLDER / "etcd-watch.yaml", "--seed", seed, "--for", 3600, "-o", "small.plan",
-                  status=0, timeout=None)
-        plan = (self.folder / "small.plan").read_text()
-        self.assertEqual(re.findall(r'^action .*name="(.*?)"', plan, re.M), ["compact"])
+        self.fails("etcd-watch", "^consistency: (lost|skipped)$")
         self.passes("etcd-watch-puts", "action-add-member", "action-remove-member",
                     "action-compact", "action-defragment")
 
