@@ -119,7 +119,7 @@ bool actions_name(const struct entries *entries, struct octo_scenario *scenario)
         if (!name_fits(entry->key, PROGRAMS_NAME_BYTES - 1))
             return entries_refuse(entries, entry->line,
                                   "the name of an action begins with a small letter, and has up to "
-                                  "%u of those, digits and '-'; not '%s'",
+                                  "%u of those, digits, '-' and '_'; not '%s'",
                                   PROGRAMS_NAME_BYTES - 1, entry->key);
         if (cluster->action_count == PROGRAMS_ACTIONS_MAX)
             return entries_refuse(entries, entry->line, "a scenario has at most %u actions",

@@ -118,7 +118,7 @@ bool name_fits(const char *name, size_t most)
     const size_t size = strlen(name);
 
     return size >= 1 && size <= most && strchr(LETTERS, name[0]) != NULL &&
-           strspn(name, LETTERS "0123456789-") == size;
+           strspn(name, LETTERS "0123456789-_") == size;
 }
 
 bool counts_read(const struct apply *apply, size_t number, struct programs_counts *counts)
@@ -142,7 +142,7 @@ static bool role_add(const struct apply *apply, struct programs_cluster *cluster
     const struct entry *const entry = apply->entry;
     const char *const name = entry->key;
 
-    if (!name_fits(name, ROLE_NAME_MAX))
+    if (!name_fits(name, ROLE_NAME_MAX) || strchr(name, '_') != NULL)
         return entries_refuse(apply->entries, entry->line,
                               "the name of a role is part of host names, so it begins with a small "
                               "letter, and has up to %u of those, digits and '-'; not '%s'",

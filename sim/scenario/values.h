@@ -61,7 +61,7 @@ bool roles_read(const struct entries *entries, struct octo_scenario *scenario);
 extern const char *const count_keys[3];
 bool counts_read(const struct apply *apply, size_t number, struct programs_counts *counts);
 bool roles_fit(const struct entries *entries, const struct octo_scenario *scenario);
-/* name_fits says whether a role or an action can have this name. */
+/* name_fits says whether a name has a small letter, and then those, digits, '-' and '_'. */
 bool name_fits(const char *name, size_t most);
 
 /* actions.c. actions_name takes the names of the section `actions`, before the entries that use

@@ -168,7 +168,7 @@ class Actions(Cluster):
         self.assertEqual(run["probes"], {"action-away": 1, "action-there": 1})
 
     def test_only_steps_run_actions_without_a_mix(self):
-        self.write(actions={"compact": "true"})
+        self.write(actions={"add_member": "true"})
         self.assertFalse(self.over_seeds(2, "action"))
 
     def test_an_action_that_never_succeeds_is_reported(self):
@@ -359,7 +359,8 @@ class Mistakes(Cluster):
          "'serves: on'"),
         *((f"roles:\n  {name}: #\n    count: 1", "cannot be called")
           for name in "n c n2 leader all the for stop".split()),
-        ("roles:\n  My_DB: #\n    count: 1", "begins with a small letter"),
+        ("roles:\n  my_db: #\n    count: 1", "part of host names"),
+        ("roles:\n  DB: #\n    count: 1", "begins with a small letter"),
         (DB + "schedule:\n  crash-target: db, web #", "'web' is none of this scenario"),
         (DB + "schedule:\n  crash-target: n3 #", "'n3' is none"),
         (DB + "    faults: off\nschedule:\n  crash-target: db #", "spares"),
