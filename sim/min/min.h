@@ -250,7 +250,7 @@ void min_fewer_losses(struct min_search *search);
 void min_shrink(struct min_search *search);
 void min_programs(struct min_search *search, bool thorough);
 
-/* min_is_small says whether a line of programs is a fault of one message, file or clock, and
+/* min_is_small says whether a line of programs concerns one message, file, clock or thread, and
  * min_is_luck whether it only changes the order of threads. */
 bool min_is_small(const struct octo_plan_line *line);
 bool min_is_luck(const struct octo_plan_line *line);

@@ -49,7 +49,14 @@ static bool try(struct min_search *search, struct change change, const char *pha
 
 /* ---- Fewer faults ---------------------------------------------------------------------------- */
 
-/* These are the faults of single messages, files and clocks, which have no time of their own. */
+/* This counts from when the cluster serves. */
+static octo_time_ns faults_from(const struct octo_sim_tuning *tuning)
+{
+    return (tuning->set >> OCTO_TUNE_FAULTS_FROM & 1) != 0
+               ? tuning->values[OCTO_TUNE_FAULTS_FROM]
+               : octo_min_u64(FIRST_FAULT_NS, tuning->engine_values[PROGRAMS_TIME] / 4);
+}
+
 bool min_is_small(const struct octo_plan_line *line)
 {
     const uint8_t purpose = line->key.purpose;
@@ -59,17 +66,38 @@ bool min_is_small(const struct octo_plan_line *line)
                           purpose != OCTO_DECIDE_BRANCH && purpose != OCTO_PLAN_OP);
 }
 
-/* With the purpose NONE, this removes the small faults from the time `from` on. */
+/* The first election is over when the cluster serves, or when its faults begin. */
+static octo_time_ns start_end(const struct min_search *search)
+{
+    const struct octo_sim_options *const options = &search->best.options;
+
+    if (search->cited.serves != 0 ||
+        options->tuning.engine_values[PROGRAMS_START] == PROGRAMS_START_OWN)
+        return search->cited.serves;
+    return faults_from(&options->tuning);
+}
+
+/* This removes the small faults from the time `value` on. */
+static bool without_small(const struct change *change, struct octo_plan *plan)
+{
+    const uint32_t count = plan->count;
+
+    plan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!min_is_small(&plan->lines[i]) || plan->lines[i].at_ns < change->value)
+            plan->lines[plan->count++] = plan->lines[i];
+    }
+    return plan->count < count;
+}
+
 static bool without_purpose(const struct change *change, struct octo_plan *plan)
 {
     const uint32_t count = plan->count;
 
     plan->count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const struct octo_plan_line *const line = &plan->lines[i];
-        if (change->value == OCTO_DECIDE_NONE ? !min_is_small(line) || line->at_ns < change->from
-                                              : line->key.purpose != change->value)
-            plan->lines[plan->count++] = *line;
+        if (plan->lines[i].key.purpose != change->value)
+            plan->lines[plan->count++] = plan->lines[i];
     }
     return plan->count < count;
 }
@@ -108,11 +136,12 @@ static void faults_remove(struct min_search *search)
     }
 }
 
-/* The clocks that nodes start with change the whole run, so they go last. */
+/* Without those of the start, the whole run changes, and may have another leader. */
 static void small_faults_remove(struct min_search *search, bool at_start_too)
 {
-    (void)try(search, (struct change){.apply = without_purpose, .from = at_start_too ? 0 : 1},
-              "deleting kinds");
+    const octo_time_ns from = at_start_too ? 0 : start_end(search) + 1;
+
+    (void)try(search, (struct change){.apply = without_small, .value = from}, "deleting kinds");
 }
 
 /* ---- A shorter run, and fewer clients -------------------------------------------------------- */
@@ -205,11 +234,7 @@ static bool lines_sooner(const struct change *change, struct octo_plan *plan)
 
 static void start_sooner(struct min_search *search)
 {
-    const struct octo_sim_tuning *const tuning = &search->best.options.tuning;
-    const octo_time_ns from =
-        (tuning->set >> OCTO_TUNE_FAULTS_FROM & 1) != 0
-            ? tuning->values[OCTO_TUNE_FAULTS_FROM]
-            : octo_min_u64(FIRST_FAULT_NS, tuning->engine_values[PROGRAMS_TIME] / 4);
+    const octo_time_ns from = faults_from(&search->best.options.tuning);
 
     if (plan_operations(&search->best) > 0)
         min_workload_sooner(search);

@@ -142,7 +142,7 @@ struct guess {
 };
 
 /* If the verdict cites no final read, the faults after its last operation do not matter. Those of
- * clocks at the start are kept, because they change the whole run. */
+ * the start are kept, because the whole run would change. */
 static void faults_guess(struct octo_plan *plan, const struct citations *cited, struct guess guess)
 {
     const uint32_t count = first_op(plan);
@@ -153,8 +153,8 @@ static void faults_guess(struct octo_plan *plan, const struct citations *cited, 
     plan->count = 0;
     for (uint32_t i = 0; i < count && guess.faults != FAULTS_NONE; i++) {
         const struct octo_plan_line line = plan->lines[i];
-        if (line.at_ns < plan->quiet_ns &&
-            (guess.faults == FAULTS_ALL || !min_is_small(&line) || line.at_ns == 0))
+        if (line.at_ns < plan->quiet_ns && (guess.faults == FAULTS_ALL || !min_is_small(&line) ||
+                                            line.at_ns <= cited->given->serves))
             plan->lines[plan->count++] = line;
     }
 }

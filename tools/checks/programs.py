@@ -106,8 +106,21 @@ def damage(scope: Scope) -> None:
         sys.executable, "tests/run.py", "tests/programs/test_damage.py", RELEASE.folder, "Nats"]))
 
 
+def checkpoints(scope: Scope) -> None:
+    """trace and memory hashes of the examples and of ZooKeeper are equal with and without checkpoints"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tools/octod", "tools/octoctl")
+    if not scope.report.check(Check("checkpoints: installing packages", [
+            "tools/install", "--packages", "zookeeper", "python3-kazoo", "patroni", "etcd-client", "python3-etcd"])):
+        return
+    scenarios = [*sorted(ROOT.glob("examples/programs/*.yaml")), ROOT / "tests/programs/servers/zookeeper.yaml"]
+    scope.report.in_parallel(Check(f"checkpoints: {path.stem}", show=True, may_skip=True, command=[
+        sys.executable, "tests/programs/compare_checkpoints.py", RELEASE.folder, path, "3" if scope.quick else "20"])
+        for path in scenarios if not scope.quick or path.stem in ("redis-log", "postgres"))
+
+
 STAGES: list[Stage] = [
     programs,
+    checkpoints,
     threads,
     suites,
     servers,
