@@ -23,12 +23,26 @@ struct checkpoints {
     char note[CHECKPOINT_NOTE_BYTES];
 };
 
+/* A container shows its own cgroup at the mount point. Without a limit, the file says "max". */
+static uint64_t container_bytes(void)
+{
+    FILE *const file = fopen("/sys/fs/cgroup/memory.max", "re");
+    unsigned long long bytes = UINT64_MAX;
+
+    if (file == NULL)
+        return UINT64_MAX;
+    const bool limited = fscanf(file, "%llu", &bytes) == 1;
+    (void)fclose(file);
+    return limited ? bytes : UINT64_MAX;
+}
+
 uint64_t checkpoints_memory(uint32_t caches)
 {
     const long pages = sysconf(_SC_PHYS_PAGES);
     const uint64_t bytes = pages > 0 ? (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
 
-    return octo_min_u64(bytes / MEMORY_SHARE / caches, memory_limit);
+    return octo_min_u64(octo_min_u64(bytes, container_bytes()) / MEMORY_SHARE / caches,
+                        memory_limit);
 }
 
 void checkpoints_memory_limit(uint64_t bytes)
