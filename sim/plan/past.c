@@ -85,19 +85,34 @@ static bool line_is_past(const struct run_past *past, const struct octo_plan_lin
     return line->timed ? line->at_ns <= past->now : key_was_asked(past, &key);
 }
 
+/* The stall of a thread is cut short at its beginning, if healing comes before its end. A branch
+ * may have drawn any stall. */
+static octo_time_ns horizon_of(const struct run_past *past, const struct octo_plan_line *line)
+{
+    if (plan_line_is_branch(line, PLAN_BRANCH_ALL))
+        return OCTO_NEVER;
+    if (line->key.purpose != OCTO_DECIDE_PREEMPTION)
+        return 0;
+    return plan_line_has(line, VALUE_DELAY) ? past->now + plan_line_value(line, VALUE_DELAY)
+                                            : OCTO_NEVER;
+}
+
 static uint64_t plan_digest(const struct run_past *past, const struct octo_plan *plan)
 {
     const bool calm = plan->base == OCTO_BASE_CALM;
-    const uint64_t header[] = {plan->base, plan->luck,
-                               calm ? octo_min_u64(plan->quiet_ns, past->now + 1) : 0,
-                               calm ? octo_min_u64(plan->stage_ns, past->now + 1) : 0};
-    uint64_t digest = octo_hash(header, sizeof header, operations_digest(past, plan));
+    uint64_t digest = operations_digest(past, plan);
+    octo_time_ns horizon = past->now + 1;
 
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (line_is_past(past, &plan->lines[i]))
-            digest = line_hash(plan, &plan->lines[i], digest);
+        if (!line_is_past(past, &plan->lines[i]))
+            continue;
+        digest = line_hash(plan, &plan->lines[i], digest);
+        horizon = octo_max_u64(horizon, horizon_of(past, &plan->lines[i]));
     }
-    return digest;
+    const uint64_t header[] = {plan->base, plan->luck,
+                               calm ? octo_min_u64(plan->quiet_ns, horizon) : 0,
+                               calm ? octo_min_u64(plan->stage_ns, past->now + 1) : 0};
+    return octo_hash(header, sizeof header, digest);
 }
 
 /* Padding that differs would only make two pasts differ. */

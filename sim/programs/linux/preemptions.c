@@ -49,12 +49,13 @@ bool preemptions_are_drawn(const struct linux_model *model)
            (!plan_calm(model->world) || plan_branched(model->world));
 }
 
-/* Returns the chance at the nth visit of a place. */
+/* Returns the chance at the nth visit of a place. A shared start only finds the sites, so that a
+ * plan can lose all its preemptions and still have the same start. */
 static uint32_t chance_ppm(const struct linux_model *model, uint64_t nth, uint64_t heat)
 {
     const uint64_t ppm = octo_max_u64(model->preempts_first_ppm / nth, model->preempts_least_ppm);
 
-    if (!preemptions_are_drawn(model))
+    if (!preemptions_are_drawn(model) || model->world->start.shared)
         return 0;
     return (uint32_t)(ppm * HALF_HEAT / (HALF_HEAT + heat) * HALF_HEAT / (HALF_HEAT + heat));
 }
