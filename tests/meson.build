@@ -356,6 +356,8 @@ test('programs-disks', python, args: [runner, files('programs/test_disks.py'), m
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-aims', python, args: [runner, files('programs/test_aims.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-clusters', python, args: [runner, files('programs/test_clusters.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],

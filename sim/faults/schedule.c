@@ -175,8 +175,10 @@ static void window_begin(struct octo_world *world)
     schedule->window++;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         schedule->lived[id] += !world_faults_off(world) && has_data(world, id);
+    const bool held = world->engine->cluster != NULL && world->engine->cluster->window(world);
     for (uint32_t i = 0; i < OWN_FAMILIES; i++) {
-        if (world_faults_off(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
+        if (world_faults_off(world) || (held && families[i].what != WHAT_DAMAGE) ||
+            !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
         offset = schedule_offset(world, *bits[i]);
         world_at(world, world->now + offset, OCTO_ITEM_SCHEDULE, schedule->window,
@@ -333,8 +335,24 @@ static octo_time_ns first_window(const struct octo_world *world)
     return first < swarm->faults_to_ns ? swarm->window_ns / 2 : swarm->faults_from_ns;
 }
 
-/* Returns false if no timed line is left. The item of the next equals that of a drawn fault,
- * because the order of items at one instant depends on their contents. */
+/* The item of a timed line equals that of a drawn fault, because the order of items at one instant
+ * depends on their contents. Returns false if the purpose is no family. */
+static bool family_item(const struct octo_world *world, uint8_t purpose, octo_time_ns at_ns,
+                        struct octo_item *item)
+{
+    const octo_time_ns first = first_window(world);
+    const uint64_t window = at_ns < first ? 0 : 1 + (at_ns - first) / world->swarm.window_ns;
+
+    *item =
+        (struct octo_item){.time = at_ns, .kind = OCTO_ITEM_SCHEDULE, .subject = (uint32_t)window};
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (families[i].purpose == purpose)
+            item->token = families[i].what;
+    }
+    return item->token != 0;
+}
+
+/* Returns false if no timed line is left. */
 static bool timed_item(const struct octo_world *world, struct octo_item *item)
 {
     const struct octo_world_plan *plan = world->plan;
@@ -342,19 +360,15 @@ static bool timed_item(const struct octo_world *world, struct octo_item *item)
     if (plan == NULL || plan->faults_done == plan->fault_count)
         return false;
     const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
-    const octo_time_ns first = first_window(world);
-    const uint64_t window =
-        line->at_ns < first ? 0 : 1 + (line->at_ns - first) / world->swarm.window_ns;
-    for (uint32_t i = 0; i < FAMILIES; i++) {
-        if (families[i].purpose != line->key.purpose)
-            continue;
-        *item = (struct octo_item){.time = line->at_ns,
-                                   .kind = OCTO_ITEM_SCHEDULE,
-                                   .subject = (uint32_t)window,
-                                   .token = families[i].what};
-        return true;
-    }
-    return false;
+    return family_item(world, line->key.purpose, line->at_ns, item);
+}
+
+void schedule_aimed_queue(struct octo_world *world, enum octo_decision family, octo_time_ns at_ns)
+{
+    struct octo_item item;
+
+    if (family_item(world, (uint8_t)family, at_ns, &item))
+        world_at(world, item.time, item.kind, item.subject, item.token);
 }
 
 void schedule_timed_queue(struct octo_world *world)
@@ -541,7 +555,7 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
     world->schedule.injected = false;
     if (family != OCTO_DECIDE_NONE && timed_due(world) != NULL) {
         timed_inject_due(world);
-    } else {
+    } else if (family == OCTO_DECIDE_NONE || !aimed_by_engine(world)) {
         drawn_item(world, window, token);
         /* A fault without an effect is recorded too: the length of a run is limited in items. */
         if (family != OCTO_DECIDE_NONE && !operator_decides(family) && !world->schedule.injected)

@@ -63,6 +63,11 @@ void operator_inject_drawn(struct octo_world *world, enum schedule_what what);
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);
 void aimed_inject(struct octo_world *world);
 
+/* An engine with a `cluster` aims faults itself, and plans hold them as timed lines.
+ * schedule_aimed_queue queues one, and aimed_by_engine returns false if none is due now. */
+void schedule_aimed_queue(struct octo_world *world, enum octo_decision family, octo_time_ns at_ns);
+bool aimed_by_engine(struct octo_world *world);
+
 /* These functions of crashes.c handle WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin
  * draws which nodes lose power while they format. */
 void crash_inject_drawn(struct octo_world *world);

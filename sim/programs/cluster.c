@@ -238,4 +238,6 @@ const struct octo_engine_cluster programs_cluster_table = {.draws = draws,
                                                            .step_possible = step_possible,
                                                            .step_begin = step_begin,
                                                            .step_end = step_end,
-                                                           .heal = client_faults_heal};
+                                                           .heal = client_faults_heal,
+                                                           .window = aims_window,
+                                                           .aimed = aims_inject};

@@ -38,7 +38,7 @@ void driver_create(struct octo_world *world)
         .functions = run->programs->functions,
         .clients = run->clients,
         .nodes = programs_serving(&world->options),
-        .time_ns = programs_value(world, PROGRAMS_TIME) + after_healing_ns(world),
+        .time_ns = run->time_ns + after_healing_ns(world),
         .impatient = programs_value(world, PROGRAMS_AVAILABILITY) != 0};
 
     generator_init(&run->driver.generator, world, &settings);

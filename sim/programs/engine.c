@@ -150,7 +150,8 @@ static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
         output_line,     command_exited,    input,           node_power_fails, service_received,
-        service_refused, service_unwatched, assertions_line, run_repeat};
+        service_refused, service_unwatched, assertions_line, run_repeat,       moment_unlinked,
+        moment_connected};
     struct programs_run *const run = run_of(world);
     const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,

@@ -56,6 +56,8 @@ void node_start(struct octo_world *world, octo_node_id id)
         first_line_trace(world);
     world->hosts[id].ready_seen = true;
     output_trace(world, id, "boot", "incarnation=%u", world->hosts[id].incarnation);
+    if (computer_state->set_up)
+        moment_restarted(world, id);
     const bool checks = node_has(world, id, PROGRAMS_CHECK_NODE) && computer_state->set_up;
     computer_state->set_up |= !node_has(world, id, PROGRAMS_SETUP) &&
                               !node_has(world, id, PROGRAMS_SETUP_ONCE) && !computer_state->joins;

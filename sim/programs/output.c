@@ -172,6 +172,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     exception_follow(&run->computers[computer].exception, text, world->now);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
+    moment_logged(world, computer, text);
     sanitizer_judge(world, computer, text);
     const char *const probe = after(text, "octo: reached ");
     const char *const violated = after(text, "octo: violated ");

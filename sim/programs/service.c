@@ -56,6 +56,8 @@ void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id
     octo_assert(node <= world->options.node_count);
     computers[computer].served = true;
     computers[node].served |= node != 0;
+    if (node != 0)
+        run_of(world)->aims.server = node;
 }
 
 void service_failed(struct octo_world *world, uint32_t computer, const char *error)

@@ -83,7 +83,7 @@ void serving_begin(struct octo_world *world)
     text_request(world, 0, "serves", "the cluster serves");
     phase_begin(world, PHASE_WORK);
     world->swarm.origin_ns = world->now;
-    world->swarm.faults_end_ns = world->now + programs_value(world, PROGRAMS_TIME);
+    world->swarm.faults_end_ns = world->now + run->time_ns;
     faults_between(world, world->now + run->faults_from_ns, world->now + run->faults_to_ns);
     steps_begin(world);
 }

@@ -55,16 +55,18 @@ static void own_draw(struct octo_world *world)
     const struct octo_swarm shared = world->swarm;
 
     linux_reseed(run->model);
+    if (!world->quiet) {
+        world->swarm = (struct octo_swarm){.founders = 0};
+        programs_draw(world);
+        const octo_time_ns overtime = run->time_ns - programs_value(world, PROGRAMS_TIME);
+        world->swarm.origin_ns = shared.origin_ns;
+        world->swarm.faults_from_ns = shared.faults_from_ns;
+        world->swarm.faults_to_ns = shared.faults_to_ns + overtime;
+        world->swarm.faults_end_ns = shared.faults_end_ns + overtime;
+        run->driver.generator.settings.time_ns += overtime;
+    }
     if (generates(world))
         generator_redraw(&run->driver.generator, world);
-    if (world->quiet)
-        return;
-    world->swarm = (struct octo_swarm){.founders = 0};
-    programs_draw(world);
-    world->swarm.origin_ns = shared.origin_ns;
-    world->swarm.faults_from_ns = shared.faults_from_ns;
-    world->swarm.faults_to_ns = shared.faults_to_ns;
-    world->swarm.faults_end_ns = shared.faults_end_ns;
 }
 
 void start_item(struct octo_world *world, const struct octo_item *item)

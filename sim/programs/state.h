@@ -3,6 +3,7 @@
 #define OCTO_SIM_PROGRAMS_STATE_H
 
 #include "sim/faults/exempt.h"
+#include "sim/programs/aims.h"
 #include "sim/programs/cluster.h"
 #include "sim/programs/driver.h"
 #include "sim/programs/exceptions.h"
@@ -116,6 +117,7 @@ struct programs_run {
     enum phase phase;
     octo_time_ns phase_since;
     octo_time_ns faults_from_ns, faults_to_ns; /* as the scenario counts them */
+    octo_time_ns time_ns;                      /* This is `time`, or more: see aims_draw. */
     octo_time_ns early_ns;     /* Faults last this long before the cluster serves. */
     bool start_is_late;        /* The end of the shared start has been put off. */
     bool ready;                /* The command `ready` has passed. */
@@ -134,6 +136,7 @@ struct programs_run {
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct computer_state computers[LINUX_COMPUTERS];
     struct cluster_run cluster;
+    struct aims aims;
     struct printed_history history;
     struct sdk_state sdk;
     enum damage_miss damage_misses[OCTO_SIM_STEPS_MAX];

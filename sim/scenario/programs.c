@@ -229,6 +229,7 @@ bool programs_read(const struct apply *apply, size_t number)
                            &programs->cluster.counts);
     if (number >= PROGRAMS_TEXT_COUNT) {
         number -= PROGRAMS_TEXT_COUNT;
+        programs->time_is_stated |= number_keys[number].value == PROGRAMS_TIME;
         return value_number(
             apply, number_keys[number].unit, number_keys[number].least, number_keys[number].most,
             &apply->scenario->options.tuning.engine_values[number_keys[number].value]);
@@ -255,6 +256,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
     const char *text = entry_text(apply->entry);
 
     if (!workload_key_read(apply, number, &text) || !damage_key_read(apply, number))
+        return false;
+    if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
         return false;
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;

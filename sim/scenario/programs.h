@@ -39,7 +39,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") \
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
-    T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption")
+    T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim")
 /* clang-format on */
 
 enum programs_text {
@@ -178,7 +178,9 @@ struct programs {
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
     bool duplicates;
-    bool preempts;      /* if the key `preemption` is given */
+    bool preempts; /* if the key `preemption` is given */
+    bool aims;     /* This is `aim`, if that is given. */
+    bool time_is_stated;
     uint32_t rot_kinds; /* bits of enum rot_how; 0: the usual ones */
     struct vary vary;
     struct programs_cluster cluster;

@@ -133,6 +133,12 @@ struct octo_engine_cluster {
     void (*step_end)(struct octo_world *world, uint32_t number);
     /* heal ends the faults of clients, when the world has ended those of links and nodes. */
     void (*heal)(struct octo_world *world);
+
+    /* `window` is called as each window begins, and returns true if that is to have no crash,
+     * partition or pause. `aimed` injects the fault of schedule_aimed_queue, or returns false if
+     * none is due now. */
+    bool (*window)(struct octo_world *world);
+    bool (*aimed)(struct octo_world *world);
 };
 
 /* These supply the engine's text for the trace. Every member is optional. */

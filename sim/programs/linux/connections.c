@@ -238,6 +238,8 @@ static void on_accept(struct octo_world *world, struct socket *end)
 
     port_accept(socket, dialer->remote, dialer->local);
     stream_attach(socket, end);
+    dialer->computer->model->settings.observer->connected(
+        world, computer_of(world, end)->number, dialer->computer->number, dialer->remote.port);
 }
 
 static uint32_t window(const struct socket *end)

@@ -67,6 +67,10 @@ struct linux_observer {
                      bool ended);
     /* In a copy of the simulator, this makes the same run again, with linux_repeats. */
     void (*repeat)(const struct octo_world *world);
+    /* A file or directory has lost this name, because it was renamed or deleted. */
+    void (*unlinked)(struct octo_world *world, uint32_t computer, const char *name);
+    /* A TCP connection from `dialer` has reached a port. */
+    void (*connected)(struct octo_world *world, uint32_t computer, uint32_t dialer, uint16_t port);
 };
 
 struct linux_settings {

@@ -56,6 +56,9 @@ static int names_change(struct thread *thread, enum octo_fs_op op, struct inode 
     if (to != NULL && to->inode != NULL)
         to->inode->changed = inode->changed;
     notify_names(thread->computer, inode, from, to);
+    if (from != NULL)
+        model_of(thread)->settings.observer->unlinked(model_of(thread)->world,
+                                                      thread->computer->number, from->name);
     return 0;
 }
 

@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""The faults that Octo aims by itself: outages, and faults after moments (docs/search.md).
+
+usage: test_aims.py BUILD
+"""
+import json
+import re
+import unittest
+
+from scenario import Case
+
+SECOND = 1000  # Times are in milliseconds.
+TICKS = "while echo tick; do sleep 4; done"
+# A node is in danger for 2 ms after a moment, three seconds after its first start. It fails if it is killed then.
+FRAGILE = """
+if [ -e danger ]; then echo octo: violated interrupted; fi
+if [ ! -e old ]; then
+    : > old
+    sleep 3; : > danger; {moment}; sleep 0.002; exec rm danger
+fi
+"""
+
+
+class Aims(Case):
+    def cluster(self, faults, nodes=3, more="", **programs):
+        self.scenario(nodes=nodes, more="faults:\n" + "".join(f"  {kind}\n" for kind in faults) + more,
+                      **{"ready": "true", "check": "true", "time": "20s", **programs})
+
+    def faults(self, seed):
+        """Returns the crashes, partitions and pauses of a seed as (time, length, line)."""
+        self.run_seed("--record", "seed.plan", seed=seed)
+        units = {"ns": 1e-6, "us": 1e-3, "ms": 1, "s": SECOND}
+        lines = re.finditer(r"(?m)^(?:crash|partition|pause) .*?time=([\d.]+)(\w+).* (?:for|down)=([\d.]+)(\w+).*",
+                            (self.folder / "seed.plan").read_text())
+        return [(float(line[1]) * units[line[2]], float(line[3]) * units[line[4]], line[0]) for line in lines]
+
+    def search(self, last, *words):
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--json", "--keep-going", "--seeds", f"1..{last}", *words)
+        runs = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
+        self.assertEqual(len(runs), last, done.stderr)
+        return runs
+
+    def longest_undisturbed(self, last):
+        """Returns for how long some fault is the only one to have begun."""
+        runs = [self.faults(seed) for seed in range(1, last + 1)]
+        return max(min(length, later - time) for run in runs
+                   for (time, length, _), (later, _, _) in zip(run, run[1:] + [(20 * SECOND, 0, "")]))
+
+    def test_an_outage_outlasts_long_timeouts(self):
+        for kind in "kill", "pause", "partition-minority":
+            with self.subTest(kind):
+                self.cluster([f"{kind}: on"])
+                self.assertGreater(self.longest_undisturbed(10), 13 * SECOND)
+        self.cluster(["partition-minority: on"], aim="off")
+        self.assertLess(self.longest_undisturbed(10), 10 * SECOND)
+
+    def test_only_an_open_time_is_extended(self):
+        self.cluster(["pause: on"])
+        self.assertLess(max(run["virtual_ns"] for run in self.search(16)), 27e9)
+        path = self.folder / "test.yaml"
+        path.write_text(path.read_text().replace('  time: "20s"\n', ""))
+        self.assertEqual(max(run["virtual_ns"] for run in self.search(16)) // 10**10, 5)
+
+    def test_every_kind_that_is_on_still_occurs(self):
+        kinds = ["kill", "majority-crash", "pause", "partition-minority", "partition-symmetric", "partition-one-way"]
+        self.cluster([f"{kind}: on" for kind in kinds], node=TICKS)
+        for run in self.search(24):
+            self.assertEqual(run["verdict"], "ok", run["why"])
+            self.assertEqual({kind for kind, count in run["faults"].items() if count}, set(kinds), run["seed"])
+
+    def test_a_stated_schedule_is_kept(self):
+        for schedule in "window: 2s", "crash-rate: 20%", "crash-target: same":
+            with self.subTest(schedule):
+                hashes = []
+                for aim in "on", "off":
+                    self.cluster(["kill: on"], more=f"schedule:\n  {schedule}\n", aim=aim)
+                    hashes.append([run["hash"] for run in self.search(4)])
+                self.assertEqual(*hashes)
+        self.cluster(["kill: on"], more="schedule:\n  down: 50ms\n  from: 5s\n  to: 9s\n")
+        for time, length, line in (fault for seed in range(1, 9) for fault in self.faults(seed)):
+            self.assertTrue(5 * SECOND <= time < 9.5 * SECOND and length <= 50, line)
+
+    def test_a_role_without_faults_gets_none(self):
+        (self.folder / "test.yaml").write_text(
+            "name: test\nsummary: a test\nhost: programs\nmix: none\nfaults:\n  kill: on\n  majority-crash: on\n  pause: on\n"
+            "programs:\n  ready: 'true'\n  check: 'true'\n  time: 10s\nroles:\n"
+            f"  safe:\n    count: 1\n    faults: off\n    node: {TICKS}\n  db:\n    count: 3\n    node: {TICKS}\n")
+        lines = [line for seed in range(1, 9) for _, _, line in self.faults(seed)]
+        self.assertTrue(lines)
+        self.assertEqual([line for line in lines if re.search(r"\bn1\b", line)], [])
+
+    def interrupted(self, moment, **programs):
+        node = f"({FRAGILE.format(moment=moment)}); exec sleep 1000"
+        self.cluster(["kill: on"], nodes=1, node=node, time="4s", more="schedule:\n  from: 2800ms\n", **programs)
+        return [run["seed"] for run in self.search(48) if run["signature"] == "always: interrupted"]
+
+    def test_a_fault_follows_a_rare_line(self):
+        lines = "for word in one two three four five six; do echo compacting $word; done"
+        self.assertGreaterEqual(len(self.interrupted(lines)), 3)
+        self.assertLessEqual(len(self.interrupted(lines, aim="off")), 1)
+
+    def test_a_fault_after_a_rename_is_replayed_and_minimized(self):
+        seed = self.interrupted(": > state.tmp; mv state.tmp state")[0]
+        run = self.run_seed("--record", "seed.plan", seed=seed)
+        replay = self.tool("octo-sim", "--replay", "seed.plan", "--strict", "--json", status=1)
+        self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"])
+        plan = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-q", status=0).stdout
+        self.assertEqual(re.findall(r"(?m)^(crash|partition|pause) ", plan), ["crash"])
+
+    def test_a_second_fault_follows_a_restart(self):
+        self.cluster(["kill: on"], nodes=1)
+        soon = 0
+        for run in map(self.faults, range(1, 13)):
+            soon += sum(0 < later - (time + down) < 50 for time, down, _ in run for later, _, _ in run)
+        self.assertGreaterEqual(soon, 3)
+
+    def test_all_nodes_are_killed_at_once_unless_that_is_off(self):
+        def most_at_once(setting):
+            self.cluster(["kill: on", f"majority-crash: {setting}"], nodes=9, time="10s")
+            runs = [[time for time, _, _ in self.faults(seed)] for seed in range(1, 7)]
+            return max(run.count(time) for run in runs for time in run)
+        self.assertEqual((most_at_once("on"), most_at_once("off")), (9, 1))
+
+    def test_aim_is_a_switch(self):
+        self.cluster(["kill: on"], aim="sometimes")
+        self.assertRegex(self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr, r"test\.yaml.*\d+.*aim")
+
+
+if __name__ == "__main__":
+    unittest.main()
