@@ -171,7 +171,8 @@ static bool create(struct octo_world *world)
         settings.environment[2 + i] = vary_setting(&world->options, i);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
-    settings.tests_threads = !programs_have_clients(run->programs);
+    settings.tests_threads =
+        !programs_have_clients(run->programs) && !has(world, PROGRAMS_CHECK_NODE);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};

@@ -84,7 +84,7 @@ struct linux_settings {
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
     bool preempts;           /* Seeds preempt threads between system calls. */
-    bool tests_threads;      /* No client loads the programs, so preemption may cost more. */
+    bool tests_threads;      /* The scenario has only short tests, so preemption may cost more. */
     bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
     struct block_pool *pool; /* for the nodes' disks; NULL: they have none, and lose nothing */
     enum octo_fs_profile file_system;

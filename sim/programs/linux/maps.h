@@ -49,6 +49,7 @@ struct map {
 struct space_threads {
     uint64_t period; /* 0: it has had only one thread */
     octo_time_ns period_ends;
+    octo_time_ns delayed_ns; /* the sum of the delays that its seed has drawn */
     bool is_go;
     uint32_t heat[2];       /* from recent preemptions at the start of a stretch, and at sites */
     uint8_t contexts[2048]; /* These count hits by a hash of the site, its caller and the thread. */

@@ -12,7 +12,6 @@
 #include <inttypes.h>
 
 #define DELAY_MOST_NS  (10 * OCTO_MS) /* A longer one is a fault. */
-#define LATE_MOST_NS   (2 * OCTO_MS)
 #define LATE_WAKES     16u
 #define STALL_EVERY_NS (4 * OCTO_SECOND) /* on one node, at most */
 #define STORE_STEPS    64u               /* in search of the next store */
@@ -20,7 +19,8 @@
 #define HEAT           16u        /* of one preemption */
 #define HALF_HEAT      (8 * HEAT) /* This much leaves a quarter of the chance. */
 #define TEST_COOLING   8u /* A program that is tested alone bears so many times as much at sites. */
-#define CALM_SEEDS     12u /* One seed in so many preempts nothing. */
+#define CALM_SEEDS     12u             /* One seed in so many preempts nothing. */
+#define DELAYS_FREE_NS (200 * OCTO_MS) /* A process may lose this, and an eighth of its time. */
 #define CALLER_WORDS   8u
 
 /* These are the words of `how=`. */
@@ -95,6 +95,21 @@ static octo_time_ns delay_draw(const struct computer *computer, uint64_t bits)
                          : (1 + octo_range(rest, DELAY_MOST_NS / US)) * US;
 }
 
+/* A program must not miss its timeouts just because its delays add up. Beyond an allowance they
+ * are much shorter, which still changes the order of threads. */
+static octo_time_ns delay_allow(const struct thread *thread, const struct preemption *drawn)
+{
+    struct space_threads *const threads = &thread->process->space->threads;
+    const uint64_t age = computer_clock(thread->computer) - thread->process->started_ns;
+
+    if (drawn->delay > DELAY_MOST_NS)
+        return drawn->delay;
+    const octo_time_ns delay =
+        threads->delayed_ns < DELAYS_FREE_NS + age / 8 ? drawn->delay : drawn->delay / US / 32 * US;
+    threads->delayed_ns += delay * (drawn->how == HOW_LATE ? LATE_WAKES : 1);
+    return delay;
+}
+
 /* An atomic instruction is preempted most often just before or just after it. */
 static struct preemption preemption_draw(const struct thread *thread, bool at_site, uint64_t bits)
 {
@@ -115,6 +130,7 @@ static struct preemption preemption_draw(const struct thread *thread, bool at_si
         drawn.steps = where % 8 == 0 ? 0 : scale_draw(far, 16, 5);
     if (drawn.steps > 1 && how / 8 % 4 != 0) /* A plain race ends with a store. */
         drawn.how = HOW_STORE;
+    drawn.delay = delay_allow(thread, &drawn);
     drawn.how = (enum how)world_value(world, VALUE_HOW, drawn.how);
     drawn.steps =
         world_value(world, VALUE_STEPS, sites_afford_steps(thread->computer, drawn.steps));

@@ -15,7 +15,7 @@
 #define SHARE_OF_CREDIT 6   /* A site is disarmed when it has cost this part of what is left. */
 #define SITES_AGAIN     12u /* of those that were reached, in each later period */
 #define SITES_NEW       4u  /* and of the others */
-/* A program that is tested alone gets this much in each of its first periods. */
+/* A program that is tested alone gets this much at first, and COMMAND_CREDIT in further periods. */
 #define TEST_CREDIT     (4000 * HIT_COST)
 #define TEST_PERIODS    40u
 
@@ -99,9 +99,10 @@ static void sites_draw(const struct thread *thread, uint64_t number)
 {
     struct computer *const computer = thread->computer;
     const bool is_test = computer->model->settings.tests_threads && number < TEST_PERIODS;
+    const int64_t least = number == 0 ? TEST_CREDIT : COMMAND_CREDIT;
 
-    if (is_test && computer->credit < TEST_CREDIT)
-        computer->credit = TEST_CREDIT;
+    if (is_test && computer->credit < least)
+        computer->credit = least;
     if (computer->credit <= 0)
         return;
     const uint64_t affordable = (uint64_t)computer->credit / ARMING_COST / 2;

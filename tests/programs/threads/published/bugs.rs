@@ -22,7 +22,7 @@ fn tikv(corrected: bool) {
                 assert!(found.is_some());
             }
         });
-        scope.spawn(|| (1..5).for_each(|key| drop(locks.write().unwrap().insert(key, key))));
+        scope.spawn(|| (1..5).for_each(|key| _ = locks.write().unwrap().insert(key, key)));
     });
 }
 
