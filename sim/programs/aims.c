@@ -121,7 +121,7 @@ octo_time_ns aims_draw(struct octo_world *world)
         return 0;
     aims->selection = swarm_bits(world, ITEM_SELECTION, 0);
     if (swarm_chance(world, ITEM_MOMENTS, MOMENT_SEEDS_PPM)) {
-        aims->log_ppm = (uint32_t)swarm_scaled(world, ITEM_LOG_NAMES, 30000, 240000);
+        aims->log_ppm = (uint32_t)swarm_scaled(world, ITEM_LOG_NAMES, 40000, 639999);
     }
     aims->outages =
         aim_pick(world, true, 0) != NULL && swarm_chance(world, ITEM_OUTAGES, OUTAGE_SEEDS_PPM);
