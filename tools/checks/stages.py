@@ -41,6 +41,7 @@ def source_files() -> list[str]:
         return [name for name in tracked.stdout.splitlines() if (ROOT / name).is_file()]
     names = []
     for folder, folders, files in os.walk(ROOT):
+        folders[:] = [name for name in folders if not name.startswith("build-")]
         if folder == str(ROOT):
             folders[:] = [name for name in folders if name == ".ci" or not name.startswith((".", "build"))]
         names += [os.path.relpath(os.path.join(folder, name), ROOT) for name in files]

@@ -116,7 +116,7 @@ def generic_offences(root):
 def comment_offences(root):
     """A comment names a source file by its name alone, or by its path from a folder above the comment."""
     sources = sorted(path for folder in [*LAYERS, "tests"] for path in (root / folder).rglob("*.[ch]")
-                     if "released" not in path.parts)
+                     if "released" not in path.parts and "build-conda" not in path.parts)
     for path in sources:
         folders = [root / folder for folder in path.relative_to(root).parents]
         for comment in COMMENT.findall(path.read_text()):

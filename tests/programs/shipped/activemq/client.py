@@ -1,4 +1,4 @@
-"""The workload `queue` over STOMP. The broker sends a subscriber one message, and the next when that is acknowledged."""
+"""The workload `queue` over STOMP. The broker sends a subscriber the next message when it acknowledges one."""
 import json
 import queue
 import sys
