@@ -54,6 +54,10 @@ class Short(Threads):
                 self.checks(f"$OCTO_FILES/races {bug} corrected")
                 self.assertEqual(self.search(10), [])
 
+    def test_a_program_may_copy_its_code(self):
+        self.checks(f"{RACES} copied-code")
+        self.assertEqual(self.search(10), [])
+
     def test_the_minimizer_leaves_the_preemption_that_matters(self):
         self.checks(f"{RACES} opposite-order")
         told = self.tool("octo-min", "--scenario", "test.yaml", "--seed", self.search(200)[0]["seed"]).stdout

@@ -1,5 +1,8 @@
 /* The breakpoints of an address space, in a table that is sorted by address. */
 #include "sim/programs/linux/threads.h"
+#include "sim/programs/tracer/storage.h"
+
+#define COPY_BYTES 4u /* that follow a breakpoint, by which a copy of it is known */
 
 static uint32_t index_from(const struct address_space *space, uint64_t address)
 {
@@ -83,12 +86,57 @@ void breakpoint_disarm(const struct thread *thread, struct breakpoint *breakpoin
     breakpoint->owners &= (uint8_t)~owners;
 }
 
+static bool is_trap(const struct stop *stop)
+{
+    return stop->kind == STOP_FAULT && stop->signal.si_signo == SIGTRAP &&
+           stop->signal.si_code == SI_KERNEL;
+}
+
+/* Returns a breakpoint that has been armed, and that has the same code after it as `address`. */
+static const struct breakpoint *original_find(const struct thread *thread, uint64_t address)
+{
+    const struct address_space *const space = thread->process->space;
+    uint8_t copy[COPY_BYTES], code[COPY_BYTES];
+
+    if (guest_read(thread, address + 1, copy, sizeof copy) != 0)
+        return NULL;
+    for (uint32_t i = 0; i < space->breakpoint_count; i++) {
+        const struct breakpoint *const original = &space->breakpoints[i];
+        if (original->before != 0 && original->address != address &&
+            guest_read(thread, original->address + 1, code, sizeof code) == 0 &&
+            memcmp(code, copy, sizeof code) == 0)
+            return original;
+    }
+    return NULL;
+}
+
+bool breakpoint_copy_repair(struct thread *thread)
+{
+    if (!is_trap(&thread->call))
+        return false;
+    const uint64_t address = thread->call.address - 1;
+    const struct map *const map = maps_find(thread->process->space, address);
+    const struct breakpoint *const original = original_find(thread, address);
+    uint8_t byte;
+
+    if (map == NULL || original == NULL)
+        return false;
+    if (map->shared) /* ptrace cannot write there. */
+        (void)storage_write(map->inode->handle, map->offset + (address - map->start),
+                            &original->before, 1);
+    else
+        tracer_breakpoint_clear(thread->tracee, address, original->before);
+    if (guest_read(thread, address, &byte, 1) != 0 || byte != original->before)
+        return false;
+    tracer_jump(thread->tracee, address);
+    return true;
+}
+
 struct breakpoint *breakpoint_reached(struct thread *thread)
 {
     struct stop *const stop = &thread->call;
 
-    if (stop->kind != STOP_FAULT || stop->signal.si_signo != SIGTRAP ||
-        stop->signal.si_code != SI_KERNEL)
+    if (!is_trap(stop))
         return NULL;
     struct breakpoint *const breakpoint =
         breakpoint_find(thread->process->space, stop->address - 1);

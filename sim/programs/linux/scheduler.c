@@ -158,6 +158,8 @@ static void thread_compute(struct thread *thread)
         if (stop->kind == STOP_ENDLESS && loop_learn(thread))
             continue;
         struct breakpoint *const breakpoint = breakpoint_reached(thread);
+        if (breakpoint == NULL && breakpoint_copy_repair(thread))
+            continue;
         const bool watched = stop->kind == STOP_FAULT && stop->signal.si_signo == SIGTRAP &&
                              stop->signal.si_code == TRAP_HWBKPT;
         if (breakpoint == NULL && !watched)

@@ -32,6 +32,9 @@ void breakpoint_disarm(const struct thread *thread, struct breakpoint *breakpoin
 /* breakpoint_reached returns the breakpoint that has caused a thread's stop, or NULL. The thread is
  * then about to execute that instruction. */
 struct breakpoint *breakpoint_reached(struct thread *thread);
+/* A program may copy its code with a breakpoint in it, as .NET does with its write barrier. If the
+ * thread has stopped at such a copy, this restores the instruction there, and returns true. */
+bool breakpoint_copy_repair(struct thread *thread);
 /* thread_execute executes one instruction, even if it has a breakpoint. It returns false, and
  * disarms that breakpoint, if the instruction would cause a stop. */
 bool thread_execute(struct thread *thread);

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #define ROUNDS 200
@@ -100,6 +101,27 @@ static void stalls(int me)
 
 static void (*chosen)(int me);
 
+/* This is no bug. The function has an atomic instruction, and works at any address. */
+void increment(volatile int *count);
+__asm__(".text\n.type increment, @function\n"
+        "increment: .cfi_startproc\n lock incl (%rdi)\n xor %eax, %eax\n ret\n .cfi_endproc\n"
+        ".size increment, . - increment");
+
+static void copied_code(int me)
+{
+    void (*function)(volatile int *) = increment;
+    void *original;
+    void *const copy = mmap(NULL, 4096, PROT_READ | PROT_WRITE,
+                            MAP_ANONYMOUS | (me ? MAP_SHARED : MAP_PRIVATE), -1, 0);
+
+    memcpy(&original, &function, sizeof original);
+    memcpy(copy, original, 8);
+    mprotect(copy, 4096, PROT_READ | PROT_EXEC);
+    memcpy(&function, &copy, sizeof function);
+    for (int round = 0; round < ROUNDS; round++)
+        function(&counts[me]);
+}
+
 static void *thread_main(void *me)
 {
     chosen(me != NULL);
@@ -111,13 +133,10 @@ int main(int count, char **words)
     static const struct {
         const char *name;
         void (*run)(int me);
-    } bugs[] = {{"opposite-order", opposite_order},
-                {"split-update", split_update},
-                {"check-then-act", check_then_act},
-                {"lost-wake-up", lost_wake_up},
-                {"certain-deadlock", certain_deadlock},
-                {"no-signal", no_signal},
-                {"stalls", stalls}};
+    } bugs[] = {{"opposite-order", opposite_order},     {"split-update", split_update},
+                {"check-then-act", check_then_act},     {"lost-wake-up", lost_wake_up},
+                {"certain-deadlock", certain_deadlock}, {"no-signal", no_signal},
+                {"copied-code", copied_code},           {"stalls", stalls}};
     pthread_t threads[2];
 
     corrected = count > 2;
