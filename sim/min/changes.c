@@ -2,6 +2,7 @@
  * a checkpoint there. The change shifts the order of threads, and may be tried with several orders.
  * Those differ only from the change on. */
 #include "sim/min/min.h"
+#include "sim/scenario/programs.h"
 
 bool min_is_luck(const struct octo_plan_line *line)
 {
@@ -56,10 +57,13 @@ octo_time_ns min_first_change(const struct octo_plan *a, const struct octo_plan 
     return first;
 }
 
-/* The new order replaces all later ones. */
+/* The new order replaces all later ones. Programs that work alone have no start to keep, and a race
+ * among them may depend on how their threads began. */
 bool min_luck_change(struct octo_plan *plan, const struct octo_plan *best, uint32_t number)
 {
-    const octo_time_ns from = min_first_change(plan, best);
+    const bool alone = plan->options.tuning.engine_values[PROGRAMS_START] == PROGRAMS_START_OWN &&
+                       !programs_have_clients(programs_of(&plan->options));
+    const octo_time_ns from = alone ? 0 : min_first_change(plan, best);
     struct octo_plan_line luck = {
         .key = {.purpose = OCTO_DECIDE_BRANCH, .detail = PLAN_BRANCH_SCHEDULE_SEED},
         .bits = number,

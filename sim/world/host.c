@@ -1,6 +1,7 @@
 /* This starts, stops and pauses the nodes, and keeps their clocks and timers. */
 #include "sim/faults/exempt.h"
 #include "sim/plan/key_words.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/socket.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or falls below it */
@@ -161,29 +162,43 @@ octo_time_ns host_clock_reaches(struct octo_world *world, octo_node_id id, octo_
     return host_virtual_time(&world->hosts[id], host_clock(world, id), deadline);
 }
 
+/* On the calm base, a clock without a line has half of the largest offset, and counts as a fault.
+ * Stored plans rely on that. In a plan of programs that has the header `start`, it has no fault. */
+static bool clock_decide(struct octo_world *world, const struct octo_key *key, uint64_t *bits)
+{
+    const struct octo_sim_options *const options = &world->options;
+
+    if (options->host == OCTO_SIM_HOST_PROGRAMS &&
+        options->tuning.engine_values[PROGRAMS_START] != PROGRAMS_START_OWN)
+        return world_chance(world, key, PPM, false, bits);
+    *bits = world_decide(world, key);
+    return true;
+}
+
 static void clock_draw(struct octo_world *world, octo_node_id id)
 {
     struct octo_host_node *const host = &world->hosts[id];
     const struct octo_swarm *const swarm = &world->swarm;
     struct octo_key key = {
         .purpose = OCTO_DECIDE_CLOCK, .actor = (uint8_t)id, .incarnation = host->incarnation};
+    uint64_t bits;
 
     host->clock_offset_ns = 0;
     host->clock_drift_ppm = 0;
     if (world_rests(world) || world->start.shared || (world->roles.spared >> id & 1) != 0)
         return;
-    if (swarm->on[OCTO_FAULT_CLOCK_OFFSET]) {
-        key.detail = CLOCK_OFFSET;
-        const uint64_t drawn = octo_range(world_decide(world, &key), swarm->clock_offset_ns + 1);
+    key.detail = CLOCK_OFFSET;
+    if (swarm->on[OCTO_FAULT_CLOCK_OFFSET] && clock_decide(world, &key, &bits)) {
+        const uint64_t drawn = octo_range(bits, swarm->clock_offset_ns + 1);
         host->clock_offset_ns = (octo_time_ns)world_value_in(world, VALUE_OFFSET, (int64_t)drawn, 0,
                                                              (int64_t)swarm->clock_offset_ns);
         record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, host->clock_offset_ns);
     }
-    if (swarm->on[OCTO_FAULT_CLOCK_DRIFT]) {
-        key.detail = CLOCK_DRIFT;
+    key.detail = CLOCK_DRIFT;
+    if (swarm->on[OCTO_FAULT_CLOCK_DRIFT] && clock_decide(world, &key, &bits)) {
         const uint64_t width = 2ull * swarm->clock_drift_ppm + 1;
         const int64_t most = swarm->clock_drift_ppm;
-        const int64_t drawn = (int64_t)octo_range(world_decide(world, &key), width) - most;
+        const int64_t drawn = (int64_t)octo_range(bits, width) - most;
         host->clock_drift_ppm = (int32_t)world_value_in(world, VALUE_DRIFT, drawn, -most, most);
         octo_assert(host->clock_drift_ppm > -PPM);
         record_fault(world, OCTO_FAULT_CLOCK_DRIFT, id, 0, (uint64_t)host->clock_drift_ppm);

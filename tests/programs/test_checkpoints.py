@@ -166,6 +166,14 @@ class Starts(Checkpoints):
         (self.folder / "hand.plan").write_text("octo-plan 2\nscenario test.yaml\nstart soon\n")
         self.assertRegex(self.tool("octo-sim", "--replay", "hand.plan", status=2).stderr, "3.*start wants own, shared or faulty")
 
+    def test_a_clock_has_a_fault_only_if_the_plan_says_so(self):
+        self.scenario(check="true", more=PAUSE + "faults:\n  clock-offset: on\n  clock-drift: on\n")
+        run = self.run_seed("--record", "run.plan", seed=2)
+        self.assertNotIn(0, (run["faults"]["clock-offset"], run["faults"]["clock-drift"]))
+        self.assertIn(run["hash"], self.tool("octo-sim", "--replay", "run.plan", "--strict", status=0).stdout)
+        (self.folder / "run.plan").write_text(re.sub(r"(?m)^clock .*\n", "", (self.folder / "run.plan").read_text()))
+        self.assertNotRegex(self.tool("octo-sim", "--replay", "run.plan", "--trace", "-").stdout, "fault +clock")
+
     def test_programs_that_work_alone_share_nothing(self):
         for keys in {"check": "true"}, {"check": "true", "mix": "swarm"}, {"check-node": "true", "more": PAUSE}:
             self.scenario(node="od -An -N8 -tx8 /dev/urandom; exec sleep 99", **keys)
