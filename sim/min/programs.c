@@ -11,6 +11,8 @@
 #define SHORT_LINES      3u
 #define SHORT_OPERATIONS 10u
 
+#define FEW_PREEMPTIONS 12u /* Of so many, each one and each pair is tried alone. */
+
 /* Small changes to a short plan end when all replays have cost this many runs from the start, and
  * this many events. */
 #define EFFORT_RUNS   10u
@@ -133,6 +135,43 @@ static void faults_remove(struct min_search *search)
                       (struct change){
                           .apply = without_range, .from = to > size ? to - size : 0, .to = to},
                       "deleting");
+    }
+}
+
+/* Of the preemptions, this keeps the two with the numbers `from` and `to`, which may be equal.
+ * With a `value`, it moves them to the period before, in which another thread may be at the site.
+ */
+static bool with_preemptions(const struct change *change, struct octo_plan *plan)
+{
+    const uint32_t count = plan->count;
+
+    plan->count = 0;
+    for (uint32_t i = 0, number = 0; i < count; i++) {
+        const bool preempts = plan->lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
+        if (preempts && plan->lines[i].key.detail == PLAN_PREEMPTION_AT_SITE)
+            plan->lines[i].key.identity[1] -= change->value;
+        if (!preempts || number == change->from || number == change->to)
+            plan->lines[plan->count++] = plan->lines[i];
+        number += preempts;
+    }
+    return plan->count < count;
+}
+
+/* Preemptions often cancel each other, so that none of them can be removed alone. */
+static void preemptions_isolate(struct min_search *search)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < search->best.count; i++)
+        count += search->best.lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
+    for (uint32_t apart = 0; count > 2 && count <= FEW_PREEMPTIONS && apart < count; apart++) {
+        for (uint32_t to = count; to-- > apart;) {
+            const struct change kept = {.apply = with_preemptions, .from = to - apart, .to = to};
+            struct change sooner = kept;
+            sooner.value = 1;
+            if (try(search, kept, "deleting") || (apart == 0 && try(search, sooner, "deleting")))
+                return;
+        }
     }
 }
 
@@ -291,6 +330,7 @@ static void small_changes(struct min_search *search)
         (void)try(search, (struct change){.apply = with_clients, .value = clients},
                   "fewer clients");
     faults_remove(search);
+    preemptions_isolate(search);
     (void)try(search, (struct change){.apply = without_purpose, .value = OCTO_DECIDE_BRANCH},
               "deleting kinds");
 }

@@ -117,19 +117,18 @@ class Classic(Threads):
 
 
 class Go(Threads):
-    def test_nine_in_ten_shapes_are_found(self):
+    def test_each_shape_is_found(self):
+        """Most need few seeds. The rarest fail in about one of 200, so they get more."""
         binary = self.folder / "shapes"
         self.build("go", "test", "-c", "-ldflags=-s -w", "-o", binary, cwd=HERE / "threads/shapes")
-        names, missed = execute(binary, "-test.list", ".").stdout.split(), []
-        for name in names:
+        seeds = []
+        for name in execute(binary, "-test.list", ".").stdout.split():
             self.checks(f"$OCTO_FILES/shapes -test.run {name}")
-            failures = self.search(SEEDS)
-            print(name, f"seed {failures[0]['seed']}" if failures else "not found")
-            missed += [name] * (not failures)
-            if failures:
-                self.assertEqual(self.run_seed("--check-determinism", seed=failures[0]["seed"])["hash"],
-                                 failures[0]["hash"])
-        self.assertLessEqual(len(missed), len(names) // 10, missed)
+            [failure] = self.search(10 * SEEDS)
+            print(f"{name}: seed {failure['seed']}")
+            seeds.append(failure["seed"])
+            self.assertEqual(self.run_seed("--check-determinism", seed=failure["seed"])["hash"], failure["hash"])
+        self.assertLessEqual(sum(seed > SEEDS for seed in seeds), 2, seeds)
 
 
 class Published(Threads):

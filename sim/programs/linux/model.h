@@ -261,6 +261,7 @@ struct thread {
     guest_ptr robust_list;
     const struct loop *loop; /* Its latest stop was in this loop, or NULL. */
     uint64_t spins;          /* its latest stops in a row that were in a loop */
+    uint64_t held_at;        /* It has been preempted at this site, whose hit is counted; or 0. */
     uint64_t late_ns;        /* With a low priority, it wakes this much later, */
     uint32_t late_wakes;     /* so many more times. */
     uint64_t idle_polls;     /* its latest calls in a row that found nothing and did not wait */

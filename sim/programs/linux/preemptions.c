@@ -123,7 +123,7 @@ static struct preemption preemption_draw(const struct thread *thread, bool at_si
     else if (!at_site && how % 8 == 0)
         drawn = (struct preemption){HOW_LATE, 0, scale_draw(far, 31, 6) * US};
     else if (at_site && thread->process->space->threads.is_go) /* Its calls are sites too. */
-        drawn.steps = where % 8 < 5 ? 0 : where % 8 < 7 ? 1 : scale_draw(far, 2, 6);
+        drawn.steps = where % 8 < 4 ? 0 : where % 8 < 6 ? 1 : scale_draw(far, 2, 6);
     else if (at_site)
         drawn.steps = where % 8 < 3 ? 0 : where % 8 < 5 ? 1 : scale_draw(far, 2, 6);
     else if (!thread->process->space->threads.is_go) /* Its calls are deep in its runtime. */
@@ -229,6 +229,14 @@ bool preemption_at_start(struct thread *thread)
     return true;
 }
 
+/* If the hit counted again, removing one line of a plan would renumber the later ones. */
+void preemption_leave(struct thread *thread)
+{
+    if (thread->held_at == tracer_address(thread->tracee))
+        (void)thread_execute(thread);
+    thread->held_at = 0;
+}
+
 /* One site in the C library serves all locks, so the nearest return address tells them apart. */
 static uint64_t caller_guess(const struct thread *thread)
 {
@@ -268,6 +276,7 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
     if (thread->process->threads->next == NULL ||
         !world_chance(model_of(thread)->world, &key, ppm, false, &bits))
         return false;
+    thread->held_at = site->address;
     thread_preempt(thread, true, bits);
     return true;
 }

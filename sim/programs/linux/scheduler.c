@@ -153,6 +153,7 @@ static void thread_compute(struct thread *thread)
 
     if (preemption_at_start(thread))
         return;
+    preemption_leave(thread);
     for (loops_begin(thread);;) {
         tracer_run(thread->tracee, stop);
         if (stop->kind == STOP_ENDLESS && loop_learn(thread))

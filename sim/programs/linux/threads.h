@@ -85,6 +85,8 @@ bool preemptions_are_drawn(const struct linux_model *model);
 /* These return true if they have ended the stretch, with STOP_PREEMPTED. */
 bool preemption_at_start(struct thread *thread);
 bool preemption_at_site(struct thread *thread, struct breakpoint *site);
+/* preemption_leave takes a thread past the site at which it was preempted, if it is still there. */
+void preemption_leave(struct thread *thread);
 
 /* ---- stacks.c -------------------------------------------------------------------------------- */
 
