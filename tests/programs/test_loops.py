@@ -52,6 +52,12 @@ class Long(Loops):
         lines = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--json", status=0).stdout
         self.assertIn(alone["hash"], [json.loads(line).get("hash") for line in lines.splitlines()])
 
+    def test_checkpoints_change_nothing(self):
+        self.scenario(node=f"sleep 0.5; {LOOPS} counting; exec sleep 99", ready="true", check="true")
+        ranges = [self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--json", *flags, status=0).stdout
+                  for flags in ([], ["--no-checkpoints"])]
+        self.assertEqual(*([json.loads(line)["hash"] for line in runs.splitlines()[:2]] for runs in ranges))
+
     def test_an_endless_computation_is_named(self):
         self.scenario(check=f"{LOOPS} overworking", time="100ms", recovery="2s")
         run = self.run_seed()

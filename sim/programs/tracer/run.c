@@ -222,10 +222,10 @@ bool tracer_step(struct tracee *tracee)
 {
     const struct user_regs_struct before = tracee->registers;
 
-    if (!tracee_step(tracee))
+    if (!watch_step(tracee))
         return false;
     if (tracee->registers.rip == before.rip && tracee->registers.rcx == before.rcx &&
-        !tracee_step(tracee))
+        !watch_step(tracee))
         return false;
     tracer_jump(tracee, tracee->registers.rip);
     return true;

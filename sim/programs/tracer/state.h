@@ -198,6 +198,8 @@ void watch_add(struct traced_process *process, enum watch_kind kind,
                const struct code_range *range);
 void watches_arm(struct tracee *tracee);
 void watches_drop(struct tracee *tracee, uint64_t from, uint64_t size);
+/* watch_step is tracee_step as it would be on a host that traps cpuid. watches_arm must follow. */
+bool watch_step(struct tracee *tracee);
 /* watch_enter returns false unless a watch has caused the fault. Then the thread can run on. */
 bool watch_enter(struct tracee *tracee, const siginfo_t *fault);
 

@@ -100,6 +100,18 @@ static bool watched_step(struct tracee *tracee)
     return tracee_step(tracee);
 }
 
+bool watch_step(struct tracee *tracee)
+{
+    struct watches *const watches = &tracee->process->watches;
+    const uint64_t address = tracee->registers.rip;
+
+    for (struct watch *watch = watches->items; watch < watches->items + watches->count; watch++) {
+        if (watch->range.from < address + INSTRUCTION_BYTES_MAX && address < watch->range.to)
+            rights_set(tracee, watch, false);
+    }
+    return watches->count > 0 ? watched_step(tracee) : tracee_step(tracee);
+}
+
 bool watch_enter(struct tracee *tracee, const siginfo_t *fault)
 {
     struct watches *const watches = &tracee->process->watches;
