@@ -13,16 +13,17 @@ static void offsets_check(struct offsets offsets, size_t size)
     free(offsets.items);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    uint8_t *const copy = malloc(size > 0 ? size : 1); /* so that a read beyond its end is seen */
+    uint8_t *const copy =
+        calloc(size > 0 ? size : 1, 1); /* so that a read beyond its end is seen */
     struct frame_rule rule;
     char name[24];
     bool is_go;
 
     octo_assert(copy != NULL);
     if (size > 0)
-        memcpy(copy, bytes, size);
+        memcpy(copy, data, size);
     offsets_check(pauses_find(copy, size), size);
     offsets_check(atomics_find(copy, size, &is_go), size);
     for (size_t offset = 0; offset < size; offset += 1 + size / 256) {

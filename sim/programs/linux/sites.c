@@ -66,7 +66,7 @@ static void sites_arm_new(const struct thread *thread, uint64_t most)
     }
     FOR_MAPS (map, space, ALL_ADDRESSES) {
         const struct tracer_sites sites = sites_of(map);
-        if (sites.count == 0)
+        if (sites.count == 0 || total == 0 || files == 0)
             continue;
         const uint64_t share = octo_max_u64(most * sites.count / total, most / files);
         const uint64_t stride = sites.count / (share + 1) + 1;

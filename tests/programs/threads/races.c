@@ -92,7 +92,7 @@ static void no_signal(int me)
 static void stalls(int me)
 {
     for (int most = 0;; usleep(2000)) {
-        const int before = ticks += me;
+        const int before = atomic_fetch_add(&ticks, me);
         close(dup(1));
         if (me == 0 && ticks - before > most)
             printf("%d\n", most = ticks - before);
