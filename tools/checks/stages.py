@@ -382,6 +382,7 @@ def update(scope: Scope) -> None:
     build = RELEASE.folder
     commands: dict[str, Command] = {
         "trace hashes": [sys.executable, "tests/golden/hashes.py", scope.sim(), "--update"],
+        "hashes of the kept bundles": [sys.executable, "tests/programs/bundles/kept.py", build, "--update"],
         "golden traces": [sys.executable, "tests/golden/golden.py", build / "tests/octo-episodes", "tests/golden",
                           "--update"],
         "diagrams": ["env", "OCTO_VIEW_UPDATE=1", "meson", "test", "-C", build, "--no-rebuild", "--print-errorlogs",
