@@ -25,7 +25,7 @@
 #define READ_WRITE (PROT_READ | PROT_WRITE)
 #define PERIOD_US  100000
 
-static uint64_t *anonymous, *mapped, *deleted, *segment, *wiped, *skipped, *private;
+static uint64_t *anonymous, *mapped, *deleted, *segment, *wiped, *skipped, *copy;
 static int written, remapped;
 static _Thread_local uint64_t own;
 static sigjmp_buf recovery;
@@ -119,7 +119,7 @@ static void *work(void *unused)
         say("files", file_add(written), *deleted);
         say("map", *mapped += random_byte(), file_add(open("mapped", O_RDWR)));
         uint64_t *const again = round > 8 ? map(MAP_SHARED, remapped) : NULL;
-        say("later map", again != NULL ? *again += random_byte() : 0, private ? *private : 0);
+        say("later map", again != NULL ? *again += random_byte() : 0, copy != NULL ? *copy : 0);
         advice_check();
     }
     return unused;
@@ -152,11 +152,13 @@ int main(int argc, char **argv)
     remapped = file_make("remapped");
     memory_share();
     if (strcmp(mode, "private") == 0)
-    private = map(MAP_PRIVATE, written);
+        copy = map(MAP_PRIVATE, written);
     if (strcmp(mode, "large") == 0)
         mapped[1] = (uintptr_t)memset(malloc(80 << 20), 1, 80 << 20);
-    for (const pid_t child = fork(); child == 0; usleep(PERIOD_US))
-        say("shared", *anonymous, *segment);
+    if (fork() == 0) {
+        for (;; usleep(PERIOD_US))
+            say("shared", *anonymous, *segment);
+    }
     pthread_create(&thread, NULL, vectors_keep, NULL);
     pthread_create(&thread, NULL, work, NULL);
     if (strcmp(mode, "vfork") == 0 && vfork() == 0) { /* NOLINT: that is what is tested */

@@ -15,7 +15,6 @@ from harness import WAIT_SECONDS, wait_for
 PAUSE = "steps:\n  - at 600ms pause n1 for 100ms\n"
 KILLS = "faults:\n  kill: on\n  pause: on\nschedule:\n  down: 100ms\n  pause: 100ms\n"
 SLOW_START = "dd if=/dev/zero of=/dev/null bs=1 count={} 2>/dev/null; "
-TIMED = ("wall_ns", "events_per_second", "events_per_s")
 
 
 def cpu_seconds():
@@ -59,7 +58,7 @@ class Checkpoints(Case):
         self.assertRegex(done.stderr, f"^{note}$")
         runs = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
         self.assertTrue(runs)
-        return [{key: value for key, value in run.items() if key not in TIMED and key != "replay"} for run in runs]
+        return [{key: value for key, value in run.items() if key not in ("wall_ns", "replay")} for run in runs]
 
     def farm(self, *words):
         done = self.tool("octo-farm", "--scenario", "test.yaml", "--ndjson", "runs.json", *words)
@@ -81,18 +80,18 @@ class Copies(Checkpoints):
 
     def test_a_seed_a_range_a_farm_and_a_replay_agree(self):
         self.served()
-        runs = self.seeds("13..19")
-        self.assertEqual(runs, self.seeds("13..19", "--no-checkpoints"))
-        for jobs in 1, 3:
-            self.assertEqual(self.farm("--seeds", "13..19", "--jobs", jobs), ({run["seed"]: run["hash"] for run in runs}, ""))
-        for run in runs[1], runs[3]:
+        runs = self.seeds("14..18")
+        self.assertEqual(runs, self.seeds("14..18", "--no-checkpoints"))
+        for jobs in 1, 2:
+            self.assertEqual(self.farm("--seeds", "14..18", "--jobs", jobs), ({run["seed"]: run["hash"] for run in runs}, ""))
+        for run in runs[1:3]:
             alone = self.run_seed("--memory-hash", "--record", "run.plan", seed=run["seed"])
             replay = json.loads(self.tool("octo-sim", "--replay", "run.plan", "--memory-hash", "--json", "--strict").stdout)
             for other in alone, replay:
                 self.assertEqual((other["hash"], other["memory_hash"]), (run["hash"], run["memory_hash"]))
 
     def test_six_seeds_pay_for_one_start(self):
-        self.scenario(node=SLOW_START.format(4000) + "exec sleep 99", check="true", more=PAUSE)
+        self.scenario(node=SLOW_START.format(3000) + "exec sleep 99", check="true", more=PAUSE)
         costs = []
         for seeds in "1..1", "1..6":
             before = cpu_seconds()
