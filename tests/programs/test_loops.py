@@ -41,7 +41,7 @@ class Long(Loops):
         return f"$OCTO_FILES/{name}"
 
     def test_c(self):
-        for way in ("counting", "irregular"):
+        for way in ("counting", "irregular", "lengthy"):
             with self.subTest(way):
                 self.ends(f"{LOOPS} {way}")
 

@@ -9,9 +9,11 @@
 
 #include <stdlib.h>
 
-#define SAMPLE_STEPS  2400u
-#define STEPS         (LOOP_SAMPLES * SAMPLE_STEPS)
-#define REPEATS_LEAST 3u  /* of a period, or of an instruction, in one sample */
+/* A sample is long if a short one has no period, and no earlier one has had any. */
+#define SHORT_STEPS   2400u
+#define LONG_STEPS    24000u
+#define REPEATS_LEAST 3u  /* of a period in one sample */
+#define RARE_MOST     30u /* visits of an instruction in a long sample */
 #define OFTEN_PERCENT 71u /* of the most frequent instruction; it is no simple fraction */
 
 struct loop_step {
@@ -20,9 +22,15 @@ struct loop_step {
     uint64_t condition; /* the status flags, if it is a conditional jump */
 };
 
+struct sample {
+    uint32_t count, period; /* 0: it has none */
+    struct loop_step steps[LONG_STEPS];
+};
+
 struct loop_samples {
     uint32_t count;
-    struct loop_step steps[STEPS];
+    const struct sample *periodic; /* the first with a period, or NULL */
+    struct sample items[LOOP_SAMPLES];
 };
 
 /* Only the registers that a call preserves hold the state of a loop. */
@@ -47,40 +55,57 @@ bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop)
     return tracee->registers.rip == loop->address;
 }
 
-uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples)
+/* Returns the number of steps after which a sample repeats its instructions, or 0. */
+static uint32_t period_of(const struct sample *sample)
 {
-    if (*samples == NULL)
-        *samples = calloc(1, sizeof **samples);
-    octo_assert(*samples != NULL && (*samples)->count < LOOP_SAMPLES);
-    struct loop_step *const steps = (*samples)->steps + (size_t)(*samples)->count * SAMPLE_STEPS;
+    for (uint32_t period = 1; period <= sample->count / REPEATS_LEAST; period++) {
+        uint32_t at = period;
+        while (at < sample->count &&
+               sample->steps[at].address == sample->steps[at - period].address)
+            at++;
+        if (at == sample->count)
+            return period;
+    }
+    return 0;
+}
 
-    for (uint32_t i = 0; i < SAMPLE_STEPS; i++) {
+/* False: the thread is about to stop. */
+static bool sample_extend(struct tracee *tracee, struct sample *sample, uint32_t count)
+{
+    while (sample->count < count) {
+        struct loop_step *const step = &sample->steps[sample->count++];
         struct instruction instruction;
         uint8_t opcode;
         const bool branches =
             processor_fetch(tracee, &instruction, &opcode) && instruction.flow == FLOW_BRANCH;
-        steps[i] =
+        *step =
             (struct loop_step){.address = tracee->registers.rip,
                                .stack = tracee->registers.rsp,
                                .condition = branches ? tracee->registers.eflags & STATUS_FLAGS : 0};
-        registers_take(tracee, steps[i].registers);
+        registers_take(tracee, step->registers);
         if (!tracee_step(tracee))
-            return (*samples)->count;
+            return false;
     }
-    return ++(*samples)->count;
+    sample->period = period_of(sample);
+    return true;
 }
 
-/* Returns the number of steps after which a sample repeats its instructions, or 0. */
-static uint32_t period_of(const struct loop_step *steps)
+uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples)
 {
-    for (uint32_t period = 1; period <= SAMPLE_STEPS / REPEATS_LEAST; period++) {
-        uint32_t at = period;
-        while (at < SAMPLE_STEPS && steps[at].address == steps[at - period].address)
-            at++;
-        if (at == SAMPLE_STEPS)
-            return period;
-    }
-    return 0;
+    if (*samples == NULL)
+        *samples = calloc(1, sizeof **samples);
+    struct loop_samples *const all = *samples;
+    octo_assert(all != NULL && all->count < LOOP_SAMPLES);
+    struct sample *const sample = &all->items[all->count];
+    const uint32_t turn = all->periodic != NULL ? all->periodic->period : 0;
+
+    sample->count = 0;
+    if (!sample_extend(tracee, sample, (uint32_t)octo_max_u64(SHORT_STEPS, turn)) ||
+        (sample->period == 0 && turn == 0 && !sample_extend(tracee, sample, LONG_STEPS)))
+        return all->count;
+    if (sample->period != 0 && turn == 0)
+        all->periodic = sample;
+    return ++all->count;
 }
 
 static uint32_t count_of(const struct loop_step *steps, uint32_t count, uint64_t address)
@@ -99,10 +124,11 @@ static uint64_t address_of_period(const struct loop_step *steps, uint32_t period
     uint32_t least = UINT32_MAX;
 
     for (const struct loop_step *step = steps; step < steps + period; step++) {
+        if (step->stack < best->stack)
+            continue;
         const uint32_t count = count_of(steps, period, step->address);
-        if (step->stack > best->stack ||
-            (step->stack == best->stack &&
-             (count < least || (count == least && step->address < best->address)))) {
+        if (step->stack > best->stack || count < least ||
+            (count == least && step->address < best->address)) {
             best = step;
             least = count;
         }
@@ -110,57 +136,103 @@ static uint64_t address_of_period(const struct loop_step *steps, uint32_t period
     return best->address;
 }
 
-/* Without a period, it is the lowest of the frequent instructions of the outermost function. */
-static uint64_t address_of_samples(const struct loop_step *steps)
+static bool has_address(const struct sample *sample, uint64_t address)
 {
-    uint32_t counts[SAMPLE_STEPS], most = 0;
-    uint64_t stack = 0, address = 0;
-
-    for (uint32_t i = 0; i < SAMPLE_STEPS; i++) {
-        counts[i] = count_of(steps, STEPS, steps[i].address);
-        if (counts[i] < REPEATS_LEAST * LOOP_SAMPLES || steps[i].stack < stack)
-            continue;
-        most = steps[i].stack > stack || counts[i] > most ? counts[i] : most;
-        stack = steps[i].stack;
+    for (uint32_t i = 0; i < sample->count; i++) {
+        if (sample->steps[i].address == address)
+            return true;
     }
-    for (uint32_t i = 0; i < SAMPLE_STEPS; i++) {
-        if (steps[i].stack == stack && 100 * counts[i] >= OFTEN_PERCENT * most &&
-            (address == 0 || steps[i].address < address))
-            address = steps[i].address;
+    return false;
+}
+
+/* Returns the lowest instruction of the outermost function that all samples pass, or NULL. */
+static const struct loop_step *step_in_common(const struct loop_samples *samples)
+{
+    const struct sample *const first = &samples->items[0];
+    const struct loop_step *best = NULL;
+
+    for (const struct loop_step *step = first->steps; step < first->steps + first->count; step++) {
+        bool common = best == NULL || step->stack > best->stack ||
+                      (step->stack == best->stack && step->address < best->address);
+        for (uint32_t i = 1; common && i < LOOP_SAMPLES; i++)
+            common = has_address(&samples->items[i], step->address);
+        best = common ? step : best;
+    }
+    return best;
+}
+
+/* Returns the lowest of the frequent instructions of a function, and how frequent any is. The start
+ * of a sample has them all. */
+static uint64_t address_frequent(const struct sample *sample, uint64_t stack, uint32_t *most)
+{
+    uint32_t counts[SHORT_STEPS] = {0};
+    uint64_t address = UINT64_MAX;
+
+    *most = 0;
+    for (uint32_t i = 0; i < SHORT_STEPS; i++) {
+        if (sample->steps[i].stack == stack)
+            counts[i] = count_of(sample->steps, sample->count, sample->steps[i].address);
+        *most = counts[i] > *most ? counts[i] : *most;
+    }
+    for (uint32_t i = 0; i < SHORT_STEPS; i++) {
+        if (counts[i] > 0 && 100 * counts[i] >= OFTEN_PERCENT * *most)
+            address = octo_min_u64(address, sample->steps[i].address);
     }
     return address;
 }
 
-static void registers_describe(const struct loop_step *steps, struct loop *loop)
+/* Without a period, the turns are long, or they take different paths. In that case a rare path
+ * must not decide. If the samples then disagree, real time would choose, so there is no address. */
+static uint64_t address_of_samples(const struct loop_samples *samples)
+{
+    const struct loop_step *const common = step_in_common(samples);
+    uint32_t most;
+
+    if (common == NULL)
+        return 0;
+    const uint64_t address = address_frequent(&samples->items[0], common->stack, &most);
+    if (most <= RARE_MOST)
+        return common->address;
+    for (uint32_t i = 1; i < LOOP_SAMPLES; i++) {
+        if (address_frequent(&samples->items[i], common->stack, &most) != address)
+            return 0;
+    }
+    return address;
+}
+
+static void registers_describe(const struct loop_samples *samples, struct loop *loop)
 {
     bool first = true;
 
-    for (const struct loop_step *step = steps; step < steps + STEPS; step++) {
-        if (step->address != loop->address)
-            continue;
-        if (first)
-            memcpy(loop->registers, step->registers, sizeof loop->registers);
-        for (uint32_t i = 0; i < LOOP_REGISTERS; i++)
-            loop->varying |= (uint32_t)(step->registers[i] != loop->registers[i]) << i;
-        first = false;
+    for (const struct sample *sample = samples->items; sample < samples->items + LOOP_SAMPLES;
+         sample++) {
+        for (const struct loop_step *step = sample->steps; step < sample->steps + sample->count;
+             step++) {
+            if (step->address != loop->address)
+                continue;
+            if (first)
+                memcpy(loop->registers, step->registers, sizeof loop->registers);
+            for (uint32_t i = 0; i < LOOP_REGISTERS; i++)
+                loop->varying |= (uint32_t)(step->registers[i] != loop->registers[i]) << i;
+            first = false;
+        }
     }
 }
 
 void loop_describe(const struct tracee *tracee, const struct loop_samples *samples,
                    struct loop *loop)
 {
-    const struct loop_step *steps = samples->steps;
-    uint32_t period = 0;
+    const struct sample *const sample = samples->periodic;
 
     octo_assert(samples->count == LOOP_SAMPLES);
-    while (steps < samples->steps + STEPS && (period = period_of(steps)) == 0)
-        steps += SAMPLE_STEPS;
-    *loop = (struct loop){.address = period != 0 ? address_of_period(steps, period)
-                                                 : address_of_samples(samples->steps),
-                          .only_waits = period != 0};
-    for (uint32_t i = period; period != 0 && i < SAMPLE_STEPS; i++)
-        loop->only_waits &= steps[i].condition == steps[i - period].condition;
-    registers_describe(samples->steps, loop);
+    *loop =
+        (struct loop){.address = sample != NULL ? address_of_period(sample->steps, sample->period)
+                                                : address_of_samples(samples),
+                      .only_waits = sample != NULL};
+    for (uint32_t i = 0; sample != NULL && i + sample->period < sample->count; i++)
+        loop->only_waits &=
+            sample->steps[i].condition == sample->steps[i + sample->period].condition;
+    registers_describe(samples, loop);
     if (!tracer_read(tracee, loop->address, loop->code, sizeof loop->code))
         loop->address = 0;
 }

@@ -56,6 +56,23 @@ static unsigned long irregular(int round)
     return sum;
 }
 
+/* A turn has thousands of instructions, in functions that are called at different rates. */
+static __attribute__((noinline)) unsigned long mixed(unsigned long value, int depth)
+{
+    for (volatile int i = 0; depth > 0 && i < 4; i++)
+        value = mixed(value + 1, depth - 1) * 3;
+    return value;
+}
+
+static unsigned long lengthy(int round)
+{
+    unsigned long value = 0;
+
+    while (round_ended < round)
+        value = mixed(value, 3);
+    return value;
+}
+
 static unsigned long spinning(int round)
 {
     while (round_ended < round)
@@ -141,10 +158,10 @@ int main(int count, char **words)
     static const struct {
         const char *name;
         unsigned long (*wait)(int round);
-    } ways[] = {{"counting", counting},       {"irregular", irregular}, {"spinning", spinning},
-                {"reading", reading},         {"stamping", stamping},   {"yielding", yielding},
-                {"calibrating", calibrating}, {"measuring", measuring}, {"computing", computing},
-                {"overworking", overworking}};
+    } ways[] = {{"counting", counting},   {"lengthy", lengthy},         {"irregular", irregular},
+                {"spinning", spinning},   {"reading", reading},         {"stamping", stamping},
+                {"yielding", yielding},   {"calibrating", calibrating}, {"measuring", measuring},
+                {"computing", computing}, {"overworking", overworking}};
     pthread_t other;
 
     for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {
