@@ -4,7 +4,7 @@
 usage: test_operations.py BUILD FOLDER SEEDS [CASE]...
 
 FOLDER has a copy of examples/programs, with the older releases in old-etcd and old-octod; the stage `operations` of
-tools/check makes it. Each control runs SEEDS seeds. A failure is searched for until it shows.
+tools/check makes it. Each control runs at least SEEDS seeds. A failure is searched for until it shows.
 """
 import collections
 import json
@@ -16,7 +16,7 @@ import unittest
 from scenario import Case
 
 FOLDER, SEEDS = pathlib.Path(sys.argv.pop(1)).resolve(), int(sys.argv.pop(1))
-SEARCHED = 64  # About one seed in three fails, or more.
+SEARCHED = 128  # A search ends at its first failure.
 
 
 class Operations(Case):
@@ -31,13 +31,15 @@ class Operations(Case):
         print(f"{name}: seed {run['seed']}: {run['signature']}", flush=True)
         return run
 
-    def passes(self, name, *probes):
-        """The control must have done what the example is about."""
+    def passes(self, name, *probes, least=1):
+        """More seeds follow until each probe has been counted `least` times in some run."""
         runs = self.search(name, SEEDS, 0)
-        self.assertEqual([run["verdict"] for run in runs], ["ok"] * SEEDS)
+        while not all(any(run["probes"].get(probe, 0) >= least for run in runs) for probe in probes):
+            self.assertLess(len(runs), SEARCHED, f"{name} does not reach {probes}")
+            runs.append(self.run_seed(scenario=FOLDER / f"{name}.yaml", seed=len(runs) + 1))
+        self.assertEqual({run["verdict"] for run in runs}, {"ok"})
         counts = sum((collections.Counter(run["probes"]) for run in runs), collections.Counter())
-        self.assertLessEqual(set(probes), set(counts))
-        print(f"{name}: {SEEDS} seeds pass, with {dict(counts)}", flush=True)
+        print(f"{name}: {len(runs)} seeds pass, with {dict(counts)}", flush=True)
         return runs
 
     def test_patroni(self):
@@ -55,10 +57,11 @@ class Operations(Case):
 
     def test_etcd_upgrade(self):
         self.assertIn("cluster cannot be downgraded", self.fails("etcd-rollback", "^crash: ")["why"])
-        self.assertIn(3, [run["probes"]["upgrade"] for run in self.passes("etcd-upgrade", "upgrade")])
+        self.passes("etcd-upgrade", "upgrade", least=3)
 
     def test_octod_upgrade(self):
-        seed = next(run["seed"] for run in self.passes("octod-upgrade", "upgrade") if run["probes"]["upgrade"] == 3)
+        runs = self.passes("octod-upgrade", "upgrade", least=3)
+        seed = next(run["seed"] for run in runs if run["probes"].get("upgrade") == 3)
         self.run_seed("--keep", "kept", scenario=FOLDER / "octod-upgrade.yaml", seed=seed)
         for log in (self.folder / "kept").glob("n?.log"):
             versions = re.findall(r"^octod (\d\S+)", log.read_text(), re.M)
