@@ -34,8 +34,8 @@ class Aims(Case):
                             (self.folder / "seed.plan").read_text())
         return [(float(line[1]) * units[line[2]], float(line[3]) * units[line[4]], line[0]) for line in lines]
 
-    def search(self, last, *words):
-        done = self.tool("octo-sim", "--scenario", "test.yaml", "--json", "--keep-going", "--seeds", f"1..{last}", *words)
+    def search(self, last):
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--json", "--keep-going", "--seeds", f"1..{last}")
         runs = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
         self.assertEqual(len(runs), last, done.stderr)
         return runs
@@ -82,7 +82,8 @@ class Aims(Case):
 
     def test_a_role_without_faults_gets_none(self):
         (self.folder / "test.yaml").write_text(
-            "name: test\nsummary: a test\nhost: programs\nmix: none\nfaults:\n  kill: on\n  majority-crash: on\n  pause: on\n"
+            "name: test\nsummary: a test\nhost: programs\nmix: none\n"
+            "faults:\n  kill: on\n  majority-crash: on\n  pause: on\n"
             "programs:\n  ready: 'true'\n  check: 'true'\n  time: 10s\nroles:\n"
             f"  safe:\n    count: 1\n    faults: off\n    node: {TICKS}\n  db:\n    count: 3\n    node: {TICKS}\n")
         lines = [line for seed in range(1, 9) for _, _, line in self.faults(seed)]

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Measures the CPU time to the first failure of each scenario in this folder (docs/measurements.md).
+
+The baseline has `aim: off` and no checkpoints. Each trial tries consecutive seeds until one fails, or until it has used
+its limit, at which a miss is counted. Trials are kept in BUILD/bench-search/trials.json, and are not made again.
+
+It needs Debian's redis-server and tarantool, and micromamba to install Valkey.
+"""
+import argparse
+import json
+import os
+import pathlib
+import shutil
+import statistics
+import subprocess
+import zlib
+from typing import Any
+
+HERE = pathlib.Path(__file__).resolve().parent
+GROUP = 16  # These seeds share a start.
+MODES = ("baseline", "default")
+SET_ASIDE = "# Set aside"
+
+Trial = dict[str, Any]
+
+
+def folder_prepare(build: pathlib.Path) -> pathlib.Path:
+    folder = build / "bench-search/scenarios"
+    shutil.copytree(HERE, folder, dirs_exist_ok=True)
+    shutil.copy(HERE.parent.parent / "tests/programs/shipped/tarantool/client.lua", folder)
+    for path in HERE.glob("*.yaml"):
+        text = path.read_text().replace("\nprograms:\n", "\nprograms:\n  aim: off\n")
+        (folder / f"{path.stem}.baseline").write_text(text)
+    if not (folder / "valkey").exists():
+        subprocess.run(["micromamba", "create", "--quiet", "--yes", "--prefix", folder / "valkey",
+                        "--override-channels", "--channel", "conda-forge", "valkey-server=9"], check=True)
+    return folder
+
+
+def cpu_seconds() -> float:
+    return os.times().children_user + os.times().children_system
+
+
+def trial_make(command: list[str], first: int, limit: float) -> Trial:
+    begin, seeds = cpu_seconds(), 0
+    while cpu_seconds() - begin < limit:
+        done = subprocess.run([*command, "--json", "--seeds", f"{first + seeds}..{first + seeds + GROUP - 1}"],
+                              stdout=subprocess.PIPE, text=True)
+        runs = [run for run in map(json.loads, done.stdout.splitlines()) if "verdict" in run]
+        seeds += len(runs)
+        if done.returncode == 0:
+            continue
+        if done.returncode != 1 or runs[-1]["property"] == "non-vacuous":
+            raise SystemExit(f"{' '.join(done.args)}: no verdict about the programs: {runs[-1]['why'] if runs else ''}")
+        if cpu_seconds() - begin < limit:
+            return {"seconds": round(cpu_seconds() - begin, 2), "seeds": seeds, "signature": runs[-1]["signature"]}
+    return {"seconds": limit, "seeds": seeds, "signature": None}
+
+
+def mean(trials: list[Trial], key: str) -> float:
+    return statistics.geometric_mean(trial[key] for trial in trials)
+
+
+def report(results: dict[str, dict[str, list[Trial]]]) -> None:
+    print("| Scenario | Baseline: seeds | CPU s | Default: seeds | CPU s | Ratio |\n|---|---:|---:|---:|---:|---:|")
+    ratios: dict[bool, list[float]] = {False: [], True: []}
+    for name, modes in results.items():
+        aside = SET_ASIDE in (HERE / f"{name}.yaml").read_text()
+        ratios[aside].append(mean(modes["default"], "seconds") / mean(modes["baseline"], "seconds"))
+        cells = [", ".join(f"{'' if trial['signature'] else '>'}{trial['seeds']}" for trial in modes[mode]) +
+                 f" | {mean(modes[mode], 'seconds'):.1f}" for mode in MODES]
+        print(f"| `{name}`{' (set aside)' * aside} | {' | '.join(cells)} | {ratios[aside][-1]:.2f} |")
+    for title, part in ("the others", ratios[False]), ("set aside", ratios[True]), ("all", sum(ratios.values(), [])):
+        if part:
+            print(f"| {title}: geometric mean | | | | | {statistics.geometric_mean(part):.2f} |")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("names", nargs="*", default=sorted(path.stem for path in HERE.glob("*.yaml")))
+    parser.add_argument("--trials", type=int, default=3)
+    parser.add_argument("--limit", type=float, default=300, help="CPU seconds for each trial")
+    parser.add_argument("--only", choices=MODES, action="append", help="make only these trials, and print no table")
+    arguments = parser.parse_intermixed_args()
+    folder = folder_prepare(arguments.build.resolve())
+    cache = folder.parent / "trials.json"
+    kept = json.loads(cache.read_text()) if cache.exists() else {}
+    for name in arguments.names:
+        for mode in arguments.only or MODES:
+            command = [str(arguments.build / "tools/octo-sim"), "--scenario"]
+            path = folder / name
+            command += [f"{path}.yaml"] if mode == "default" else [f"{path}.baseline", "--no-checkpoints"]
+            trials = kept.setdefault(name, {}).setdefault(mode, [])
+            while len(trials) < arguments.trials:
+                # A seed draws similar faults in every scenario, so each trial has seeds of its own.
+                first = 1 + GROUP * zlib.crc32(f"{name} {len(trials)}".encode())
+                trials.append(trial_make(command, first, arguments.limit))
+                cache.write_text(json.dumps(kept, indent=1))
+                print(name, mode, trials[-1], flush=True)
+    if not arguments.only:
+        report({name: kept[name] for name in arguments.names})
+
+
+if __name__ == "__main__":
+    main()

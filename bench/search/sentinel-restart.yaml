@@ -1,0 +1,19 @@
+# Set aside: nothing is tuned on this.
+name: sentinel-restart
+summary: a master without persistence that restarts before Sentinel notices empties its replica
+host: programs
+nodes: 3
+mix: none
+faults:
+  kill: on
+programs:
+  setup: sh $OCTO_FILES/sentinel.sh 1000
+  node: if [ $OCTO_NODE = 3 ]; then exec redis-server ./node.conf --sentinel; else exec redis-server ./node.conf; fi
+  workload: set
+  functions: add
+  clients: 1
+  invoke: python3 -S $OCTO_FILES/redis_set.py n3
+  time: 12s
+  recovery: 20s
+network:
+  latency: 10ms
