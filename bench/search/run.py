@@ -70,7 +70,8 @@ def report(results: dict[str, dict[str, list[Trial]]]) -> None:
         cells = [", ".join(f"{'' if trial['signature'] else '>'}{trial['seeds']}" for trial in modes[mode]) +
                  f" | {mean(modes[mode], 'seconds'):.1f}" for mode in MODES]
         print(f"| `{name}`{' (set aside)' * aside} | {' | '.join(cells)} | {ratios[aside][-1]:.2f} |")
-    for title, part in ("the others", ratios[False]), ("set aside", ratios[True]), ("all", sum(ratios.values(), [])):
+    parts = {"the others": ratios[False], "set aside": ratios[True], "all": ratios[False] + ratios[True]}
+    for title, part in parts.items():
         if part:
             print(f"| {title}: geometric mean | | | | | {statistics.geometric_mean(part):.2f} |")
 
