@@ -41,18 +41,20 @@ static bool watch(bool on)
     return answers.exists;
 }
 
-static void record_add(struct record head, const char *key, const char *name, const char *target)
+static void record_add(const struct record *head, const char *key, const char *name,
+                       const char *target)
 {
     if (!answers.on)
         return;
     const size_t key_bytes = strlen(key) + (name != NULL ? 1 + strlen(name) : 0) + 1;
-    head.bytes = (uint32_t)octo_align_up(sizeof head + key_bytes + strlen(target) + 1, 8);
-    struct record *const record = calloc(1, head.bytes);
+    const size_t bytes = octo_align_up(sizeof *head + key_bytes + strlen(target) + 1, 8);
+    struct record *const record = calloc(1, bytes);
     octo_assert(record != NULL);
-    *record = head;
+    *record = *head;
+    record->bytes = (uint32_t)bytes;
     (void)snprintf(record->key, key_bytes, "%s/%s", key, name != NULL ? name : "");
     memcpy(record->key + key_bytes, target, strlen(target) + 1);
-    const bool logged = storage_append(answers.handle, record, head.bytes);
+    const bool logged = storage_append(answers.handle, record, bytes);
     octo_assert(logged); /* out of memory: an incomplete bundle would mislead */
     free(record);
 }
@@ -70,30 +72,30 @@ static uint64_t stamp_of(int handle)
 void pack_examined(const char *key, const struct input_facts *facts)
 {
     if (facts == NULL)
-        record_add((struct record){.kind = RECORD_EXAMINED}, key, NULL, "");
+        record_add(&(struct record){.kind = RECORD_EXAMINED}, key, NULL, "");
     else
-        record_add((struct record){.kind = RECORD_EXAMINED,
-                                   .mode = facts->mode,
-                                   .size = facts->size,
-                                   .modified_ns = facts->modified_ns},
+        record_add(&(struct record){.kind = RECORD_EXAMINED,
+                                    .mode = facts->mode,
+                                    .size = facts->size,
+                                    .modified_ns = facts->modified_ns},
                    key, NULL, facts->target);
 }
 
 void pack_listed(const char *key, int result)
 {
-    record_add((struct record){.kind = RECORD_LISTED, .result = result}, key, NULL, "");
+    record_add(&(struct record){.kind = RECORD_LISTED, .result = result}, key, NULL, "");
 }
 
 void pack_named(const char *key, const char *name)
 {
-    record_add((struct record){.kind = RECORD_NAMED}, key, name, "");
+    record_add(&(struct record){.kind = RECORD_NAMED}, key, name, "");
 }
 
 void pack_opened(const char *key, int result)
 {
-    record_add((struct record){.kind = RECORD_OPENED,
-                               .result = result < 0 ? result : 0,
-                               .stamp = result >= 0 && answers.on ? stamp_of(result) : 0},
+    record_add(&(struct record){.kind = RECORD_OPENED,
+                                .result = result < 0 ? result : 0,
+                                .stamp = result >= 0 && answers.on ? stamp_of(result) : 0},
                key, NULL, "");
 }
 
