@@ -166,6 +166,7 @@ class Usage(unittest.TestCase):
             "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--no-checkpoints", "--counters",
             "--seed", "--seeds", "--keep-going", "--known", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
+            "--pack", "--near",
             "--known", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):
