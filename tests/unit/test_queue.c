@@ -16,7 +16,7 @@ static struct octo_world *queue_world(uint64_t seed)
     struct octo_world *const world = octo_arena_alloc(&arena, sizeof *world);
     memset(world, 0, sizeof *world);
     world->arena = arena;
-    world->options.seed = seed;
+    world->start.seed = seed;
     world->queue = queue_create(world);
     cr_assert_not_null(world->queue);
     return world;
