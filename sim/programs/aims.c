@@ -317,26 +317,36 @@ static void cut(struct octo_world *world, const struct aimed_fault *fault)
     schedule_inject(world, &line);
 }
 
+static void fault_inject(struct octo_world *world, const struct aimed_fault *fault)
+{
+    const struct aim *aim = AIMS;
+
+    while (aim->kind != fault->kind)
+        aim++;
+    if (world_faults_off(world) || (roles_allowed(world, target_of(aim)) >> fault->node & 1) == 0)
+        return;
+    struct octo_plan_line line = plan_timed_line(aim->family, fault->kind, fault->node);
+    plan_line_set(&line, aim->family == OCTO_DECIDE_CRASH ? VALUE_DOWN : VALUE_FOR,
+                  fault->length_ns);
+    if (fault->kind == OCTO_FAULT_MAJORITY_CRASH)
+        crash_all(world, aim, fault);
+    else if (aim->family == OCTO_DECIDE_PARTITION)
+        cut(world, fault);
+    else
+        schedule_inject(world, &line);
+}
+
 bool aims_inject(struct octo_world *world)
 {
-    const struct aimed_fault fault = run_of(world)->aims.next;
-    const struct aim *aim = AIMS;
+    struct aims *const aims = &run_of(world)->aims;
+    const struct aimed_fault fault = aims->next;
 
     if (fault.at_ns == 0 || fault.at_ns != world->now)
         return false;
-    while (aim->kind != fault.kind)
-        aim++;
-    run_of(world)->aims.next.at_ns = 0;
-    if (world_faults_off(world) || (roles_allowed(world, target_of(aim)) >> fault.node & 1) == 0)
-        return true;
-    struct octo_plan_line line = plan_timed_line(aim->family, fault.kind, fault.node);
-    plan_line_set(&line, aim->family == OCTO_DECIDE_CRASH ? VALUE_DOWN : VALUE_FOR,
-                  fault.length_ns);
-    if (fault.kind == OCTO_FAULT_MAJORITY_CRASH)
-        crash_all(world, aim, &fault);
-    else if (aim->family == OCTO_DECIDE_PARTITION)
-        cut(world, &fault);
-    else
-        schedule_inject(world, &line);
+    aims->next.at_ns = 0;
+    fault_inject(world, &fault);
+    /* An outage that misses, as on a node that is down, must not hold back the windows. */
+    if (!world->schedule.injected && aims->outage_ends_ns == fault.at_ns + fault.length_ns)
+        aims->outage_ends_ns = world->now;
     return true;
 }
