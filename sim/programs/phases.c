@@ -118,13 +118,16 @@ static const char *deadlock_clause(const struct octo_world *world, uint32_t comp
     return linux_deadlock(run->model, computer, text + 2, OCTO_WHY_BYTES / 2) ? text : "";
 }
 
-/* The same, for the first node that has a deadlock. */
-static const char *node_deadlock_clause(const struct octo_world *world, char text[OCTO_WHY_BYTES])
+/* The same, for the first node that has a deadlock, or else for a `ready` that still runs. */
+static const char *stall_clause(const struct octo_world *world, char text[OCTO_WHY_BYTES])
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (linux_deadlock(run_of(world)->model, id, text, OCTO_WHY_BYTES))
             return deadlock_clause(world, id, text);
     }
+    if (run_of(world)->phase == PHASE_STARTING && has(world, PROGRAMS_READY) &&
+        linux_runs(run_of(world)->model, FIRST_CLIENT))
+        return deadlock_clause(world, FIRST_CLIENT, text);
     return "";
 }
 
@@ -181,7 +184,7 @@ void commands_stalled(struct octo_world *world, const char *why)
     linux_loops_judge(run->model, true);
     if (!operations_judge(world))
         return;
-    const char *const cause = node_deadlock_clause(world, deadlock);
+    const char *const cause = stall_clause(world, deadlock);
     (void)snprintf(run->stall, sizeof run->stall, "%.280s%.*s", why, (int)COMPLAINT_BYTES,
                    *cause != '\0' ? cause : service_complaint(world, complaint));
     if (has(world, PROGRAMS_CHECK))
@@ -273,14 +276,19 @@ static void check_overdue(struct octo_world *world, octo_time_ns lasted)
                     last_line_clause(world, FIRST_CLIENT, line));
 }
 
-static bool setup_overdue(const struct octo_world *world)
+static void setups_look(struct octo_world *world)
 {
+    char why[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
+
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct computer_state *const node = &run_of(world)->computers[id];
-        if (!node->set_up && world->hosts[id].up && world->now - node->started > SETUP_NS)
-            return true;
+        if (world->over || node->set_up || !world->hosts[id].up ||
+            world->now - node->started <= SETUP_NS)
+            continue;
+        (void)snprintf(why, sizeof why, "the setup has not ended after 600 s%.*s",
+                       (int)OCTO_WHY_BYTES / 2, deadlock_clause(world, id, deadlock));
+        world->engine->checks->undecided(world, why);
     }
-    return false;
 }
 
 void phase_look(struct octo_world *world)
@@ -289,11 +297,10 @@ void phase_look(struct octo_world *world)
     const octo_time_ns lasted = world->now - run->phase_since;
 
     node_checks_look(world);
+    setups_look(world);
     if (world->over)
         return;
-    if (setup_overdue(world))
-        world->engine->checks->undecided(world, "the setup has not ended after 600 s");
-    else if (run->phase == PHASE_SETUP)
+    if (run->phase == PHASE_SETUP)
         work_begin_maybe(world);
     else if (run->phase == PHASE_STARTING)
         serving_look(world);

@@ -13,7 +13,7 @@ from scenario import BUILD, HERE, Case, execute
 
 RACES = BUILD / "tests/thread-races"
 CLASSIC = ("opposite-order", "split-update", "check-then-act", "lost-wake-up")
-NOT_FOUND = ("pulsar-dispatcher",)  # This is only measured: neither seeds nor native reruns have shown it.
+NOT_FOUND = ("pulsar-dispatcher",)  # This is only measured: no seed has shown it.
 SEEDS = int(os.environ.get("SEEDS", 200))
 CORRECTED = int(os.environ.get("CORRECTED", 1000))
 
@@ -85,6 +85,14 @@ class Short(Threads):
         self.assertEqual(report.count("certain_deadlock (thread-races)\n"), 2 - report.count("the same stack"))
         self.assertRegex(report, r"waits for thread \d+ to end\n(.*\n)+? +main \(thread-races\)")
         self.assertEqual(self.run_seed()["signature"], "liveness: the command 'check' does not end")
+
+    def test_setup_and_ready_get_their_stacks_too(self):
+        for command, status in ("setup", 4), ("ready", 1):
+            with self.subTest(command):
+                self.scenario(check="true", **{command: f"exec {RACES} certain-deadlock"})
+                report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=status).stdout
+                self.assertIn("has a deadlock", report)
+                self.assertIn("certain_deadlock (thread-races)\n", report)
 
     def test_a_deadlock_of_a_node_is_named(self):
         self.scenario(node=f"exec {RACES} no-signal", clients=1, recovery="1s",

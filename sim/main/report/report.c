@@ -196,7 +196,7 @@ static void failure_lines(const struct sim_program *program, const struct sim_ou
             fprintf(program->out, "  faults    %s\n",
                     user_causes_text(outcome->result.engine_causes, causes));
     } else if (verdict->undecided) {
-        fprintf(program->out, "  why       %s\n", verdict->undecided_why);
+        fprintf(program->out, "  why       %s\n%s", verdict->undecided_why, outcome->evidence);
     } else {
         return;
     }
