@@ -14,8 +14,8 @@
 #define OUTPUT_MAX      16u /* lines of the program that the verdict cites */
 /* If the routine output is known, the story has this many of the last lines of that program, and
  * otherwise only unusual lines: at most this many for each node. */
-#define LAST_MAX       4u
-#define UNUSUAL_MAX    4u
+#define LAST_MAX        4u
+#define UNUSUAL_MAX     4u
 
 struct telling {
     struct story *story;
