@@ -16,7 +16,7 @@
 #define NO_CALL       UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
 #define CALL_BYTES    2u         /* of the instruction `syscall` */
 #define PROBE_MOST_NS 320000000u /* The time between two probes doubles up to this. */
-#define THOROUGH_NS   200000000u /* Until a process has spun, probes are short for this long. */
+#define THOROUGH_NS   200000000u /* Until a program has spun, probes are short for this long. */
 #define MEMORY_TICKS  8u         /* of the watchdog, between two looks at a process's size */
 #define PUSH_FLAGS    0x9cu      /* the opcode of pushf */
 
@@ -316,6 +316,10 @@ static void run_sampled(struct tracee *tracee, struct stop *stop)
     free(samples);
 }
 
+/* A program that has spun will do so on its other nodes, after its restarts and in later runs. This
+ * decides only how soon a loop is found, and never where it stops. */
+static bool has_spun;
+
 /* Returns true if the thread spins, and otherwise describes its stop. */
 static bool run_probed(struct tracee *tracee, struct stop *stop)
 {
@@ -323,7 +327,7 @@ static bool run_probed(struct tracee *tracee, struct stop *stop)
 
     for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
         computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
-        if (spin_probe(tracee, tracee->process->has_spun || computed_ns >= THOROUGH_NS))
+        if (spin_probe(tracee, has_spun || computed_ns >= THOROUGH_NS))
             return true;
         if (computed_ns >= TRACER_ENDLESS_SECONDS * OCTO_SECOND) {
             run_sampled(tracee, stop);
@@ -341,7 +345,7 @@ void tracer_run(struct tracee *tracee, struct stop *stop)
     tracee->spins = (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, stop);
     if (tracee->spins) {
         stop->kind = STOP_SPIN;
-        tracee->process->has_spun = true;
+        has_spun = true;
     }
     stop->address = tracee->registers.rip;
 }

@@ -100,7 +100,6 @@ struct traced_process {
     uint64_t auxiliary[21][2]; /* the vector that its program began with */
     struct watches watches;
     struct pauses pauses;
-    bool has_spun;
     uint64_t cycles[CYCLES_KEPT];            /* hashes of the loops in which it has spun */
     uint64_t marked_cpu_ns, marked_clock_ns; /* for STOP_SLOW */
 };
