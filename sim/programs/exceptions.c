@@ -1,11 +1,12 @@
-/* This finds the exception or panic in the output of a program. Runtimes print a stack trace after
- * it, so the last line of a program that fails seldom says why. */
+/* This finds the exception, panic or logged error in the output of a program. A stack trace or the
+ * steps of a shutdown follow it, so the last line of a program that fails seldom says why. */
 #include "sim/programs/exceptions.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.$"
+#define SERIES_NS    (100 * OCTO_MS) /* An error that follows another so soon is its consequence. */
 
 static bool begins(const char *text, const char *prefix)
 {
@@ -57,6 +58,26 @@ static size_t panic_name_size(const char *text)
     return text[word] == ':' ? word + 1 + strcspn(text + word + 1, ":;([") : word;
 }
 
+/* Returns the size of the words before the first detail, such as a path, a quotation or a second
+ * clause. They may begin with the name of a class or a component, and its colon. */
+static size_t message_size(const char *text)
+{
+    size_t size = strspn(text, NAME_LETTERS);
+
+    for (size += text[size] == ':'; strchr(":;,=([{</\"`", text[size]) == NULL; size++) {
+        if (begins(text + size, ". ") || begins(text + size, " '") || begins(text + size, " ."))
+            break;
+    }
+    return size;
+}
+
+static void name_set(struct exception *exception, size_t size)
+{
+    while (size > 1 && strchr(" :.", exception->text[size - 1]) != NULL)
+        size--;
+    exception->name_size = (int)size;
+}
+
 static bool is_frame(const char *line)
 {
     return line[0] == ' ' || begins(line, "Caused by: ") || begins(line, "note: run with ") ||
@@ -79,11 +100,24 @@ void exception_follow(struct exception *exception, const char *line, octo_time_n
     if (found == NULL)
         return;
     (void)snprintf(exception->text, sizeof exception->text, "%s", found);
-    size_t size =
-        panic != NULL ? panic_name_size(exception->text) : strspn(exception->text, NAME_LETTERS);
-    while (exception->text[size - 1] == ' ')
-        size--;
-    exception->name_size = (int)size;
+    name_set(exception, (panic != NULL ? panic_name_size : message_size)(exception->text));
     exception->continues = panic != NULL && ends(found, strlen(found), ":");
     exception->at = now;
+}
+
+void logged_error_follow(struct exception *error, const char *line, octo_time_ns now)
+{
+    static const char *const levels[] = {"[ERROR] ", "[FATAL] ", "[ERR] ", "[FTL] ", "FATAL: "};
+
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        const char *const found = strstr(line, levels[i]);
+        if (found == NULL)
+            continue;
+        if (error->text[0] == '\0' || now > error->at + SERIES_NS) {
+            (void)snprintf(error->text, sizeof error->text, "%s", found);
+            name_set(error, strlen(levels[i]) + message_size(error->text + strlen(levels[i])));
+        }
+        error->at = now;
+        return;
+    }
 }

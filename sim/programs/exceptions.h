@@ -1,4 +1,4 @@
-/* The latest exception or panic that a computer has printed. Private to sim/programs/. */
+/* The latest exception, panic or error that a computer has printed. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_EXCEPTIONS_H
 #define OCTO_SIM_PROGRAMS_EXCEPTIONS_H
 
@@ -16,5 +16,9 @@ struct exception {
 /* exception_follow reads a line that has no control characters, and is not empty. Of a chain of
  * causes, the last one stays. */
 void exception_follow(struct exception *exception, const char *line, octo_time_ns now);
+
+/* logged_error_follow reads such a line for a logger's level, as in "[ERROR] Bad header". Of a
+ * quick series of errors, the text of the first stays, and the time of the last. */
+void logged_error_follow(struct exception *error, const char *line, octo_time_ns now);
 
 #endif

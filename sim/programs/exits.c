@@ -7,7 +7,8 @@
 #define STATUS_BYTES 48u
 #define LACKS_BYTES  (2 * LINUX_LACKED_BYTES + 64)
 #define REFUSED_NS   (500 * OCTO_MS)   /* An exit may be due to a refusal this long before it. */
-#define EXCEPTION_NS (5 * OCTO_SECOND) /* The same holds for an exception. */
+#define EXCEPTION_NS (5 * OCTO_SECOND) /* The same holds for an exception, */
+#define ERROR_NS     OCTO_SECOND       /* and for a logged error, which is more often harmless. */
 
 /* Returns the exception that a computer has printed just now, or NULL. */
 static const struct exception *exception_of(const struct octo_world *world, uint32_t computer)
@@ -18,13 +19,24 @@ static const struct exception *exception_of(const struct octo_world *world, uint
                                                                                     : NULL;
 }
 
+/* Returns that exception, or else the error that the computer has logged just now, or NULL. */
+static const struct exception *cause_of(const struct octo_world *world, uint32_t computer)
+{
+    const struct exception *const exception = exception_of(world, computer);
+    const struct exception *const error = &run_of(world)->computers[computer].logged_error;
+
+    if (exception != NULL)
+        return exception;
+    return error->text[0] != '\0' && world->now <= error->at + ERROR_NS ? error : NULL;
+}
+
 /* Writes how a command has ended, and why. A check says that in its last line, unless that belongs
- * to a stack trace. The signature of a crash has the name of the exception. */
+ * to a stack trace. The signature of a crash has the first words of its cause. */
 static void exit_explain(const struct octo_world *world, uint32_t computer, bool check,
                          char text[VERDICT_REPORT_BYTES])
 {
     const char *const line = run_of(world)->computers[computer].last_line;
-    const struct exception *const exception = exception_of(world, computer);
+    const struct exception *const exception = cause_of(world, computer);
 
     if (*line == '\0')
         (void)snprintf(text, VERDICT_REPORT_BYTES, "; it has printed nothing");

@@ -52,7 +52,7 @@ struct computer_state {
     uint32_t late_exits;        /* It has given up so often after the faults. */
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
-    struct exception exception;
+    struct exception exception, logged_error;
     struct sanitizer_report sanitizer;
     bool operates;        /* It is a client that has been started to make operations. */
     bool served;          /* It has made or answered an operation that succeeded. */

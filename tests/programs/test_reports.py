@@ -142,11 +142,17 @@ class Causes(Reports):
                 ("[main] ERROR Unable to load\njava.io.EOFException\n\tat a.B.c(B.java:1)\n[main] ERROR Exiting JVM",
                  "java.io.EOFException", "its last line: [main] ERROR Exiting JVM"),
                 ('Exception in thread "main" java.lang.RuntimeException: no\n\tat a.B.c(B.java:1)\n'
-                 "Caused by: a.CorruptError: bad magic\n\tat a.B.d(B.java:2)\n\t... 1 more", "a.CorruptError", ": bad magic"),
+                 "Caused by: a.CorruptError: bad magic\n\tat a.B.d(B.java:2)\n\t... 1 more", "a.CorruptError: bad magic", "1 more"),
+                ("java.io.IOException: The epoch, f is old\n[ERROR] Exiting", "java.io.IOException: The epoch", ", f is old"),
+                ("java.io.FileNotFoundException: /a/b (No such file)", "java.io.FileNotFoundException", ": /a/b"),
+                ("KeyError: 'apple'", "KeyError", "apple"),
+                ("0:01 [ERROR] DB: Can't read page 7 of './a'\n[Note] Closing\n[ERROR] Aborting",
+                 "[ERROR] DB: Can't read page # of", "'./a'; its last line: [ERROR] Aborting"),
+                ("[ERROR] Bad header. Run a repair", "[ERROR] Bad header", "Run a repair"),
                 ("panic: page is free: 7\n\ngoroutine 1 [running]:\nmain.main()\n\t/a/b.go:5 +0x1d", "panic: page is free", ": 7"),
                 ("thread 'main' panicked at src/log.rs:2:5:\ntorn entry\nnote: run with `RUST_BACKTRACE=1`",
                  "panicked at src/log.rs:#", "torn entry"),
-                ("TypeError: x is null\n    at f (/a.js:1:1)\n\nNode.js v18.19.0", "TypeError", ": x is null")):
+                ("TypeError: x is null\n    at f (/a.js:1:1)\n\nNode.js v18.19.0", "TypeError: x is null", "Node.js")):
             with self.subTest(name):
                 (self.folder / "output").write_text(output + "\n")
                 self.scenario(node="cat $OCTO_FILES/output; exit 1", check="true")
@@ -157,6 +163,11 @@ class Causes(Reports):
     def test_an_old_exception_is_not_blamed(self):
         self.scenario(node="echo java.io.EOFException; sleep 6; echo full; exit 1", check="true", time="9s")
         self.assertEqual(self.run_seed()["why"], "the command 'node' on n1 exits with status 1; its last line: full")
+
+    def test_an_old_error_is_not_blamed(self):
+        for rest, cause in ("sleep 2; echo full", ""), ("sleep 0.2; echo '[ERROR] Full'", " after [ERROR] Full"):
+            self.scenario(node=f"echo '[ERROR] No peer'; {rest}; exit 1", check="true", time="9s")
+            self.assertEqual(self.run_seed()["signature"], f"crash: the command 'node' on # exits with status #{cause}")
 
     def test_a_check_is_told_by_its_exception_only_in_place_of_a_frame(self):
         for end, cause in ("", "a.LostException: gone"), ("a put is lost", "a put is lost"):
