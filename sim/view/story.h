@@ -346,6 +346,8 @@ bool story_is_file_call(const struct parts *parts);
 uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
 bool story_is_file_outcome(struct parts parts);
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text);
+/* story_file_call adds "n1 syncs db", or returns false unless the line is such a call. */
+bool story_file_call(struct parts parts, char *text);
 /* story_file_damage adds what rot has done to a file, or returns false for any other line. */
 bool story_file_damage(struct parts parts, char *text);
 

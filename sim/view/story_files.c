@@ -123,6 +123,16 @@ uint32_t story_file_calls(struct story *story, uint32_t line, char *text)
     return line - 1;
 }
 
+bool story_file_call(struct parts parts, char *text)
+{
+    char phrase[PHRASE_BYTES];
+
+    if (!story_is_file_call(&parts) || !operation_phrase(parts, phrase))
+        return false;
+    story_add(text, "n%u %s", parts.node, phrase);
+    return true;
+}
+
 /* ---- Power losses ---------------------------------------------------------------------------- */
 
 enum { KEPT, TORN, GARBAGE, ZEROS, LOST, OUTCOMES };

@@ -291,12 +291,27 @@ static void quotation_write(const struct story *story, struct parts parts, char 
               (int)parts.detail.size, parts.detail.at);
 }
 
+/* The power may also fail after a reply or a promise, and then no call precedes this line. */
+static void crash_at_io_write(struct story *story, uint32_t line, uint32_t node, char *text)
+{
+    const uint32_t before = line - (line > 0);
+    const struct parts call = story_read(story, before);
+
+    if (story_time(story, before) == story_time(story, line) && call.node == node &&
+        story_file_call(call, text))
+        story_add(text, ", and loses power");
+    else
+        story_add(text, "n%u loses power", node);
+}
+
 static void fault_write(struct story *story, uint32_t line, struct parts parts, char *text)
 {
     const bool has_step = story->steps[line].kind != STEP_NONE && !is_small_fault(parts);
     const struct text name = text_word(&parts.detail);
 
-    if (has_step)
+    if (text_is(name, "crash-at-io"))
+        crash_at_io_write(story, line, parts.node, text);
+    else if (has_step)
         story_sentence(story, line, 0, text);
     else if (text_is(name, "majority-crash"))
         story_add(text, "these nodes have crashed at once");

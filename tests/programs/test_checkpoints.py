@@ -243,8 +243,9 @@ class Searches(Checkpoints):
         (self.folder / "long.plan").write_text(
             f"octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\n{kills}"
             "crash-at-io by=n1 life=4 what=unlink path=busy nth=1 how=before down=10ms\n")
-        plan = self.tool("octo-min", "long.plan", "-q", status=0).stdout
+        plan = self.tool("octo-min", "long.plan", status=0).stdout
         self.assertEqual(re.findall(r"(?m)^crash\S* \S+ \S+", plan), ["crash-at-io by=n1 life=1"])
+        self.assertIn("n1 is about to delete busy, and loses power\n", plan)
 
     def test_a_story_has_one_frame_of_a_stack_trace(self):
         self.scenario(node="[ ! -e ran ] || { printf '\\tat %s\\n' a b c; seq 4; echo octo: violated x y; }; : >ran; exec sleep 99",
