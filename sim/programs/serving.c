@@ -62,9 +62,10 @@ void serving_configure(struct octo_world *world)
 
 void serving_await(struct octo_world *world)
 {
-    const struct programs_run *const run = run_of(world);
+    struct programs_run *const run = run_of(world);
 
     phase_begin(world, PHASE_STARTING);
+    run->awaited_since = world->now + run->early_ns;
     faults_between(world, run->early_ns != 0 ? world->now : FAR_NS,
                    run->early_ns != 0 ? world->now + run->early_ns : FAR_NS);
     if (run->programs->texts[PROGRAMS_READY] == NULL)
@@ -88,6 +89,14 @@ void serving_begin(struct octo_world *world)
     steps_begin(world);
 }
 
+/* A fault may leave `ready` waiting for long or for ever, as on a half-open connection. That says
+ * nothing about the cluster. Partitions and pauses can outlast the time in which faults begin. */
+static bool ready_began_in_faults(const struct programs_run *run)
+{
+    return run->early_ns != 0 &&
+           run->computers[FIRST_CLIENT].started < run->phase_since + run->early_ns + EARLY_NS;
+}
+
 void serving_ready_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     struct programs_run *const run = run_of(world);
@@ -96,16 +105,10 @@ void serving_ready_exited(struct octo_world *world, const struct linux_exit *exi
     run->ready = exit->status == 0;
     if (run->ready)
         return;
+    if (ready_began_in_faults(run))
+        run->awaited_since = octo_max_u64(run->awaited_since, world->now);
     exit_describe(world, exit, "the command 'ready'", why, sizeof why);
     service_failed(world, exit->computer, why);
-}
-
-/* A fault may leave `ready` waiting for ever, as on a half-open connection. That says nothing about
- * the cluster. Partitions and pauses can outlast the time in which faults begin. */
-static bool ready_is_stranded(const struct programs_run *run)
-{
-    return run->early_ns != 0 && linux_runs(run->model, FIRST_CLIENT) &&
-           run->computers[FIRST_CLIENT].started < run->phase_since + run->early_ns + EARLY_NS;
 }
 
 /* `ready` runs less and less often while a cluster takes long to start. */
@@ -115,15 +118,16 @@ void serving_look(struct octo_world *world)
     const bool asks = run->programs->texts[PROGRAMS_READY] != NULL && !awaits_setup(run);
     const octo_time_ns lasted = world->now - run->phase_since;
     const octo_time_ns limit = octo_max_u64(START_NS, programs_value(world, PROGRAMS_RECOVERY));
-    const bool overdue = lasted >= run->early_ns + (run->ready_restarted ? 2 * limit : limit);
+    const bool overdue = world->now >= run->awaited_since + limit;
     char why[OCTO_WHY_BYTES], complaint[COMPLAINT_BYTES];
 
     if (run->sdk.set_up && !asks) {
         serving_begin(world);
         if (generates(world))
             driver_wake(world);
-    } else if (overdue && asks && ready_is_stranded(run)) {
-        run->ready_restarted = true;
+    } else if (overdue && asks && linux_runs(run->model, FIRST_CLIENT) &&
+               ready_began_in_faults(run)) {
+        run->awaited_since = world->now;
         linux_kill(run->model, FIRST_CLIENT);
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);
     } else if (overdue) {

@@ -120,14 +120,14 @@ struct programs_run {
     octo_time_ns phase_since;
     octo_time_ns faults_from_ns, faults_to_ns; /* as the scenario counts them */
     octo_time_ns time_ns;                      /* This is `time`, or more: see strategy_draw. */
-    octo_time_ns early_ns;     /* Faults last this long before the cluster serves. */
-    bool start_is_late;        /* The end of the shared start has been put off. */
-    bool ready;                /* The command `ready` has passed. */
-    bool ready_restarted;      /* It has hung since the faults of the start, and was killed. */
-    octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
-    bool last_check;           /* The nodes have been stopped for their last `check-node`. */
-    struct block_pool pool;    /* for the disks */
-    const char *file_system;   /* the name of their profile, or "none" */
+    octo_time_ns early_ns;      /* Faults last this long before the cluster serves. */
+    octo_time_ns awaited_since; /* Its time to do so counts from then. */
+    bool start_is_late;         /* The end of the shared start has been put off. */
+    bool ready;                 /* The command `ready` has passed. */
+    octo_time_ns recovered_at;  /* An operation that began after healing succeeded then. 0: none. */
+    bool last_check;            /* The nodes have been stopped for their last `check-node`. */
+    struct block_pool pool;     /* for the disks */
+    const char *file_system;    /* the name of their profile, or "none" */
     octo_node_id leader;
     uint32_t checks; /* bits of enum programs_check */
     uint64_t output_bytes;

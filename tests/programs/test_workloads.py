@@ -243,7 +243,9 @@ class Serving(Workloads):
 
     def test_a_ready_that_hangs_in_the_faults_of_the_start_gets_another_try(self):
         once = "[ -e tried ] || { : > tried; sleep 1000; }"
-        for ready, seed, verdict in (once, 16, "ok"), (once, 1, "broken"), ("sleep 1000", 16, "broken"):
+        late = "[ -e tried ] || { : > tried; sleep 118; exit 1; }; sleep 20"
+        for ready, seed, verdict in ((once, 16, "ok"), (once, 1, "broken"), ("sleep 1000", 16, "broken"),
+                                     (late, 16, "ok"), (late, 1, "broken"), ("sleep 118; exit 1", 16, "broken")):
             self.scenario(mix="swarm", ready=ready, check="true")
             self.assertEqual(self.run_seed(seed=seed)["verdict"], verdict, (ready, seed))
 
