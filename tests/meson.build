@@ -333,7 +333,7 @@ test('programs-processor', python, args: [runner, files('programs/test_processor
 test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-checkpoints', python, args: [runner, files('programs/test_checkpoints.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
+  depends: [guests, octo_sim, octo_min, octo_farm, octo_view], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
 test('programs-proc', python, args: [runner, files('programs/test_proc.py'), meson.project_build_root()],

@@ -4,6 +4,8 @@
 #include "sim/files/words.h"
 #include "sim/min/min.h"
 
+#define LISTED_MAX 8u /* A plan of programs names at most this many lost changes. */
+
 void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine)
 {
     static const enum octo_fs_profile profiles[] = {OCTO_FS_EXT4, OCTO_FS_XFS, OCTO_FS_BTRFS};
@@ -75,4 +77,41 @@ void min_fewer_losses(struct min_search *search)
 
     for (bool more = listed; more; more = min_fewer_crashes(search))
         losses_delete(search);
+}
+
+static bool may_lose_power(const struct octo_plan *plan)
+{
+    for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
+         line++) {
+        if (!line->none &&
+            (line->key.purpose == OCTO_DECIDE_CRASH_AT_IO || line->fault == OCTO_FAULT_POWER_LOSS))
+            return true;
+    }
+    return false;
+}
+
+void min_programs_losses(struct min_search *search)
+{
+    struct min_search listed;
+
+    if (min_stop || !may_lose_power(&search->best) || !min_copy(&listed, search))
+        return;
+    listed.progress = NULL; /* That would save the long list as the best plan. */
+    if (search->effort != 0)
+        listed.effort_ends = min_pool_effort(search->pool) + search->effort;
+    simfs_record_losses = true;
+    const bool alike = min_programs_confirm(&listed, NULL);
+    simfs_record_losses = false;
+
+    const uint32_t all = losses_of(&listed.best);
+    if (alike && all > 1 && listed.best.count <= MIN_LINES_MAX) {
+        min_pool_follow(search->pool, &listed.best, &listed.cost, &listed.cited);
+        losses_delete(&listed);
+        min_pool_follow(search->pool, &search->best, &search->cost, &search->cited);
+    }
+    if (losses_of(&listed.best) < all && losses_of(&listed.best) <= LISTED_MAX) {
+        min_adopt(search, &listed.best, &(struct min_replay){.cost = listed.cost});
+        memcpy(search->signature, listed.signature, sizeof search->signature);
+    }
+    octo_plan_free(&listed.best);
 }

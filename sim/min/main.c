@@ -286,6 +286,8 @@ static int search_run(struct program *program, struct min_search *search, struct
                                     : SEARCH_TIMED_OUT;
     octo_plan_free(&other.best);
     stop_after(program, SHRINK_PERCENT);
+    if (of_programs(&search->best))
+        min_programs_losses(search);
     min_variables(search);
     stop_after(program, LOSSES_PERCENT);
     if (user_engine() != NULL)
@@ -295,21 +297,11 @@ static int search_run(struct program *program, struct min_search *search, struct
     return EXIT_OK;
 }
 
-/* One run from the start confirms the plan of programs, drops the lines that it does not use, and
- * fills *times. A plan that is left without operations would have them generated again. */
 static bool programs_confirm(struct min_search *search, struct min_times *times)
 {
     const struct octo_watch watch = min_times_begin(times, &search->best);
-    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
-    struct min_replay replay;
-    const bool alike = min_record_watched(&search->best, search->machine, &watch, &plan, &replay) &&
-                       min_alike(search, &replay);
 
-    min_plan_header(&plan, &search->best);
-    if (alike && (plan_operations(&plan) > 0 || plan_operations(&search->best) == 0))
-        min_adopt(search, &plan, &replay);
-    octo_plan_free(&plan);
-    return alike;
+    return min_programs_confirm(search, &watch);
 }
 
 static bool engine_confirm(struct min_search *search)

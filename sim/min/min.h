@@ -250,10 +250,18 @@ void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine)
 
 /* min_fewer_crashes removes crashes on which later lines depend only through their incarnation and
  * operation numbers, moves the others to earlier operations, and returns whether it changed
- * anything. min_fewer_losses is the last step: the power losses then keep every unsynced change
- * that the failure does not need to lose. */
+ * anything. min_fewer_losses is the last step for an engine: the power losses then keep every
+ * unsynced change that the failure does not need to lose. */
 bool min_fewer_crashes(struct min_search *search);
 void min_fewer_losses(struct min_search *search);
+
+/* min_programs_losses names the lost changes that a plan of programs needs, and keeps all others.
+ * The plan stays as it is if it needs all of them, or more than a few. */
+void min_programs_losses(struct min_search *search);
+
+/* min_programs_confirm runs the plan of programs from the start, and drops the lines that it does
+ * not use. It returns false if the failure is gone. `watch` may be NULL. */
+bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch);
 
 /* min_shrink makes best as short as it can. min_programs does so for a readable recording of
  * unmodified programs. Unless it is `thorough`, it limits its effort for small changes. */

@@ -315,3 +315,18 @@ void min_programs(struct min_search *search, bool thorough)
     min_round_times(search);
     search->effort_ends = 0;
 }
+
+/* A plan that is left without operations would have them generated again. */
+bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch)
+{
+    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
+    struct min_replay replay;
+    const bool alike = min_record_watched(&search->best, search->machine, watch, &plan, &replay) &&
+                       min_alike(search, &replay);
+
+    min_plan_header(&plan, &search->best);
+    if (alike && (plan_operations(&plan) > 0 || plan_operations(&search->best) == 0))
+        min_adopt(search, &plan, &replay);
+    octo_plan_free(&plan);
+    return alike;
+}

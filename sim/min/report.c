@@ -99,7 +99,10 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     }
     fprintf(out, "%s\n", search->signature);
     fprintf(out, "                    before      after\n");
-    fprintf(out, "  lines         %10u %10u   (%.0f times fewer)\n", summary->lines, lines, factor);
+    fprintf(out, "  lines         %10u %10u", summary->lines, lines);
+    if (factor >= 1.5)
+        fprintf(out, "   (%.0f times fewer)", factor);
+    fputc('\n', out);
     if (search->best.options.host != OCTO_SIM_HOST_PROGRAMS || plan_operations(&search->best) > 0)
         fprintf(out, "  operations    %10u %10u\n", summary->operations,
                 min_operations(&search->best));

@@ -247,6 +247,29 @@ class Searches(Checkpoints):
         self.assertEqual(re.findall(r"(?m)^crash\S* \S+ \S+", plan), ["crash-at-io by=n1 life=1"])
         self.assertIn("n1 is about to delete busy, and loses power\n", plan)
 
+    def test_a_power_loss_loses_only_the_change_that_matters(self):
+        self.scenario(setup="touch a b c d e f", check="true", time="3s",
+                      node="[ ! -e ran -o -s c ] || echo octo: violated x y; : >ran; sync .; "
+                           "for name in a b c d e f; do echo 1 >>$name; done; exec sleep 99",
+                      more="faults:\n  power-loss: on\ndisk:\n  file-system: btrfs\n")
+        (self.folder / "long.plan").write_text("octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\n"
+                                               "crash by=n1 time=1s fault=power-loss down=10ms\n")
+        for given in "long.plan", "short.plan":
+            self.tool("octo-min", given, "-o", "short.plan", status=0)
+            plan = (self.folder / "short.plan").read_text()
+            self.assertEqual(re.findall(r"(?m)^file-lost .* path=(\w+)", plan), ["c"], plan)
+            self.assertRegex(plan, r"n1 loses the write of 2 bytes at 0 of c, [^;]*\(missing: fsync of c\)\n")
+            self.assertEqual(self.tool("octo-sim", "--replay", "short.plan", "--strict", status=1).stderr, "")
+
+    def test_a_story_names_an_orderly_stop_and_a_crash_of_all_nodes(self):
+        self.scenario(node="echo >>starts; [ $(wc -l <starts) != 3 ] || echo octo: violated x y; exec sleep 99", nodes=3,
+                      check="true", time="20s", more="faults:\n  kill: on\n  majority-crash: on\n"
+                                                     "steps:\n  - at 100ms terminate n2 for 100ms\n")
+        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 8, "--trace", "trace", status=1)
+        story = self.tool("octo-view", "trace", "--story", "-", status=0).stdout
+        self.assertIn("n2 gets SIGTERM\n", story)
+        self.assertIn("these nodes have crashed at once\n", story)
+
     def test_a_story_has_one_frame_of_a_stack_trace(self):
         self.scenario(node="[ ! -e ran ] || { printf '\\tat %s\\n' a b c; seq 4; echo octo: violated x y; }; : >ran; exec sleep 99",
                       check="true", time="3s", nodes=3, more="faults:\n  kill: on\n  majority-crash: on\n")
