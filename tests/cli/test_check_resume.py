@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/checks"))
-from journal import Journal, digest
+from journal import Journal, Sources
 from report import Check, Report
 
 
@@ -25,7 +25,7 @@ class Resume(unittest.TestCase):
     def run_checks(self, *checks, resume=True):
         """Returns the checks that ran, and the number that count as passed."""
         (self.folder / "ran").write_text("")
-        report = Report(False, Journal(self.path, digest(self.folder, ["source"]), resume))
+        report = Report(False, Journal(self.path, Sources(self.folder, ["source"]), resume))
         with contextlib.redirect_stdout(io.StringIO()):
             for check in checks:
                 report.check(check)
@@ -54,6 +54,28 @@ class Resume(unittest.TestCase):
         for change in lambda: self.source.write_text("2"), lambda: self.source.chmod(0o755):
             change()
             self.assertEqual(self.run_checks(self.check("good")), (["good"], 1))
+
+    def test_a_page_or_a_test_cancels_only_the_long_checks_that_reach_it(self):
+        files = {"source": "", "one.md": "", "other.md": "", "tests/a/helper.py": 'open("one.md")',
+                 "tests/a/test_one.py": "import helper", "tests/a/test_two.py": "from test_one import Case"}
+        checks = {"one": "python3 tests/a/test_one.py", "two": "python3 tests/a/test_two.py", "seeds": "octo-sim"}
+        (self.folder / "tests/a").mkdir(parents=True)
+
+        def journal(narrow):
+            for name, text in files.items():
+                (self.folder / name).write_text(text)
+            made = Journal(self.path, Sources(self.folder, files), True)
+            made.narrow = narrow
+            return made
+
+        for changed, narrow, kept in (("other.md", True, ["one", "two", "seeds"]), ("other.md", False, []),
+                                      ("one.md", True, ["seeds"]), ("tests/a/test_one.py", True, ["seeds"]),
+                                      ("tests/a/test_two.py", True, ["one", "seeds"]),
+                                      ("tests/a/helper.py", True, []), ("source", True, [])):
+            for command in checks.values():
+                journal(narrow).record(command, True)
+            files[changed] += "\n"
+            self.assertEqual([name for name in checks if journal(narrow).has_passed(checks[name])], kept, changed)
 
     def test_a_torn_line_is_dropped(self):
         checks = self.check("first"), self.check("second")

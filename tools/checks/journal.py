@@ -1,33 +1,64 @@
 """Remembers the checks that have passed, so that an interrupted run can be resumed."""
+import fnmatch
 import hashlib
 import os
 import pathlib
+import re
 from collections.abc import Iterable
 
+# No program is built from these files, so they affect only the scripts that name them.
+LOCAL = "*.md", "tests/*/test_*.py"
 
-def digest(root: pathlib.Path, names: Iterable[str]) -> str:
-    """A digest of the names, contents and permissions to execute of files below `root`."""
-    state = hashlib.sha256()
-    for name in sorted(names):
-        content = (root / name).read_bytes()
-        state.update(f"{name}\0{os.access(root / name, os.X_OK)}\0{len(content)}\0".encode() + content)
-    return state.hexdigest()
+
+class Sources:
+    """The source files below `root`, as they are when this is created."""
+
+    def __init__(self, root: pathlib.Path, names: Iterable[str]) -> None:
+        self.states: dict[str, str] = {}
+        self.mentions: dict[str, set[str]] = {}  # For each script, the base names of the files that it may use.
+        for name in sorted(names):
+            content = (root / name).read_bytes()
+            self.states[name] = f"{name}\0{os.access(root / name, os.X_OK)}\0{hashlib.sha256(content).hexdigest()}"
+            if name.endswith(".py") or content.startswith(b"#!"):
+                text = content.decode(errors="replace")
+                modules = re.findall(r"(?m)^\s*(?:from|import) (\w+)", text)
+                self.mentions[name] = {*re.findall(r"[\w.-]+\.(?:md|py|sh)\b", text), *(f"{one}.py" for one in modules)}
+        self.local = {name for pattern in LOCAL for name in fnmatch.filter(self.states, pattern)}
+
+    def reached(self, words: Iterable[str]) -> set[str]:
+        """The files among these words, those that they name or import, and so on."""
+        reached: set[str] = set()
+        new = self.states.keys() & words
+        while new:
+            reached |= new
+            mentioned = {base for name in new for base in self.mentions.get(name, ())}
+            new = {name for name in self.states if os.path.basename(name) in mentioned} - reached
+        return reached
+
+    def digest(self, command: Iterable[str] | None = None) -> str:
+        """A digest of the files that can affect a command, or else of all."""
+        apart = set() if command is None else self.local - self.reached(command)
+        states = (state for name, state in self.states.items() if name not in apart)
+        return hashlib.sha256("\n".join(states).encode()).hexdigest()[:16]
 
 
 class Journal:
-    """A file whose first line names the sources. Each further line says that a check passed or failed with them."""
+    """A file in which each line says that a check passed or failed, and has the digest of its sources."""
 
-    def __init__(self, path: pathlib.Path, sources: str, resume: bool) -> None:
-        self.path = path
+    def __init__(self, path: pathlib.Path, sources: Sources, resume: bool) -> None:
+        self.path, self.sources, self.resume = path, sources, resume
+        self.narrow = False  # If this is set, a check depends only on the local files that its command reaches.
         # The piece after the last newline is empty, or a line that was not written whole.
-        first, *lines = (path.read_text() if path.exists() else "").split("\n")[:-1] or [""]
-        self.outdated = resume and first not in ("", sources)
-        if first != sources:
-            lines = []
-        results = {check: word for word, _, check in (line.partition(" ") for line in lines)}
-        self.passed = {check for check, word in results.items() if resume and word == "passed"}
-        path.write_text("".join(f"{line}\n" for line in [sources, *lines]))
+        lines = (path.read_text() if path.exists() else "").split("\n")[:-1]
+        self.results = {check: result for result, _, check in (line.partition(": ") for line in lines) if check}
+        path.write_text("".join(f"{result}: {check}\n" for check, result in self.results.items()))
+
+    def digest(self, check: str) -> str:
+        return self.sources.digest(check.split() if self.narrow else None)
+
+    def has_passed(self, check: str) -> bool:
+        return self.resume and self.results.get(check) == f"passed {self.digest(check)}"
 
     def record(self, check: str, good: bool) -> None:
         with self.path.open("a") as file:
-            file.write(f"{'passed' if good else 'failed'} {check}\n")
+            file.write(f"{'passed' if good else 'failed'} {self.digest(check)}: {check}\n")

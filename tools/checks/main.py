@@ -5,8 +5,9 @@ checks of purity, layers and the binary interface, unit and golden tests, fuzz c
 earlier releases, one real cluster, stored trace hashes, 300 seeds, one seed of each scenario, and
 the kept plans.
 
-An interrupted or failed run goes on with --resume, so long as no source file has changed. The
-checks that have passed are listed in build-check-journal.txt, which is valid in any checkout.
+An interrupted or failed run goes on with --resume. The checks that have passed are listed in
+build-check-journal.txt, which is valid in any checkout. After a change to a source file they run
+again. A change to a page of the manual or to a test script spares the long checks that do not use it.
 
 The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed, 1 if
 something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
@@ -19,7 +20,7 @@ import sys
 import programs
 import stages
 from builds import BuildFailed
-from journal import Journal, digest
+from journal import Journal, Sources
 from report import ROOT, Report
 from scope import Scope, Stage
 
@@ -69,9 +70,7 @@ def main() -> int:
         return 0
     began = clocks()
     chosen = [STAGES[name] for name in options.only or []] or stages.FULL + stages.LONG * options.long
-    journal = Journal(ROOT / "build-check-journal.txt", digest(ROOT, stages.source_files()), options.resume)
-    if journal.outdated:
-        print("the sources have changed, so all checks run again", flush=True)
+    journal = Journal(ROOT / "build-check-journal.txt", Sources(ROOT, stages.source_files()), options.resume)
     scope = Scope(Report(options.fail_on_skip, journal), short=not options.remaining, quick=options.quick,
                   remaining=options.full or options.remaining or options.long or bool(options.only))
     packages = ("--long" if {stages.recipes, stages.aarch64, *programs.STAGES} & set(chosen) else
@@ -85,6 +84,8 @@ def main() -> int:
     try:
         for stage in order:
             stage_began, before = clocks(), scope.report.count()
+            # The checks of the other stages search the tree, or leave it to Meson which script they run.
+            journal.narrow = stage in stages.LONG and stage is not stages.matrix
             stage(scope)
             if scope.report.count() > before:
                 name = "timed tests and simulations" if stage is stages.run_postponed else stage.__name__

@@ -100,7 +100,7 @@ class Report:
 
     def passed_before(self, name: str, identity: str = "") -> bool:
         """Counts the check as passed, if it did so in the run that is resumed."""
-        known = (identity or name) in self.journal.passed
+        known = self.journal.has_passed(identity or name)
         if known:
             self.result(f"{name} (in an earlier run)", True)
         return known
