@@ -87,7 +87,7 @@ class Search:
                    "--seeds", f"{done + 1}..{done + count}", "--known", str(known), "--json"]
         begin = cpu_seconds()
         ended = subprocess.run(command, capture_output=True, text=True)
-        runs = [{key: run[key] for key in ("seed", "verdict", "signature", "why", "build")}
+        runs = [{key: run[key] for key in ("seed", "verdict", "signature", "why", "build", "nodes", "unread_nodes")}
                 for run in map(json.loads, ended.stdout.splitlines()) if "verdict" in run]
         if not runs:
             raise SystemExit(f"{' '.join(command)}: no run has a verdict\n{ended.stderr}")
@@ -108,6 +108,8 @@ class Search:
     def report(self) -> None:
         outcome = "" if "signatures" not in self.case else ", found" if self.is_found() else ", not found"
         print(f"{self.name}: {len(self.runs())} runs, {self.seconds():.0f} CPU s{outcome}", flush=True)
+        if unread := sum(len(run.get("unread_nodes", ())) == run.get("nodes") for run in self.runs()):
+            print(f"    {unread} runs have no final reads", flush=True)
         for signature, first in self.failures().items():
             seeds = ", ".join(map(str, first["seeds"][:8]))
             print(f"    after {first['seconds']:.0f} s: {signature} ({len(first['seeds'])} runs: {seeds})", flush=True)
