@@ -148,6 +148,13 @@ class Aims(Case):
             self.assertEqual(run["verdict"], "ok", run["why"])
             self.assertEqual({kind for kind, count in run["faults"].items() if count}, set(kinds), run["seed"])
 
+    def test_the_last_window_goes_to_a_kind_that_is_asked_for(self):
+        """After this seed's outage, kinds that it has only drawn are missing too."""
+        (self.folder / "test.yaml").write_text("name: t\nsummary: t\nhost: programs\nfaults:\n  power-loss: on\n"
+                                               "programs:\n  node: exec sleep 999\n  ready: 'true'\n  check: 'true'\n")
+        run = self.run_seed(seed=611)
+        self.assertEqual((run["verdict"], run["faults"]["power-loss"]), ("ok", 1), run["why"])
+
     def test_a_stated_schedule_is_kept(self):
         for schedule in "window: 2s", "crash-rate: 20%", "crash-target: same":
             with self.subTest(schedule):
