@@ -3,8 +3,9 @@
 
 Usage: test_suite.py BUILD [TEST...]
 
-No server runs here, so none has to be installed.
+Only Plans runs servers, which must have been installed. It is left out unless it is named.
 """
+import json
 import re
 import sys
 import unittest
@@ -17,6 +18,7 @@ from run import cases_read, files_of  # noqa: E402
 
 CASES = cases_read()
 FOLDERS = sorted({case["folder"] for case in CASES.values()})
+PLANS = sorted((EXAMPLES / "findings/clusters").glob("*.plan"))
 
 
 class Suite(Case):
@@ -47,6 +49,23 @@ class Suite(Case):
     def test_install_refuses_a_folder_that_names_no_needs(self):
         self.assertIn("has a line '# Needs from", execute(EXAMPLES / "install", self.folder, status=2).stderr)
 
+    def test_the_manual_names_each_plan(self):
+        self.assertTrue(PLANS)
+        manual = (EXAMPLES.parent.parent / "docs/findings.md").read_text()
+        self.assertEqual([plan.stem for plan in PLANS if f"`{plan.stem}`" not in manual], [])
+
+
+class Plans(Case):
+    def shows_its_defect(self, plan):
+        done = self.tool("octo-sim", "--replay", plan, "--json", status=1, cwd=EXAMPLES.parent.parent)
+        run, text = json.loads(done.stdout), plan.read_text()
+        self.assertFalse(run["stale"], done.stderr)
+        self.assertIn(f"\nexpect {run['signature']}\n", text)
+        self.assertIn(re.search("# The report has: (.*)", text)[1], run["why"])
+
+
+for path in PLANS:
+    setattr(Plans, f"test_{path.stem.replace('-', '_')}", lambda self, plan=path: self.shows_its_defect(plan))
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(defaultTest="Suite")

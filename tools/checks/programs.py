@@ -65,6 +65,17 @@ def servers(scope: Scope) -> None:
         for name in installed)
 
 
+def defects(scope: Scope) -> None:
+    """each plan of a distributed system's defect still shows it"""
+    scope.sim()
+    plans = sorted(path.stem for path in ROOT.glob("examples/programs/findings/clusters/*.plan"))
+    if scope.report.check(Check("defects: installing the systems", prepares=True, command=[
+            "examples/programs/install", *sorted({name.partition("-")[0] for name in plans})])):
+        scope.report.in_parallel(Check(f"defects: {name}", [
+            sys.executable, "tests/run.py", "tests/programs/test_suite.py", RELEASE.folder,
+            f"Plans.test_{name.replace('-', '_')}"]) for name in plans)
+
+
 def bundles(scope: Scope) -> None:
     """findings and failing examples replay from their bundles in a bare Debian, and a server runs from such a root"""
     scope.sim()
@@ -135,6 +146,7 @@ STAGES: list[Stage] = [
     threads,
     suites,
     servers,
+    defects,
     bundles,
     operations,
     assertions,
