@@ -92,7 +92,7 @@ def operations(scope: Scope) -> None:
     """roles, actions, upgrades and paused clients: Patroni, etcd, Redis and octod fail as documented, controls pass"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
     folder = RELEASE.folder / "operations"
-    shutil.copytree(ROOT / "examples/programs", folder, dirs_exist_ok=True)
+    shutil.copytree(ROOT / "examples/programs", folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installed"))
     if not scope.report.check(Check("operations: installing packages", prepares=True, command=[
             "tools/install", "--packages", "patroni", "postgresql", "etcd-server", "etcd-client", "redis-server",
             "python3-etcd", "python3-etcd3", "python3-psycopg2", "python3-redis"])):

@@ -67,10 +67,16 @@ def circle_offences():
                 yield f"{layer}/ may use {used}, which is not below it"
 
 
+def own_files(root, folders, pattern="*.[ch]"):
+    """Leaves out the samples of releases, and the servers that scenarios have installed beside themselves."""
+    return sorted(path for folder in folders for path in (root / folder).rglob(pattern)
+                  if not {"released", "build-conda", "installed", "old-etcd"} & set(path.relative_to(root).parts))
+
+
 def layer_offences(root):
     installed = installed_headers(root)
     for folder, allowed in LAYERS.items():
-        for path in sorted((root / folder).rglob("*.[ch]")):
+        for path in own_files(root, [folder]):
             for kind, name in includes(path):
                 where = f"{path.relative_to(root)}: includes {name}"
                 if kind == "<" and not (root / name).is_file():
@@ -101,7 +107,7 @@ def private_includes(root, path, seen):
 
 
 def generic_offences(root):
-    for path in sorted(path for folder in GENERIC for path in (root / folder).rglob("*.[ch]")):
+    for path in own_files(root, GENERIC):
         where = path.relative_to(root)
         for name in sorted(private_includes(root, path, set())):
             if name.startswith(ENGINE_HEADERS) and not name.startswith("oracle/verdict/"):
@@ -115,8 +121,7 @@ def generic_offences(root):
 
 def comment_offences(root):
     """A comment names a source file by its name alone, or by its path from a folder above the comment."""
-    sources = sorted(path for folder in [*LAYERS, "tests"] for path in (root / folder).rglob("*.[ch]")
-                     if "released" not in path.parts and "build-conda" not in path.parts)
+    sources = own_files(root, [*LAYERS, "tests"])
     for path in sources:
         folders = [root / folder for folder in path.relative_to(root).parents]
         for comment in COMMENT.findall(path.read_text()):
@@ -136,7 +141,7 @@ def compile_offences(root, compiler):
         return run.returncode != 0 and f"{name}: does not compile alone:\n{run.stderr}"
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return filter(None, pool.map(offence, sorted(p for folder in LAYERS for p in (root / folder).rglob("*.h"))))
+        return filter(None, pool.map(offence, own_files(root, LAYERS, "*.h")))
 
 
 def main():
