@@ -83,11 +83,6 @@ octo_node_id schedule_leader(struct octo_world *world)
 /* ---- Windows -----------------------------------------------------------------------------------
  */
 
-static bool is_asked_for(const struct octo_world *world, uint8_t kind)
-{
-    return world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON;
-}
-
 /* The faults of programs end at a fixed time. This returns true if the windows that can still force
  * a fault are all needed for kinds that the scenario asks for, rather than those the seed drew. */
 static bool time_is_short(const struct octo_world *world, const struct family *family)
@@ -98,8 +93,8 @@ static bool time_is_short(const struct octo_world *world, const struct family *f
         return false;
     for (uint32_t k = 0; k < family->kind_count; k++) {
         const uint8_t kind = family->kinds[k];
-        if (is_asked_for(world, kind) && kind_missing(world, kind))
-            missing += world_required(world, (enum octo_fault)kind) - world->faults[kind];
+        if (kind_missing(world, kind))
+            missing += world_owed(world, (enum octo_fault)kind);
     }
     return missing > 0 &&
            world->swarm.faults_to_ns - world->now <= (2 * missing - 1) * world->swarm.window_ns;
@@ -119,7 +114,7 @@ static uint8_t kind_pick(const struct octo_world *world, const struct family *fa
         const uint8_t kind = family->kinds[k];
         const uint64_t required = world_required(world, (enum octo_fault)kind);
         if (world->swarm.on[kind] && (!missing || world->faults[kind] < required) &&
-            (!only_asked || is_asked_for(world, kind)))
+            (!only_asked || world_owed(world, (enum octo_fault)kind) > 0))
             found[count++] = kind;
     }
     return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(schedule_part(bits, PART_KIND), count)];

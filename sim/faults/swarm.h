@@ -115,4 +115,8 @@ void swarm_rates_off(struct octo_swarm *swarm);
 /* world_required returns how often a kind that is on has to occur. */
 uint64_t world_required(const struct octo_world *world, enum octo_fault fault);
 
+/* world_owed returns how often a kind has yet to occur because the scenario asks for it. That is 0
+ * for a kind that only the seed has drawn. */
+uint64_t world_owed(const struct octo_world *world, enum octo_fault fault);
+
 #endif

@@ -179,10 +179,8 @@ static octo_time_ns deadline(const struct octo_world *world, enum octo_fault com
 
     for (size_t i = 0; i < AIM_COUNT; i++) {
         const enum octo_fault kind = AIMS[i].kind;
-        const uint64_t count = world->faults[kind] + (kind == coming);
-        if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON)
-            missing[target_of(&AIMS[i])] +=
-                world_required(world, kind) - octo_min_u64(world_required(world, kind), count);
+        const uint64_t owed = world_owed(world, kind);
+        missing[target_of(&AIMS[i])] += owed - (owed > 0 && kind == coming);
         most = octo_max_u64(most, missing[target_of(&AIMS[i])]);
     }
     const octo_time_ns end = world->swarm.faults_to_ns;
