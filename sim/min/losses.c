@@ -87,6 +87,10 @@ static bool may_lose_power(const struct octo_plan *plan)
             (line->key.purpose == OCTO_DECIDE_CRASH_AT_IO || line->fault == OCTO_FAULT_POWER_LOSS))
             return true;
     }
+    for (uint32_t i = 0; i < plan->options.tuning.step_count; i++) {
+        if (plan->options.tuning.steps[i].action == OCTO_SIM_POWER_LOSS)
+            return true;
+    }
     return false;
 }
 

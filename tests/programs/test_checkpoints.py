@@ -248,12 +248,17 @@ class Searches(Checkpoints):
         self.assertIn("n1 is about to delete busy, and loses power\n", plan)
 
     def test_a_power_loss_loses_only_the_change_that_matters(self):
+        self.one_loss_is_left("faults:\n  power-loss: on\n", "crash by=n1 time=1s fault=power-loss down=10ms\n")
+
+    def test_the_step_power_off_loses_only_the_change_that_matters(self):
+        self.one_loss_is_left("steps:\n  - at 1s power off n1 for 10ms\n", "step of=1\n")
+
+    def one_loss_is_left(self, faults, lines):
         self.scenario(setup="touch a b c d e f", check="true", time="3s",
                       node="[ ! -e ran -o -s c ] || echo octo: violated x y; : >ran; sync .; "
                            "for name in a b c d e f; do echo 1 >>$name; done; exec sleep 99",
-                      more="faults:\n  power-loss: on\ndisk:\n  file-system: btrfs\n")
-        (self.folder / "long.plan").write_text("octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\n"
-                                               "crash by=n1 time=1s fault=power-loss down=10ms\n")
+                      more=f"{faults}disk:\n  file-system: btrfs\n")
+        (self.folder / "long.plan").write_text(f"octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\n{lines}")
         for given in "long.plan", "short.plan":
             self.tool("octo-min", given, "-o", "short.plan", status=0)
             plan = (self.folder / "short.plan").read_text()
