@@ -129,7 +129,7 @@ static struct load start_load(const struct window *window, struct load load, oct
     const struct slow_start *start = &window->start;
     const octo_time_ns target = start_target(window);
 
-    octo_assert(latency >= start->least_ns);
+    octo_assert(latency > 0 && latency >= start->least_ns);
     if (latency >= target)
         return (struct load){0};
     const uint64_t sure = octo_min_u64(target * ONE / latency, START_GAIN * ONE);

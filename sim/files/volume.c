@@ -26,6 +26,7 @@ void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
     struct octo_world *const world = host->world;
     const uint32_t role = roles_peers(world, host->id) | 1u << host->id, nodes = host_count(role);
     const uint32_t own = host_count(role & ((2u << host->id) - 1));
+    octo_assert(nodes > 0);
     const uint64_t place = (own + swarm_between(world, ITEM_ROTTING, 0, nodes - 1)) % nodes;
 
     *volume = (struct fs_volume){

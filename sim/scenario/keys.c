@@ -334,7 +334,7 @@ static bool set_judged(const struct apply *apply, enum octo_property property)
         return false;
     if (property == OCTO_PROPERTY_CONSISTENCY && programs_of(&apply->scenario->options) != NULL)
         property = OCTO_PROPERTY_LINEARIZABLE; /* A history has one check, under either name. */
-    if (((uint64_t)vocabulary_optional() >> property & 1) == 0)
+    if (property >= 32 || (vocabulary_optional() >> property & 1) == 0)
         return on || value_refuse(apply, "on: other oracles rest on it");
     *unjudged &= ~(1u << property);
     if (!on)

@@ -168,7 +168,7 @@ static bool is_possible(const struct bundle *bundle, const struct bundle_entry *
     if (type == S_IFDIR)
         return entry->result <= 0;
     if (type == S_IFLNK)
-        return entry->size > 0 && entry->size == strlen(entry->target);
+        return entry->target != NULL && entry->size > 0 && entry->size == strlen(entry->target);
     return entry->mode == 0;
 }
 
@@ -185,6 +185,7 @@ static void entry_pass(struct stream *stream, const struct bundle *bundle,
         text_pass(stream, &entry->target, PATH_MAX - 1);
     if (!is_good(stream))
         return;
+    octo_assert(entry->path != NULL);
     check(stream, is_path(entry->path), "an entry has no valid path");
     check(stream, entry == bundle->entries || strcmp(entry[-1].path, entry->path) < 0,
           "its entries are out of order");
@@ -329,6 +330,7 @@ bool bundle_write(const struct bundle *bundle, FILE *file, char error[BUNDLE_ERR
     packed_write(&stream,
                  LZ4F_compressBegin(stream.packer, stream.packed, stream.capacity, &preferences));
     body_pass(&stream, &copy);
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): only a stream that is read allocates */
     packed_write(&stream, LZ4F_compressEnd(stream.packer, stream.packed, stream.capacity, NULL));
     checksum_pass(&stream);
     (void)LZ4F_freeCompressionContext(stream.packer);

@@ -258,6 +258,7 @@ static void entry_tell(struct computer *computer, const struct place *place, uin
 void notify_names(struct computer *computer, const struct inode *inode, const struct place *from,
                   const struct place *to)
 {
+    octo_assert(from != NULL || to != NULL);
     if (from != NULL && to != NULL) {
         const uint32_t cookie = ++computer->renames;
         entry_tell(computer, from, IN_MOVED_FROM | type_bit(inode), cookie);
