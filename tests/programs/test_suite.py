@@ -57,11 +57,16 @@ class Suite(Case):
 
 class Plans(Case):
     def shows_its_defect(self, plan):
-        done = self.tool("octo-sim", "--replay", plan, "--json", status=1, cwd=EXAMPLES.parent.parent)
+        done = self.tool("octo-sim", "--replay", plan, "--json", "--keep", self.folder / "kept", status=1,
+                         cwd=EXAMPLES.parent.parent)
         run, text = json.loads(done.stdout), plan.read_text()
         self.assertFalse(run["stale"], done.stderr)
         self.assertIn(f"\nexpect {run['signature']}\n", text)
-        self.assertIn(re.search("# The report has: (.*)", text)[1], run["why"])
+        place, words = re.search("# (The report|A log) has: (.*)", text).groups()
+        if place == "A log":
+            self.assertTrue(any(words.encode() in log.read_bytes() for log in self.folder.glob("kept/*.log")), words)
+        else:
+            self.assertIn(words, run["why"])
 
 
 for path in PLANS:
