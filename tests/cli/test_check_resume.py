@@ -77,6 +77,24 @@ class Resume(unittest.TestCase):
             files[changed] += "\n"
             self.assertEqual([name for name in checks if journal(narrow).has_passed(checks[name])], kept, changed)
 
+    def test_a_check_depends_on_its_inputs_and_not_on_unused_folders(self):
+        spares = {"tests/bugs/own.bug": False, "tests/bugs/other.bug": True, "tests/bugs/shim/any.bug": False,
+                  "sim/programs/nodes.c": True, "sim/programs.c": False}
+        check = Check("hunt", ["true"], inputs=["tests/bugs/own.bug"]).identity()
+        for name in spares:
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / name).touch()
+
+        def journal():
+            made = Journal(self.path, Sources(self.folder, spares), True)
+            made.narrow, made.unused = True, ("sim/programs/",)
+            return made
+
+        for name, spared in spares.items():
+            journal().record(check, True)
+            (self.folder / name).write_text("changed")
+            self.assertEqual(journal().has_passed(check), spared, name)
+
     def test_a_torn_line_is_dropped(self):
         checks = self.check("first"), self.check("second")
         self.run_checks(*checks)

@@ -123,8 +123,7 @@ SANITIZE = Build("sanitize", "gcc",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
                  {"unit", "golden", "cli", "lint", "fuzz"}, {"slow"})
 # Another compiler and no optimization. Clang's warnings do not depend on optimization.
-CLANG_PLAIN = Build("clang-plain", "clang-14", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"},
-                    {"analyzer"})
+CLANG_PLAIN = Build("clang-plain", "clang-14", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"})
 BUILDS = (RELEASE, SANITIZE, CLANG_PLAIN)
 LONG_BUILDS = (Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], set(), {"golden"}),
                Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))

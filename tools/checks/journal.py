@@ -1,13 +1,12 @@
 """Remembers the checks that have passed, so that an interrupted run can be resumed."""
-import fnmatch
 import hashlib
 import os
 import pathlib
 import re
 from collections.abc import Iterable
 
-# No program is built from these files, so they affect only the scripts that name them.
-LOCAL = "*.md", "tests/*/test_*.py"
+# The builds do not use these files, so they affect only the checks and scripts that name them.
+LOCAL = "*.md", "tests/*/test_*.py", "tests/cluster/*.py", "tests/bugs/*.bug"
 
 
 class Sources:
@@ -23,7 +22,7 @@ class Sources:
                 text = content.decode(errors="replace")
                 modules = re.findall(r"(?m)^\s*(?:from|import) (\w+)", text)
                 self.mentions[name] = {*re.findall(r"[\w.-]+\.(?:md|py|sh)\b", text), *(f"{one}.py" for one in modules)}
-        self.local = {name for pattern in LOCAL for name in fnmatch.filter(self.states, pattern)}
+        self.local = {name for name in self.states if any(map(pathlib.PurePath(name).match, LOCAL))}
 
     def reached(self, words: Iterable[str]) -> set[str]:
         """The files among these words, those that they name or import, and so on."""
@@ -35,10 +34,10 @@ class Sources:
             new = {name for name in self.states if os.path.basename(name) in mentioned} - reached
         return reached
 
-    def digest(self, command: Iterable[str] | None = None) -> str:
-        """A digest of the files that can affect a command, or else of all."""
+    def digest(self, command: Iterable[str] | None = None, unused: tuple[str, ...] = ()) -> str:
+        """A digest of the files that can affect a command, or else of all, outside the `unused` folders."""
         apart = set() if command is None else self.local - self.reached(command)
-        states = (state for name, state in self.states.items() if name not in apart)
+        states = (state for name, state in self.states.items() if name not in apart and not name.startswith(unused))
         return hashlib.sha256("\n".join(states).encode()).hexdigest()[:16]
 
 
@@ -48,13 +47,14 @@ class Journal:
     def __init__(self, path: pathlib.Path, sources: Sources, resume: bool) -> None:
         self.path, self.sources, self.resume = path, sources, resume
         self.narrow = False  # If this is set, a check depends only on the local files that its command reaches.
+        self.unused: tuple[str, ...] = ()  # No check depends on these folders.
         # The piece after the last newline is empty, or a line that was not written whole.
         lines = (path.read_text() if path.exists() else "").split("\n")[:-1]
         self.results = {check: result for result, _, check in (line.partition(": ") for line in lines) if check}
         path.write_text("".join(f"{result}: {check}\n" for check, result in self.results.items()))
 
     def digest(self, check: str) -> str:
-        return self.sources.digest(check.split() if self.narrow else None)
+        return self.sources.digest(check.split() if self.narrow else None, self.unused)
 
     def has_passed(self, check: str) -> bool:
         return self.resume and self.results.get(check) == f"passed {self.digest(check)}"

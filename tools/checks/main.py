@@ -7,7 +7,8 @@ the kept plans.
 
 An interrupted or failed run goes on with --resume. The checks that have passed are listed in
 build-check-journal.txt, which is valid in any checkout. After a change to a source file they run
-again. A change to a page of the manual or to a test script spares the long checks that do not use it.
+again. A change to a page of the manual, a test script, a planted bug or the simulation of programs
+spares the long checks that do not use it.
 
 The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed, 1 if
 something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
@@ -86,6 +87,7 @@ def main() -> int:
             stage_began, before = clocks(), scope.report.count()
             # The checks of the other stages search the tree, or leave it to Meson which script they run.
             journal.narrow = stage in stages.LONG and stage is not stages.matrix
+            journal.unused = programs.FOLDERS if stage in stages.WITHOUT_PROGRAMS else ()
             stage(scope)
             if scope.report.count() > before:
                 name = "timed tests and simulations" if stage is stages.run_postponed else stage.__name__

@@ -6,6 +6,8 @@ from builds import RELEASE, earlier
 from report import ROOT, Check
 from scope import Scope, Stage
 
+FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs of programs use these.
+
 
 def spans(first: int, last: int, step: int) -> list[str]:
     """Divides a range of seeds, so that an interruption loses little."""

@@ -37,10 +37,12 @@ class Check:
     may_skip: bool = False  # exit status 77 means that the system lacks something
     advice: str = ""  # printed if it fails
     prepares: bool = False  # later checks need what it builds or installs, so a resumed run repeats it
+    inputs: Command = ()  # files of `journal.LOCAL` that it reads, but that its command does not name
 
     def identity(self) -> str:
         """The same in every checkout."""
-        words = ("python3" if word == sys.executable else str(word).replace(f"{ROOT}/", "") for word in self.command)
+        words = ("python3" if word == sys.executable else str(word).replace(f"{ROOT}/", "")
+                 for word in (*self.command, *self.inputs))
         return f"{self.name}: {' '.join(words)}".replace("\n", " ")
 
 

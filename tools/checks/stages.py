@@ -15,7 +15,7 @@ import threading
 from collections.abc import Iterable, Iterator
 
 import programs
-from builds import BUILDS, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, earlier
+from builds import BUILDS, CLANG_PLAIN, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, earlier
 from report import CORES, ROOT, Check, Command, end_idle_commands, run
 from scope import Scope, Stage
 
@@ -32,7 +32,7 @@ SHORT_SEEDS, FULL_SEEDS, LONG_SEEDS = 100, 300, 1000
 HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)), "--crash-cycles 5",
          "--unbounded")
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
-HUNTS = 12  # parts of the long hunt, at each of which a run can be resumed
+HUNTS = 40  # parts of the long hunt, at each of which a run can be resumed
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
 
@@ -255,6 +255,13 @@ def matrix(scope: Scope) -> None:
         build.run_tests(scope.report, [test for test in tests if "timed" in test.suites], "matrix-timed", TIMED_JOBS)
 
 
+def analyzer(scope: Scope) -> None:
+    """clang-tidy's static analyzer"""
+    CLANG_PLAIN.make(scope.report, "all")
+    tests = [test for test in CLANG_PLAIN.tests(scope.report) if "analyzer" in test.suites]
+    CLANG_PLAIN.run_tests(scope.report, tests, "analyzer", 1)
+
+
 def soak(scope: Scope) -> None:
     """12,000 more default seeds, and 50 seeds of each scenario"""
     sim = scope.sim()
@@ -274,10 +281,12 @@ def hunts(scope: Scope) -> None:
     """every planted bug is caught from three starting points"""
     scope.sim()
     known = known_seeds()
-    for part in range(1, HUNTS + 1):
-        scope.report.check(Check(f"planted bugs are caught, part {part} of {HUNTS}", show=True, command=[
-            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1,1001,2001", "--known", known, "--share",
-            f"{part}/{HUNTS}", *["--control", "0"] * (part > 1)]))
+    planted = sorted(ROOT.glob("tests/bugs/*.bug"))
+    for part in range(HUNTS):
+        paths = planted[part::HUNTS]
+        scope.report.check(Check(f"planted bugs are caught, part {part + 1} of {HUNTS}", show=True, inputs=paths, command=[
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1,1001,2001", "--known", known,
+            *(f"--only={path.stem}" for path in paths), *["--control", "0"] * (part > 0)]))
 
 
 def cluster(scope: Scope) -> None:
@@ -447,5 +456,8 @@ def run_postponed(scope: Scope) -> None:
 
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, *programs.STAGES, quic, clients, sqlite, recipes,
-                     project, aarch64, cluster, gigabytes, files, piles]
+LONG: list[Stage] = [matrix, analyzer, soak, hunts, sweeps, previous, libraft, *programs.STAGES, quic, clients, sqlite,
+                     recipes, project, aarch64, cluster, gigabytes, files, piles]
+# These long stages neither simulate programs nor check that the code for that compiles.
+WITHOUT_PROGRAMS: list[Stage] = [soak, hunts, sweeps, previous, libraft, quic, clients, sqlite, cluster, gigabytes, files,
+                                 piles]
