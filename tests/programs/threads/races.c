@@ -80,6 +80,7 @@ static void certain_deadlock(int me)
     pthread_mutex_lock(&locks[me]);
     usleep(200000);
     pthread_mutex_lock(&locks[!me]);
+    pthread_mutex_unlock(&locks[!me]); /* A tail call would take this function off the stack. */
 }
 
 static void no_signal(int me)
