@@ -39,6 +39,15 @@ class Resume(unittest.TestCase):
         self.assertEqual(self.run_checks(checks[0], self.check("new")), ([], 2))
         self.assertEqual(self.run_checks(checks[0], resume=False), (["good"], 1))
 
+    def test_a_skipped_case_is_counted_and_runs_again(self):
+        partial = self.check("partial", "echo skipped case A.test_b: no server")
+        for fail_on_skip in False, True:
+            report = Report(fail_on_skip, Journal(self.path, Sources(self.folder, ["source"]), True))
+            with contextlib.redirect_stdout(io.StringIO()):
+                report.check(partial)
+            self.assertEqual((report.failed, report.skipped),
+                             (["partial: A.test_b"], []) if fail_on_skip else ([], ["partial: A.test_b: no server"]))
+
     def test_another_command_is_another_check(self):
         self.run_checks(self.check("seeds", "true 1..3"))
         self.assertEqual(self.run_checks(self.check("seeds", "true 1..300")), (["seeds"], 1))

@@ -258,9 +258,10 @@ class Slurm(Project):
 
 class Workflows(unittest.TestCase):
     def lint(self, linter, *words):
-        if not shutil.which(linter):
+        program = shutil.which(linter) or shutil.which(linter, path=BUILD / "linters/bin")
+        if not program:
             self.skipTest(f"{linter} is not installed")
-        execute(linter, *words, cwd=ROOT / "examples/project", status=0)
+        execute(program, *words, cwd=ROOT / "examples/project", status=0)
 
     def test_github(self):
         self.lint("actionlint", ".github/workflows/change.yaml", ".github/workflows/night.yaml")

@@ -3,13 +3,10 @@ import dataclasses
 import json
 import pathlib
 import platform
-import re
 from collections.abc import Sequence
 
-from report import CORES, ROOT, Check, Report, run
+from report import CORES, ROOT, SKIPPED_CASE, Check, Report, run
 
-# tests/run.py prints this line for each test case that is skipped.
-SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
 # The only skip that --fail-on-skip accepts starts with these words. It must be in the build with sanitizers, and of a
 # test that the release build runs too.
 SANITIZER_SKIP = "a sanitizer "

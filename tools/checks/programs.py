@@ -1,9 +1,10 @@
 """The long stages that run unmodified programs. They need the packages of `tools/install --long`."""
+import pathlib
 import shutil
 import sys
 
 from builds import RELEASE, earlier
-from report import ROOT, Check
+from report import ROOT, Check, Command
 from scope import Scope, Stage
 
 FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs of programs use these.
@@ -12,6 +13,11 @@ FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs 
 def spans(first: int, last: int, step: int) -> list[str]:
     """Divides a range of seeds, so that an interruption loses little."""
     return [f"{begin}..{min(begin + step - 1, last)}" for begin in range(first, last + 1, step)]
+
+
+def from_conda_forge(folder: pathlib.Path, *packages: str) -> Command:
+    return ["env", "micromamba", "create", "--quiet", "--yes", "--prefix", folder, "--override-channels", "--channel",
+            "conda-forge", *packages]
 
 
 def programs(scope: Scope) -> None:
@@ -100,9 +106,8 @@ def operations(scope: Scope) -> None:
             "python3-etcd", "python3-etcd3", "python3-psycopg2", "python3-redis"])):
         return
     cases = ["patroni", "etcd_watch", "lease"]
-    if (folder / "old-etcd/bin/etcd").exists() or scope.report.check(Check("operations: installing etcd 3.3", [
-            "env", "micromamba", "create", "--quiet", "--yes", "--prefix", folder / "old-etcd", "--override-channels",
-            "--channel", "conda-forge", "etcd=3.3"], prepares=True)):
+    if (folder / "old-etcd/bin/etcd").exists() or scope.report.check(Check(
+            "operations: installing etcd 3.3", from_conda_forge(folder / "old-etcd", "etcd=3.3"), prepares=True)):
         cases.append("etcd_upgrade")
     if old := earlier(scope.report, "2c0fe5b", "tools/octod", "tools/octoctl"):
         (folder / "old-octod").mkdir(exist_ok=True)

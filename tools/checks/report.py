@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -17,6 +18,8 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CORES = len(os.sched_getaffinity(0))
 OUTPUT_MAX = 20000  # characters shown of a failed check
 STATUS_SKIPPED = 77
+# tests/run.py prints this line for each test case that is skipped.
+SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
 
 # Runs a command with the CPU time that nothing else wants. It needs a session of its own: Linux first divides the time
 # among sessions (see "autogroup" in sched(7)), and Meson gives each test one.
@@ -116,7 +119,10 @@ class Report:
             self.skip(check.name, done.stdout.strip())
             return False
         good = done.returncode == check.status
-        self.journal.record(check.identity(), good)
+        skipped = SKIPPED_CASE.findall(done.stdout)
+        for case, reason in skipped:
+            self.skip(f"{check.name}: {case}", reason)
+        self.journal.record(check.identity(), good and not skipped)
         self.result(f"{check.name} ({time.monotonic() - began:.0f} s)", good,
                     f"{done.stdout}exit status {done.returncode}\n{check.advice}")
         if good and check.show:
