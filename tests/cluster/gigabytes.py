@@ -72,7 +72,8 @@ class Gigabytes(FolderCase):
         self.cluster.end(1)
         self.start()
         self.assert_holds(count, step=10)
-        self.assertEqual(self.cluster.ask(1, WORK_SECONDS, "DEL", 0), 1)
+        with self.cluster.client(1, WORK_SECONDS) as client:
+            self.assertEqual(client("DEL", 0), 1)
         self.write([count])
 
 
