@@ -17,8 +17,10 @@ import typing
 import bounds
 from rig import WAIT_SECONDS, Cluster, Programs, explain
 
-ROUNDS = 4  # after the first one the heap is as large as it has to be
+ROUNDS = 4  # in a row, after each of which the heap must have the same size
 HOLES_BYTES = 1 << 19  # that the heap may get meanwhile
+# The heap keeps its peak size, which it may reach only in a later round. A leak goes on growing after that.
+ROUNDS_MAX = 2 * ROUNDS - 1
 
 
 def memory_bytes(process: int) -> int:
@@ -71,6 +73,10 @@ def main() -> int:
             raise
 
 
+def grows(sizes: list[int]) -> bool:
+    return sizes[-1] > sizes[-ROUNDS] + HOLES_BYTES
+
+
 def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace) -> int:
     cluster.start()
     cluster.leader()
@@ -78,18 +84,20 @@ def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace)
     before = {node: descriptors(process) for node, process in processes.items()}
     taken: dict[int, list[int]] = {node: [] for node in processes}
     done = 0
-    for _ in range(ROUNDS):
+    for rounds in range(1, ROUNDS_MAX + 1):
         done += load(programs, cluster, arguments.connections, arguments.requests // ROUNDS)
         cluster.wait(lambda: all(cluster.status(node)["clients"]["connections"] == 0 and
                                  cluster.status(node)["sessions"] == 0 for node in processes),
                      "an end of all connections")
         for node, process in processes.items():
             taken[node].append(memory_bytes(process))
-    print(f"{done} requests, {ROUNDS} times {arguments.connections} connections")
+        if rounds >= ROUNDS and not any(map(grows, taken.values())):
+            break
+    print(f"{done} requests, {rounds} times {arguments.connections} connections")
     bad = False
     for node, sizes in taken.items():
         after = descriptors(processes[node])
-        bad |= sizes[-1] > sizes[0] + HOLES_BYTES or after > before[node]
+        bad |= grows(sizes) or after > before[node]
         print(f"node {node}: KiB of memory after each: {' '.join(str(size // 1024) for size in sizes)}; "
               f"descriptors before {before[node]}, after {after}")
     return int(bad)
