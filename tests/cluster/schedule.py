@@ -1,5 +1,6 @@
 """Which faults strike when: drawn from a seed, before anything happens, so that it can be repeated."""
 import dataclasses
+import itertools
 import random
 import typing
 
@@ -34,11 +35,13 @@ class Episode:
         return self.strikes[0].fault.kind if len(self.strikes) == 1 else "two at a time"
 
 
-def spared(struck: typing.Sequence[tuple[Fault, int]], nodes: set[int]) -> set[int]:
-    """The nodes that have to go on: none if what is struck leaves no majority."""
+def spared(struck: typing.Sequence[tuple[Fault, int]], nodes: set[int], unwritable: set[int]) -> set[int]:
+    """The nodes that have to go on: none, unless a majority is connected and can write to its disks."""
     harmed = set().union(*(fault.harmed(node, nodes) for fault, node in struck))
     down = {node for fault, node in struck if fault.harms == "node"}
-    return nodes - harmed if 2 * len(down) < len(nodes) else set()
+    cut = [fault.harmed(node, nodes) for fault, node in struck if fault.harms == "pair"]
+    majorities = itertools.combinations(nodes - down - unwritable, len(nodes) // 2 + 1)
+    return nodes - harmed if any(set(majority) not in cut for majority in majorities) else set()
 
 
 def episodes(seed: int, kinds: typing.Sequence[str], pairs: float) -> typing.Iterator[Episode]:

@@ -141,11 +141,13 @@ class Round:
                     if due[number] <= time.monotonic():
                         due[number] = time.monotonic() + next(steps)
                 time.sleep(max(0, min(over, *due) - time.monotonic()))  # the length of the faults
+            unwritable = {node for node, machine in self.rig.machines.items()
+                          if machine.get("fail_one_in") == 1 or machine.get("full")}
         healed = time.monotonic()
         self.note("healed")
         recovery = self.recover(probes, healed)
         busy = waited(waits_before, self.waits())
-        outage = max((probes.longest(node, begin, healed + recovery) for node in spared(struck, nodes)),
+        outage = max((probes.longest(node, begin, healed + recovery) for node in spared(struck, nodes, unwritable)),
                      default=0.0)
         print(f"{begin - self.began:7.1f} s  {words:<40} for {healed - begin:4.1f} s, leader {leader}: "
               f"outage {outage:.2f} s, recovery {recovery:.2f} s, no processor for {busy:.2f} s",
