@@ -2,6 +2,9 @@
 """The same load on three real nodes again and again: the memory that a node has taken from the system,
 and its descriptors, must be the same after each.
 
+It runs twice. First glibc maps each allocation by itself, so that every leaked block costs a page and no
+peak remains. Then the nodes use the usual heap, which shows fragmentation but keeps its peak size.
+
 usage: leaks.py BUILD [--requests N] [--connections N]
 """
 import argparse
@@ -17,10 +20,12 @@ import typing
 import bounds
 from rig import WAIT_SECONDS, Cluster, Programs, explain
 
-ROUNDS = 4  # in a row, after each of which the heap must have the same size
-HOLES_BYTES = 1 << 19  # that the heap may get meanwhile
-# The heap keeps its peak size, which it may reach only in a later round. A leak goes on growing after that.
-ROUNDS_MAX = 2 * ROUNDS - 1
+ROUNDS = 4
+GROWTH_BYTES = 1 << 19  # allowed after the first round
+# The leader copies forwarded requests that have to wait, and in any round all of them may: those of two connections in
+# three, of which half are a SET of 304 bytes and half a GET of 32.
+WAITING_BYTES = (304 + 32) // 3  # for each connection
+MAPPED = {"GLIBC_TUNABLES": "glibc.malloc.mmap_threshold=0"}
 
 
 def memory_bytes(process: int) -> int:
@@ -55,7 +60,7 @@ def load(programs: Programs, cluster: Cluster, connections: int, requests: int) 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
     parser.add_argument("build", type=pathlib.Path, help="the build folder")
-    parser.add_argument("--requests", type=int, default=20000, help="in all (default 20000)")
+    parser.add_argument("--requests", type=int, default=20000, help="in each run (default 20000)")
     parser.add_argument("--connections", type=int, default=500, help="at a time (default 500)")
     arguments = parser.parse_args()
     programs = Programs(arguments.build.resolve())
@@ -64,40 +69,40 @@ def main() -> int:
     assert hard == resource.RLIM_INFINITY or hard >= needed, f"ulimit -n: {hard}; {needed} are needed"
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(needed, resource.getrlimit(resource.RLIMIT_NOFILE)[0]),
                                                 hard))
+    return (run(programs, arguments, MAPPED, GROWTH_BYTES) or
+            run(programs, arguments, {}, max(GROWTH_BYTES, arguments.connections * WAITING_BYTES)))
+
+
+def run(programs: Programs, arguments: argparse.Namespace, variables: dict[str, str], allowed_bytes: int) -> int:
+    print("with a mapping for each allocation:" if variables else "with the usual heap:")
     with (tempfile.TemporaryDirectory(prefix="octo-leaks-") as path,
-          programs.cluster(path, settings=bounds.SETTINGS) as cluster):
+          programs.cluster(path, settings=bounds.SETTINGS, environment=lambda _: variables) as cluster):
         try:
-            return measure(programs, cluster, arguments)
+            return measure(programs, cluster, arguments, allowed_bytes)
         except Exception as error:
             explain(cluster, error)
             raise
 
 
-def grows(sizes: list[int]) -> bool:
-    return sizes[-1] > sizes[-ROUNDS] + HOLES_BYTES
-
-
-def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace) -> int:
+def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace, allowed_bytes: int) -> int:
     cluster.start()
     cluster.leader()
     processes = {node: process.pid for node, process in cluster.processes.items()}
     before = {node: descriptors(process) for node, process in processes.items()}
     taken: dict[int, list[int]] = {node: [] for node in processes}
     done = 0
-    for rounds in range(1, ROUNDS_MAX + 1):
+    for _ in range(ROUNDS):
         done += load(programs, cluster, arguments.connections, arguments.requests // ROUNDS)
         cluster.wait(lambda: all(cluster.status(node)["clients"]["connections"] == 0 and
                                  cluster.status(node)["sessions"] == 0 for node in processes),
                      "an end of all connections")
         for node, process in processes.items():
             taken[node].append(memory_bytes(process))
-        if rounds >= ROUNDS and not any(map(grows, taken.values())):
-            break
-    print(f"{done} requests, {rounds} times {arguments.connections} connections")
+    print(f"{done} requests, {ROUNDS} times {arguments.connections} connections")
     bad = False
     for node, sizes in taken.items():
         after = descriptors(processes[node])
-        bad |= grows(sizes) or after > before[node]
+        bad |= sizes[-1] > sizes[0] + allowed_bytes or after > before[node]
         print(f"node {node}: KiB of memory after each: {' '.join(str(size // 1024) for size in sizes)}; "
               f"descriptors before {before[node]}, after {after}")
     return int(bad)
