@@ -1,6 +1,5 @@
 """Which faults strike when: drawn from a seed, before anything happens, so that it can be repeated."""
 import dataclasses
-import itertools
 import random
 import typing
 
@@ -40,8 +39,9 @@ def spared(struck: typing.Sequence[tuple[Fault, int]], nodes: set[int], unwritab
     harmed = set().union(*(fault.harmed(node, nodes) for fault, node in struck))
     down = {node for fault, node in struck if fault.harms == "node"}
     cut = [fault.harmed(node, nodes) for fault, node in struck if fault.harms == "pair"]
-    majorities = itertools.combinations(nodes - down - unwritable, len(nodes) // 2 + 1)
-    return nodes - harmed if any(set(majority) not in cut for majority in majorities) else set()
+    able = nodes - down - unwritable
+    most = max((sum({leader, node} not in cut for node in able) for leader in able), default=0)
+    return nodes - harmed if 2 * most > len(nodes) else set()
 
 
 def episodes(seed: int, kinds: typing.Sequence[str], pairs: float) -> typing.Iterator[Episode]:

@@ -122,6 +122,7 @@ class Round:
         self.sums.last = [strike.fault.kind for strike in episode.strikes]
         self.sums.faults[episode.kind] += 1
         waits_before = self.waits()
+        injected = {node: machine.get("struck") for node, machine in self.rig.machines.items()}
         begin = time.monotonic()
         struck = []
         with contextlib.ExitStack() as stack:
@@ -141,8 +142,10 @@ class Round:
                     if due[number] <= time.monotonic():
                         due[number] = time.monotonic() + next(steps)
                 time.sleep(max(0, min(over, *due) - time.monotonic()))  # the length of the faults
+            # A full disk refuses nothing while the log has preallocated space.
             unwritable = {node for node, machine in self.rig.machines.items()
-                          if machine.get("fail_one_in") == 1 or machine.get("full")}
+                          if (machine.get("fail_one_in") == 1 or machine.get("full"))
+                          and machine.get("struck") > injected[node]}
         healed = time.monotonic()
         self.note("healed")
         recovery = self.recover(probes, healed)

@@ -23,6 +23,7 @@ import bounds
 from faults import FAULTS
 from judge import same_everywhere
 from rig import Client, Failure, Programs, Rig, execute, explain, join_all
+from schedule import spared
 
 PROGRAMS = Programs.given()
 SESSIONS = 64  # clients that write at a time
@@ -257,6 +258,20 @@ class Failover(Named):
                     self.rig.machines[leader].set(wall_ns=0)
 
 
+class Availability(unittest.TestCase):
+    def test_service_is_required_while_a_majority_can_commit(self) -> None:
+        for faults, unwritable, serving in (
+                ({"disk-errors": 1}, {1}, {1, 2, 3}),
+                ({"cut-off": 1, "disk-errors": 1}, {1}, {2, 3}),
+                ({"cut-off": 1, "disk-full": 2}, set(), {2, 3}),
+                ({"cut-off": 1, "disk-full": 2}, {2}, set()),
+                ({"cut-link": 1, "disk-errors": 1}, {1}, {3}),
+                ({"cut-link": 1, "disk-errors": 3}, {3}, set())):
+            with self.subTest(faults=faults, unwritable=unwritable):
+                struck = [(FAULTS[kind], node) for kind, node in faults.items()]
+                self.assertEqual(spared(struck, {1, 2, 3}, unwritable), serving)
+
+
 class Long(Named):
     def test_herd_at_failover(self) -> None:
         """Thousands of clients come at once when their leader dies, and the next one dies of it."""
@@ -299,4 +314,4 @@ def processor_seconds(process: int) -> float:
 
 
 if __name__ == "__main__":
-    unittest.main(defaultTest=("ByName", "Failover"))
+    unittest.main(defaultTest=("ByName", "Failover", "Availability"))
