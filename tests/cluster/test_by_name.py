@@ -286,7 +286,7 @@ class Long(Named):
         self.cluster.start(self.leader)
         report = json.loads(load.communicate()[0])
         self.assertLess(report["longest_gap_ms"], bounds.SERVED * 1000)
-        self.assertEqual(report["failed"], 0)
+        self.assertEqual(report["failed"], 0, report["errors"])
         self.assertLess(report["unknown"], 5000)
 
     def test_left_behind(self) -> None:
