@@ -57,6 +57,14 @@ def load(programs: Programs, cluster: Cluster, connections: int, requests: int) 
     return done
 
 
+def expire_sessions(cluster: Cluster) -> None:
+    """A session is never closed if the answer to its opening is lost with a leader. Only log entries expire it."""
+    leader = cluster.leader()
+    with cluster.client(leader) as client:
+        cluster.wait(lambda: client("SET", "time", "passes") == b"OK" and cluster.status(leader)["sessions"] == 1,
+                     "the expiry of lost sessions")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
     parser.add_argument("build", type=pathlib.Path, help="the build folder")
@@ -92,7 +100,10 @@ def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace,
     taken: dict[int, list[int]] = {node: [] for node in processes}
     done = 0
     for _ in range(ROUNDS):
+        term = cluster.status(cluster.leader())["term"]
         done += load(programs, cluster, arguments.connections, arguments.requests // ROUNDS)
+        if cluster.status(cluster.leader())["term"] != term:
+            expire_sessions(cluster)
         cluster.wait(lambda: all(cluster.status(node)["clients"]["connections"] == 0 and
                                  cluster.status(node)["sessions"] == 0 for node in processes),
                      "an end of all connections")
