@@ -13,7 +13,6 @@ import json
 import os
 import pathlib
 import resource
-import sys
 import tempfile
 import typing
 
@@ -25,6 +24,7 @@ GROWTH_BYTES = 1 << 19  # allowed after the first round
 # The leader copies forwarded requests that have to wait, and in any round all of them may: those of two connections in
 # three, of which half are a SET of 304 bytes and half a GET of 32.
 WAITING_BYTES = (304 + 32) // 3  # for each connection
+SNAPSHOT_BYTES = 640 << 10  # two read buffers of 256 KiB, and the padding of the heap
 MAPPED = {"GLIBC_TUNABLES": "glibc.malloc.mmap_threshold=0"}
 
 
@@ -65,7 +65,7 @@ def expire_sessions(cluster: Cluster) -> None:
                      "the expiry of lost sessions")
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
     parser.add_argument("build", type=pathlib.Path, help="the build folder")
     parser.add_argument("--requests", type=int, default=20000, help="in each run (default 20000)")
@@ -77,22 +77,22 @@ def main() -> int:
     assert hard == resource.RLIM_INFINITY or hard >= needed, f"ulimit -n: {hard}; {needed} are needed"
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(needed, resource.getrlimit(resource.RLIMIT_NOFILE)[0]),
                                                 hard))
-    return (run(programs, arguments, MAPPED, GROWTH_BYTES) or
-            run(programs, arguments, {}, max(GROWTH_BYTES, arguments.connections * WAITING_BYTES)))
+    run(programs, arguments, mapped=True)
+    run(programs, arguments, mapped=False)
 
 
-def run(programs: Programs, arguments: argparse.Namespace, variables: dict[str, str], allowed_bytes: int) -> int:
-    print("with a mapping for each allocation:" if variables else "with the usual heap:")
+def run(programs: Programs, arguments: argparse.Namespace, mapped: bool) -> None:
+    print("with a mapping for each allocation:" if mapped else "with the usual heap:")
     with (tempfile.TemporaryDirectory(prefix="octo-leaks-") as path,
-          programs.cluster(path, settings=bounds.SETTINGS, environment=lambda _: variables) as cluster):
+          programs.cluster(path, settings=bounds.SETTINGS, environment=lambda _: MAPPED if mapped else {}) as cluster):
         try:
-            return measure(programs, cluster, arguments, allowed_bytes)
+            measure(programs, cluster, arguments, mapped)
         except Exception as error:
             explain(cluster, error)
             raise
 
 
-def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace, allowed_bytes: int) -> int:
+def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace, mapped: bool) -> None:
     cluster.start()
     cluster.leader()
     processes = {node: process.pid for node, process in cluster.processes.items()}
@@ -110,14 +110,14 @@ def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace,
         for node, process in processes.items():
             taken[node].append(memory_bytes(process))
     print(f"{done} requests, {ROUNDS} times {arguments.connections} connections")
-    bad = False
     for node, sizes in taken.items():
-        after = descriptors(processes[node])
-        bad |= sizes[-1] > sizes[0] + allowed_bytes or after > before[node]
-        print(f"node {node}: KiB of memory after each: {' '.join(str(size // 1024) for size in sizes)}; "
-              f"descriptors before {before[node]}, after {after}")
-    return int(bad)
+        print(f"node {node}: KiB of memory after each: {' '.join(str(size // 1024) for size in sizes)}")
+        peak = arguments.connections * WAITING_BYTES + (SNAPSHOT_BYTES if cluster.status(node)["snapshot"] else 0)
+        most = min(sizes) + GROWTH_BYTES if mapped else sizes[0] + max(GROWTH_BYTES, peak)
+        # The node may still be taking a snapshot, or have the connection that asked for its status.
+        cluster.wait(lambda: memory_bytes(processes[node]) <= most, f"at most {most // 1024} KiB at node {node}")
+        cluster.wait(lambda: descriptors(processes[node]) <= before[node], f"{before[node]} descriptors at node {node}")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
