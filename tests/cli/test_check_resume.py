@@ -9,7 +9,9 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/checks"))
 from journal import Journal, Sources
+from programs import install
 from report import Check, Report
+from scope import Scope
 
 
 class Resume(unittest.TestCase):
@@ -103,6 +105,23 @@ class Resume(unittest.TestCase):
             journal().record(check, True)
             (self.folder / name).write_text("changed")
             self.assertEqual(journal().has_passed(check), spared, name)
+
+    def test_an_installation_is_repeated_unless_the_same_command_has_finished(self):
+        made = self.folder / "made"
+        scope = Scope(Report(False, Journal(self.path, Sources(self.folder, []), True)), short=True, remaining=True,
+                      quick=False)
+
+        def installed(version):
+            with contextlib.redirect_stdout(io.StringIO()):
+                return install(scope, made, self.check(version, f"mkdir {made} && test -s {self.source}").command)
+
+        self.source.write_text("")
+        self.assertFalse(installed("1"))
+        self.source.write_text("1")
+        self.assertTrue(installed("1") and installed("1") and installed("2"))
+        made.rmdir()
+        self.assertTrue(installed("2"))
+        self.assertEqual((self.folder / "ran").read_text().split(), ["1", "1", "2", "2"])
 
     def test_a_torn_line_is_dropped(self):
         checks = self.check("first"), self.check("second")

@@ -1,13 +1,15 @@
 """The long stages that run unmodified programs. They need the packages of `tools/install --long`."""
 import pathlib
+import re
 import shutil
 import sys
 
 from builds import RELEASE, earlier
-from report import ROOT, Check, Command
+from report import ROOT, Check, Command, run
 from scope import Scope, Stage
 
 FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs of programs use these.
+EXAMPLES = ROOT / "examples/programs"
 
 
 def spans(first: int, last: int, step: int) -> list[str]:
@@ -18,6 +20,37 @@ def spans(first: int, last: int, step: int) -> list[str]:
 def from_conda_forge(folder: pathlib.Path, *packages: str) -> Command:
     return ["env", "micromamba", "create", "--quiet", "--yes", "--prefix", folder, "--override-channels", "--channel",
             "conda-forge", *packages]
+
+
+def install(scope: Scope, made: pathlib.Path, command: Command) -> bool:
+    """Runs a command that makes a file or folder, unless it has done so before. What an interruption left is removed."""
+    stamp, words = made.with_name(f"{made.name}.command"), " ".join(map(str, command))
+    if made.exists() and stamp.exists() and stamp.read_text() == words:
+        return True
+    stamp.unlink(missing_ok=True)
+    run(["rm", "-rf", "--one-file-system", made])  # mmdebstrap mounts /dev and /proc there.
+    installed = scope.report.check(Check(f"installing {made.name}", command, prepares=True))
+    if installed:
+        stamp.write_text(words)
+    return installed
+
+
+def copy_examples(scope: Scope) -> tuple[pathlib.Path, set[str]]:
+    """Copies the examples into the build, and adds the older releases that they upgrade from.
+
+    Returns the copy, and the names of the scenarios that lack their release. That has been reported.
+    """
+    folder, lacking = RELEASE.folder / "copy/examples/programs", set()
+    shutil.copytree(EXAMPLES, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installed", "old-*"))
+    if not install(scope, folder / "old-etcd", from_conda_forge(folder / "old-etcd", "etcd=3.3")):
+        lacking |= {"etcd-upgrade", "etcd-rollback"}
+    if old := earlier(scope.report, "2c0fe5b", "tools/octod", "tools/octoctl"):
+        (folder / "old-octod").mkdir(exist_ok=True)
+        for name in "octod", "octoctl":
+            shutil.copy(old / "tools" / name, folder / "old-octod")
+    else:
+        lacking.add("octod-upgrade")
+    return folder, lacking
 
 
 def programs(scope: Scope) -> None:
@@ -87,9 +120,6 @@ def defects(scope: Scope) -> None:
 def bundles(scope: Scope) -> None:
     """findings and failing examples replay from their bundles in a bare Debian, and a server runs from such a root"""
     scope.sim()
-    scope.report.check(Check("bundles: installing packages", prepares=True, command=[
-        "tools/install", "--packages", "patroni", "etcd-server", "etcd-client", "redis-server", "python3-etcd",
-        "python3-etcd3"]))
     cases = ["Examples.test_redis_everysec", "Findings.test_lmdb_creation", "Server"] if scope.quick else []
     scope.report.check(Check("bundles: replays as another user, in a root that has only Octo", show=True, may_skip=True,
                              command=[sys.executable, "tests/run.py", "tests/programs/test_travel.py", RELEASE.folder,
@@ -99,21 +129,9 @@ def bundles(scope: Scope) -> None:
 def operations(scope: Scope) -> None:
     """roles, actions, upgrades and paused clients: Patroni, etcd, Redis and octod fail as documented, controls pass"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
-    folder = RELEASE.folder / "operations"
-    shutil.copytree(ROOT / "examples/programs", folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installed"))
-    if not scope.report.check(Check("operations: installing packages", prepares=True, command=[
-            "tools/install", "--packages", "patroni", "postgresql", "etcd-server", "etcd-client", "redis-server",
-            "python3-etcd", "python3-etcd3", "python3-psycopg2", "python3-redis"])):
-        return
-    cases = ["patroni", "etcd_watch", "lease"]
-    if (folder / "old-etcd/bin/etcd").exists() or scope.report.check(Check(
-            "operations: installing etcd 3.3", from_conda_forge(folder / "old-etcd", "etcd=3.3"), prepares=True)):
-        cases.append("etcd_upgrade")
-    if old := earlier(scope.report, "2c0fe5b", "tools/octod", "tools/octoctl"):
-        (folder / "old-octod").mkdir(exist_ok=True)
-        for name in "octod", "octoctl":
-            shutil.copy(old / "tools" / name, folder / "old-octod")
-        cases.append("octod_upgrade")
+    folder, lacking = copy_examples(scope)
+    cases = [name.replace("-", "_") for name in ("patroni", "etcd-watch", "lease", "etcd-upgrade", "octod-upgrade")
+             if name not in lacking]
     scope.report.in_parallel(Check(f"operations: {case}", show=True, command=[
         sys.executable, "tests/run.py", "tests/programs/test_operations.py", RELEASE.folder, folder,
         "3" if scope.quick else "16", f"Operations.test_{case}"]) for case in cases)
@@ -133,18 +151,27 @@ def damage(scope: Scope) -> None:
         sys.executable, "tests/run.py", "tests/programs/test_damage.py", RELEASE.folder, "Nats"]))
 
 
+def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
+    """Installs what the examples need. Returns each scenario by its path in examples/programs."""
+    folder, lacking = copy_examples(scope)
+    root = folder.parents[1] / "build-root"
+    nats, = re.findall(r"go install (\S+)", (folder / "nats.yaml").read_text())
+    suite = sorted(EXAMPLES.glob("*/*.yaml"))
+    install(scope, root, ["mmdebstrap", "--variant=essential", "--include=redis-server", "bookworm", root])
+    install(scope, folder / "nats-server", ["env", f"GOBIN={folder}", "go", "install", nats])
+    scope.report.check(Check("installing the suite", [EXAMPLES / "install", *(path.stem for path in suite)], prepares=True))
+    return {**{str(path.relative_to(EXAMPLES)): path for path in suite},
+            **{path.name: folder / path.name for path in sorted(EXAMPLES.glob("*.yaml")) if path.stem not in lacking}}
+
+
 def checkpoints(scope: Scope) -> None:
     """trace and memory hashes of the examples are equal with and without checkpoints"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octod", "tools/octoctl")
-    examples = ROOT / "examples/programs"
-    suite = sorted(examples.glob("*/*.yaml"))
-    if not scope.quick and not scope.report.check(Check("checkpoints: installing the suite", prepares=True, command=[
-            examples / "install", *(path.stem for path in suite)])):
-        return
-    scenarios = [*sorted(examples.glob("*.yaml")), *suite]
-    scope.report.in_parallel(Check(f"checkpoints: {path.relative_to(examples)}", show=True, may_skip=True, command=[
+    scenarios = ({name: EXAMPLES / name for name in ("postgres.yaml", "redis-log.yaml")} if scope.quick else
+                 installed_examples(scope))
+    scope.report.in_parallel(Check(f"checkpoints: {name}", show=True, command=[
         sys.executable, "tests/programs/compare_checkpoints.py", RELEASE.folder, path, "3" if scope.quick else "20"])
-        for path in scenarios if not scope.quick or path.stem in ("redis-log", "postgres"))
+        for name, path in scenarios.items())
 
 
 STAGES: list[Stage] = [

@@ -391,9 +391,7 @@ def recipes(scope: Scope) -> None:
 def project(scope: Scope) -> None:
     """six nights of examples/project, against the Debian packages and as a Meson subproject; its workflows' linters"""
     linters = RELEASE.folder / "linters"
-    if not (linters / "bin/check-jsonschema").exists():
-        scope.report.check(Check("examples/project: installing the linters", prepares=True,
-                                 command=programs.from_conda_forge(linters, "actionlint", "check-jsonschema")))
+    programs.install(scope, linters, programs.from_conda_forge(linters, "actionlint", "check-jsonschema"))
     for name in ("Package", "Subproject", "Workflows"):
         scope.report.check(Check(f"examples/project: {name}", show=True, command=[
             sys.executable, "tests/run.py", "tests/cli/test_project.py", RELEASE.folder, "meson", "cc", "--", name]))
