@@ -2,6 +2,7 @@
 """tools/check --resume leaves out exactly the checks that have passed with the same sources."""
 import contextlib
 import io
+import os
 import pathlib
 import sys
 import tempfile
@@ -122,6 +123,14 @@ class Resume(unittest.TestCase):
         made.rmdir()
         self.assertTrue(installed("2"))
         self.assertEqual((self.folder / "ran").read_text().split(), ["1", "1", "2", "2"])
+
+    def test_checks_that_use_one_core_get_different_ones(self):
+        cores = os.sched_getaffinity(0)
+        wait_for_all = f"until [ $(wc -l <{self.folder}/ran) = {len(cores)} ]; do sleep 0.01; done"
+        check = self.check("$(grep Cpus_allowed_list /proc/self/status | cut -f 2)", wait_for_all, one_core=True)
+        with contextlib.redirect_stdout(io.StringIO()):
+            Report(False, Journal(self.path, Sources(self.folder, []), False)).in_parallel([check] * len(cores))
+        self.assertCountEqual((self.folder / "ran").read_text().split(), map(str, cores))
 
     def test_a_torn_line_is_dropped(self):
         checks = self.check("first"), self.check("second")

@@ -59,20 +59,20 @@ def programs(scope: Scope) -> None:
     pairs, last = (3, 5) if scope.quick else (200, 300)
     script = [sys.executable, "tests/run.py", "tests/programs/test_pairs.py", str(RELEASE.folder)]
     scope.report.in_parallel(
-        [Check(f"programs: {case}, seeds {span}", [*script, span, case], show=True)
+        [Check(f"programs: {case}, seeds {span}", [*script, span, case], show=True, one_core=True)
          for case, step in (("Examples", 10), ("Stores", 50), ("Compiled", 50), ("Serializable", 50))
          for span in spans(1, pairs, step)] +
         [Check(f"programs: {case}", [*script, "1..1", case], show=True) for case in ("Minimized", "Findings")] +
-        [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True),
+        [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True, one_core=True),
          Check("programs: dead peers on the real Linux",
                [*script[:2], "tests/programs/test_network.py", script[-1], "Native"]),
          Check("programs: endless allocation, and Go's race detector",
                [*script[:2], "tests/programs/test_sanitizers.py", script[-1], "Long"], may_skip=True),
-         Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True),
+         Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True, one_core=True),
          Check("programs: bugs in the shim", [*script[:2], "tests/programs/test_shim_bugs.py", script[-1], "Hunt"],
                show=True)] +
         [Check(f"programs: seeds {span} of etcd and octod",
-               [*script, span, "Examples.test_etcd", "Examples.test_octod"], show=True)
+               [*script, span, "Examples.test_etcd", "Examples.test_octod"], show=True, one_core=True)
          for span in spans(pairs + 1, last, 20)])
 
 
@@ -169,7 +169,7 @@ def checkpoints(scope: Scope) -> None:
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octod", "tools/octoctl")
     scenarios = ({name: EXAMPLES / name for name in ("postgres.yaml", "redis-log.yaml")} if scope.quick else
                  installed_examples(scope))
-    scope.report.in_parallel(Check(f"checkpoints: {name}", show=True, command=[
+    scope.report.in_parallel(Check(f"checkpoints: {name}", show=True, one_core=True, command=[
         sys.executable, "tests/programs/compare_checkpoints.py", RELEASE.folder, path, "3" if scope.quick else "20"])
         for name, path in scenarios.items())
 

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import queue
 import re
 import signal
 import subprocess
@@ -41,6 +42,7 @@ class Check:
     advice: str = ""  # printed if it fails
     prepares: bool = False  # later checks need what it builds or installs, so a resumed run repeats it
     inputs: Command = ()  # files of `journal.LOCAL` that it reads, but that its command does not name
+    one_core: bool = False  # it binds itself to its first allowed core, as `octo-sim --memory-hash` does
 
     def identity(self) -> str:
         """The same in every checkout."""
@@ -110,11 +112,11 @@ class Report:
             self.result(f"{name} (in an earlier run)", True)
         return known
 
-    def check(self, check: Check, idle: bool = False) -> bool:
+    def check(self, check: Check, idle: bool = False, prefix: Command = ()) -> bool:
         if not check.prepares and self.passed_before(check.name, check.identity()):
             return True
         began = time.monotonic()
-        done = run(check.command, idle=idle)
+        done = run([*prefix, *check.command], idle=idle)
         if check.may_skip and done.returncode == STATUS_SKIPPED:
             self.skip(check.name, done.stdout.strip())
             return False
@@ -131,8 +133,19 @@ class Report:
 
     def in_parallel(self, checks: Iterable[Check]) -> None:
         """Runs one check on each core at a time, in the order given. Put the long ones first."""
+        free: queue.SimpleQueue[int] = queue.SimpleQueue()
+        for core in os.sched_getaffinity(0):
+            free.put(core)
+
+        def on_free_core(check: Check) -> None:
+            core = free.get()
+            try:
+                self.check(check, prefix=["taskset", "--cpu-list", str(core)] if check.one_core else [])
+            finally:
+                free.put(core)
+
         with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
-            list(pool.map(self.check, checks))
+            list(pool.map(on_free_core, checks))
 
     def close(self) -> int:
         """Prints the summary and returns the exit status. A run that checked nothing fails."""
