@@ -259,6 +259,8 @@ def analyzer(scope: Scope) -> None:
     """clang-tidy's static analyzer"""
     CLANG_PLAIN.make(scope.report, "all")
     tests = [test for test in CLANG_PLAIN.tests(scope.report) if "analyzer" in test.suites]
+    if not tests:
+        scope.report.result("the static analyzer", False, f"{CLANG_PLAIN.folder.name} has no test of the suite analyzer")
     CLANG_PLAIN.run_tests(scope.report, tests, "analyzer", 1)
 
 
