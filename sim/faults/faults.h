@@ -85,6 +85,10 @@ bool schedule_cycles_over(const struct octo_world *world);
 void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down);
 void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits);
 octo_time_ns crash_down(const struct octo_world *world, uint64_t bits);
+/* crash_down_limit returns how long the next node that stops may stay down, or OCTO_NEVER. The last
+ * running node has to return in time for the crashes and pauses that are still owed. `coming` has a
+ * bit for each kind that this stop counts as. */
+octo_time_ns crash_down_limit(const struct octo_world *world, uint64_t coming);
 /* crash_soon decides whether the key's actor loses power within the given time. An engine calls it
  * at a critical moment. The crash and the restart are one decision. */
 void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t ppm,

@@ -83,21 +83,24 @@ octo_node_id schedule_leader(struct octo_world *world)
 /* ---- Windows -----------------------------------------------------------------------------------
  */
 
-/* The faults of programs end at a fixed time. This returns true if the windows that can still force
- * a fault are all needed for kinds that the scenario asks for, rather than those the seed drew. */
+octo_time_ns schedule_spare_ns(const struct octo_world *world, uint64_t owed)
+{
+    if (world->options.host != OCTO_SIM_HOST_PROGRAMS || owed == 0)
+        return OCTO_NEVER;
+    const octo_time_ns needed_until = world->now + (2 * owed - 1) * world->swarm.window_ns;
+    return world->swarm.faults_to_ns - octo_min_u64(world->swarm.faults_to_ns, needed_until);
+}
+
 static bool time_is_short(const struct octo_world *world, const struct family *family)
 {
-    uint64_t missing = 0;
+    uint64_t owed = 0;
 
-    if (world->options.host != OCTO_SIM_HOST_PROGRAMS)
-        return false;
     for (uint32_t k = 0; k < family->kind_count; k++) {
         const uint8_t kind = family->kinds[k];
         if (kind_missing(world, kind))
-            missing += world_owed(world, (enum octo_fault)kind);
+            owed += world_owed(world, (enum octo_fault)kind);
     }
-    return missing > 0 &&
-           world->swarm.faults_to_ns - world->now <= (2 * missing - 1) * world->swarm.window_ns;
+    return schedule_spare_ns(world, owed) == 0;
 }
 
 /* Picks one of the family's kinds that are on. If `missing` is set, it picks only among those that
@@ -196,7 +199,10 @@ static void window_begin(struct octo_world *world)
         schedule->lived[id] += !world_faults_off(world) && has_data(world, id);
     const bool held = world->engine->cluster != NULL && world->engine->cluster->window(world);
     for (uint32_t i = 0; i < OWN_FAMILIES; i++) {
-        if (world_faults_off(world) || (held && families[i].what != WHAT_DAMAGE) ||
+        /* An outage of a kind that is owed may miss, so it cannot replace the last windows. */
+        const bool waits =
+            held && families[i].what != WHAT_DAMAGE && !time_is_short(world, &families[i]);
+        if (world_faults_off(world) || waits ||
             !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
         offset = schedule_offset(world, *bits[i]);

@@ -52,6 +52,11 @@ octo_node_id schedule_leader(struct octo_world *world);
  */
 octo_time_ns schedule_offset(const struct octo_world *world, uint64_t bits);
 
+/* The faults of programs end at a fixed time. schedule_spare_ns returns the time until the windows
+ * are all needed to force `owed` faults of one family, which the scenario asks for. It returns
+ * OCTO_NEVER if none is owed, and for other hosts. */
+octo_time_ns schedule_spare_ns(const struct octo_world *world, uint64_t owed);
+
 /* These are in operator.c. operator_draws says whether the engine has any family of its own in this
  * run. operator_window queues them for the window that begins now, and has another fault after
  * `fault_ns` unless that is 0. operator_inject_drawn handles their items. */

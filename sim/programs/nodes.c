@@ -148,9 +148,11 @@ static void terminate_maybe(struct octo_world *world, uint64_t tick)
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_ENGINE, .detail = ENGINE_RESTART, .identity = {tick}};
     const bool due = vacuous_fault_due(world, OCTO_FAULT_TERMINATE);
+    /* A plan does not hold this downtime, so it cannot be shortened as that of a crash is. */
+    const uint32_t ppm = swarm->down_ns <= crash_down_limit(world, 0) ? swarm->terminate_ppm : 0;
     uint64_t bits;
 
-    if (world_faults_off(world) || !world_chance(world, &key, swarm->terminate_ppm, due, &bits))
+    if (world_faults_off(world) || !world_chance(world, &key, ppm, due, &bits))
         return;
     const uint64_t target = octo_mix(bits + 1);
     const octo_node_id leader = host_leader(world);

@@ -148,12 +148,35 @@ class Aims(Case):
             self.assertEqual(run["verdict"], "ok", run["why"])
             self.assertEqual({kind for kind, count in run["faults"].items() if count}, set(kinds), run["seed"])
 
+    def asked_for(self, kinds, seed, nodes=3, more=""):
+        """Checks that these kinds occur beside those that the seed draws, and returns the counts of all."""
+        (self.folder / "test.yaml").write_text(
+            f"name: t\nsummary: t\nhost: programs\nnodes: {nodes}\nfaults:\n" +
+            "".join(f"  {kind}: on\n" for kind in kinds) +
+            f"programs:\n  node: exec sleep 999\n  ready: 'true'\n  check: 'true'\n{more}")
+        run = self.run_seed("--record", "plan", seed=seed)
+        self.assertEqual(run["verdict"], "ok", run["why"])
+        self.assertTrue(all(run["faults"][kind] for kind in kinds), run["faults"])
+        replay = self.tool("octo-sim", "--replay", "plan", "--json", "--strict", status=0)
+        self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"])
+        return run["faults"]
+
     def test_the_last_window_goes_to_a_kind_that_is_asked_for(self):
         """After this seed's outage, kinds that it has only drawn are missing too."""
-        (self.folder / "test.yaml").write_text("name: t\nsummary: t\nhost: programs\nfaults:\n  power-loss: on\n"
-                                               "programs:\n  node: exec sleep 999\n  ready: 'true'\n  check: 'true'\n")
-        run = self.run_seed(seed=611)
-        self.assertEqual((run["verdict"], run["faults"]["power-loss"]), ("ok", 1), run["why"])
+        self.assertEqual(self.asked_for(["power-loss"], 611)["power-loss"], 1)
+
+    def test_a_node_is_up_for_a_kind_that_is_asked_for(self):
+        """These seeds draw a crash or a termination that would keep the last node down until the faults end."""
+        each = ["power-loss", "kill", "pause"]
+        for kinds, seed, nodes in ((each, 90, 3), (each, 94, 3), (each, 345, 3), (each, 111, 3), (each, 380, 1),
+                                   (["majority-crash", "pause"], 143, 3)):
+            with self.subTest(seed=seed):
+                self.asked_for(kinds, seed, nodes, "  time: 10s\n")
+
+    def test_the_last_crash_of_a_majority_does_not_miss(self):
+        """This seed selects the two nodes that are down already."""
+        self.asked_for(["kill", "power-loss", "majority-crash", "terminate", "pause", "partition-symmetric"], 107,
+                       more="  time: 10s\n")
 
     def test_a_stated_schedule_is_kept(self):
         for schedule in "window: 2s", "crash-rate: 20%", "crash-target: same":
