@@ -48,25 +48,26 @@ enum user_decision {
     ENGINE_ACTION = 8, /* Each action adds its index. */
 };
 
-/* The table lists the bits of octo_sim_result.engine_checks, as (name, text, what turns it on). */
-#define ENGINE_CHECKS(C)                                                 \
-    C(ALWAYS, "always", "octo_always")                                   \
-    C(SOMETIMES, "sometimes", "octo_sometimes")                          \
-    C(AGREEMENT, "agreement", "octo_agree")                              \
-    C(LINEARIZABLE, "linearizability", "a model with `apply`")           \
-    C(AUDIT, "lost-writes", "a model with `apply` and `audit`")          \
-    C(PROMISES, "promises", "octo_promise and octo_recovered")           \
-    C(PROGRESS, "progress", "`request`, `pending` or octo_role")         \
-    C(CONVERGENCE, "convergence", "`digest`")                            \
-    C(LEAKS, "leaks", "`stop`")                                          \
-    C(RAFT_LEADERS, "raft-leaders", "octo_raft_state")                   \
-    C(RAFT_VOTES, "raft-votes", "octo_raft_voted")                       \
-    C(RAFT_LOGS, "raft-logs", "octo_raft_appended")                      \
-    C(RAFT_DISKS, "raft-disks", "octo_raft_synced and octo_raft_voters") \
-    C(ANSWERS, "availability", "octo_engine_availability, and three nodes")
+/* The table lists the bits of octo_sim_result.engine_checks, as (name, text, what turns it on,
+ * property). */
+#define ENGINE_CHECKS(C)                                                              \
+    C(ALWAYS, "always", "octo_always", ALWAYS)                                        \
+    C(SOMETIMES, "sometimes", "octo_sometimes", NONE)                                 \
+    C(AGREEMENT, "agreement", "octo_agree", AGREEMENT)                                \
+    C(LINEARIZABLE, "linearizability", "a model with `apply`", LINEARIZABLE)          \
+    C(AUDIT, "lost-writes", "a model with `apply` and `audit`", NO_LOST_WRITE)        \
+    C(PROMISES, "promises", "octo_promise and octo_recovered", DURABLE_ACK)           \
+    C(PROGRESS, "progress", "`request`, `pending` or octo_role", LIVENESS)            \
+    C(CONVERGENCE, "convergence", "`digest`", CONVERGENCE)                            \
+    C(LEAKS, "leaks", "`stop`", HEAP)                                                 \
+    C(RAFT_LEADERS, "raft-leaders", "octo_raft_state", ELECTION_SAFETY)               \
+    C(RAFT_VOTES, "raft-votes", "octo_raft_voted", VOTE_ONCE)                         \
+    C(RAFT_LOGS, "raft-logs", "octo_raft_appended", LOG_MATCHING)                     \
+    C(RAFT_DISKS, "raft-disks", "octo_raft_synced and octo_raft_voters", DURABLE_ACK) \
+    C(ANSWERS, "availability", "octo_engine_availability, and three nodes", AVAILABILITY)
 
 enum engine_check {
-#define ENGINE_CHECK_ENUM(name, text, how) CHECK_##name,
+#define ENGINE_CHECK_ENUM(name, text, how, property) CHECK_##name,
     ENGINE_CHECKS(ENGINE_CHECK_ENUM)
 #undef ENGINE_CHECK_ENUM
         CHECK_COUNT,

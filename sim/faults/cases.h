@@ -65,6 +65,8 @@ struct case_counts {
     /* Writes resumed this long after the strict phase had killed the leader, in thousandths of the
      * election timeout. It is 0 if that step was not judged. */
     uint64_t failover_permille;
+    /* The set of properties that the engine can judge, and the cases of each that it has judged. */
+    uint64_t properties, of_property[OCTO_PROPERTY_COUNT];
 };
 
 /* counted_check_text returns the text of a check from the table, as a static string. */

@@ -216,6 +216,13 @@ void check_relied_on(struct octo_world *world, enum counted_check check)
     cases_of(world)->relied_on |= 1ull << check;
 }
 
+void property_judged(struct octo_world *world, enum octo_property property, uint64_t cases)
+{
+    _Static_assert(OCTO_PROPERTY_COUNT <= 64, "a set of properties is one word");
+    cases_of(world)->properties |= 1ull << property;
+    cases_of(world)->of_property[property] += cases;
+}
+
 struct case_counts *cases_of(const struct octo_world *world)
 {
     return &world->harms->cases;

@@ -91,6 +91,10 @@ void case_judged(struct octo_world *world, enum counted_check check);
 void case_not_judged(struct octo_world *world, enum counted_check check);
 void check_relied_on(struct octo_world *world, enum counted_check check);
 
+/* property_judged adds to the cases of a property, whether they held or not. Reports list each
+ * property for which it was called, even with 0 cases. */
+void property_judged(struct octo_world *world, enum octo_property property, uint64_t cases);
+
 struct case_counts *cases_of(const struct octo_world *world);
 
 /* The range of virtual time in which a node acts if it begins at `since` to wait for `span` on its

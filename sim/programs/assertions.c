@@ -53,8 +53,8 @@ static void assertion_take(const struct writer *writer, const struct sdk_record 
                    holds || broken || (invariant && !record->must_hit));
     for (uint32_t i = 0; holds && octo_own_mark_text(i) != NULL; i++)
         run->probes[i] += strcmp(octo_own_mark_text(i), record->name) == 0;
-    run->checks |= (uint32_t)(invariant && (record->hit || record->kind == SDK_UNREACHABLE))
-                   << PROGRAMS_CHECKED_ASSERTIONS;
+    check_judged(writer->world, PROGRAMS_CHECKED_ASSERTIONS,
+                 invariant && (record->hit || record->kind == SDK_UNREACHABLE));
     if (record->hit)
         output_trace(writer->world, writer->computer, "assert", "%s %s | %s%s", kinds[record->kind],
                      holds ? "true" : "false", record->name, record->context);

@@ -93,6 +93,7 @@ static void violation_report(struct octo_world *world, const struct history *his
     char first[SHOWN_BYTES + 48], second[SHOWN_BYTES + 48];
 
     octo_assert(history->sources != NULL);
+    check_judged(world, PROGRAMS_CHECKED_LINEARIZABLE, history->count);
     if (loss_report(world, history, judgement, kinds[blocked->kind]))
         return;
     for (uint32_t i = 0; i < judgement->explained; i++) {
@@ -152,7 +153,8 @@ static void history_search(struct octo_world *world, const struct history *histo
     octo_memory_unpoison(memory, SEARCH_BYTES);
     free(memory);
     if (judgement.verdict == OCTO_LINEARIZABLE)
-        run->checks |= (uint32_t)has_evidence(history) << PROGRAMS_CHECKED_LINEARIZABLE;
+        check_judged(world, PROGRAMS_CHECKED_LINEARIZABLE,
+                     has_evidence(history) ? history->count : 0);
     else if (judgement.verdict != OCTO_NOT_LINEARIZABLE || judgement.count == 0)
         (void)operations_refuse(
             world,
@@ -242,6 +244,7 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
         (void)snprintf(role + size, sizeof role - (size_t)size, " | %s", citation->text);
         operation_cite_as(world, &history->sources[citation->op], role);
     }
+    check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
     evidence_keep(run_of(world), history, finding);
     world_break(
         world, OCTO_PROPERTY_CONSISTENCY, SAY_NAME("%s") "; %s%s", finding->anomaly, finding->why,
@@ -268,7 +271,7 @@ static void anomalies_search(struct octo_world *world, const struct history *his
     if (finding.verdict == OCTO_OPS_VIOLATED)
         anomaly_report(world, history, &finding);
     else if (finding.verdict == OCTO_OPS_VALID)
-        run->checks |= (uint32_t)(finding.checked > 0) << PROGRAMS_CHECKED_CONSISTENCY;
+        check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, finding.checked);
     else if (run->phase == PHASE_DONE && !run->history.unread)
         (void)operations_refuse(world, "the history cannot be checked: %s", finding.why);
     history_finding_free(&finding);

@@ -156,6 +156,8 @@ static void event_credit(struct octo_world *world, const struct printed *printed
 static void event_count(struct octo_world *world, const struct printed *printed,
                         const struct history_event *invocation)
 {
+    static const enum observation_kind kinds[TYPES] = {OBSERVED_OK, OBSERVED_OK, OBSERVED_FAIL,
+                                                       OBSERVED_INFO};
     struct programs_run *const run = run_of(world);
     struct octo_clients *const clients = world->clients;
     char name[KIND_NAME_BYTES];
@@ -174,6 +176,7 @@ static void event_count(struct octo_world *world, const struct printed *printed,
         run->history.prompt += run->history.invoked_event == world->events && !generates(world);
     (void)snprintf(name, sizeof name, "%.*s", printed->function_size - 1, printed->function + 1);
     kinds_note(name, printed->type == TYPE_OK);
+    observations_add(&run->reached, kinds[printed->type], name, printed->type != TYPE_INVOKE);
 }
 
 /* Values are [KEY VALUE] only if every invocation has that form, with nil as the value of a read.

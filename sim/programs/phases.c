@@ -44,7 +44,7 @@ void work_begin_maybe(struct octo_world *world)
 /* Without a client, a check that passes counts as an operation. */
 void check_passed(struct octo_world *world, enum programs_check check)
 {
-    run_of(world)->checks |= 1u << check;
+    check_judged(world, check, 1);
     world->clients->begun += !programs_have_clients(run_of(world)->programs);
     world->clients->acked += !programs_have_clients(run_of(world)->programs);
 }
@@ -224,7 +224,7 @@ static void workload_look(struct octo_world *world)
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         read |= run->driver.nodes[id].complete;
-    run->checks |= (uint32_t)read << PROGRAMS_CHECKED_PROGRESS;
+    check_judged(world, PROGRAMS_CHECKED_PROGRESS, read);
     if (!read && progress_is_due(world))
         recovery_fail(world, run->phase_since);
     else
@@ -246,7 +246,7 @@ static void recovery_look(struct octo_world *world)
         recovery_fail(world, healed);
         return;
     }
-    run->checks |= (uint32_t)(run->recovered_at != 0) << PROGRAMS_CHECKED_PROGRESS;
+    check_judged(world, PROGRAMS_CHECKED_PROGRESS, run->recovered_at != 0);
     clients_stop(world);
 }
 

@@ -6,6 +6,16 @@
 
 #define ERROR_SHOWN 160
 
+void check_judged(struct octo_world *world, enum programs_check check, uint64_t cases)
+{
+#define CHECK_PROPERTY(name, text, how, property) OCTO_PROPERTY_##property,
+    static const enum octo_property properties[] = {PROGRAMS_CHECKS(CHECK_PROPERTY)};
+#undef CHECK_PROPERTY
+
+    run_of(world)->checks |= (uint32_t)(cases > 0) << check;
+    property_judged(world, properties[check], cases);
+}
+
 void service_received(struct octo_world *world, uint32_t computer, uint32_t sender)
 {
     struct computer_state *const computers = run_of(world)->computers;

@@ -296,6 +296,8 @@ const char *service_complaint(const struct octo_world *world, char text[COMPLAIN
 /* service_fault_missed says whether the scenario asks for a kind that has not occurred. */
 bool service_fault_missed(const struct octo_world *world, enum octo_fault fault);
 void service_observe(const struct octo_world *world, struct observations *out);
+/* check_judged adds to the cases of a check and of its property, whether they held or not. */
+void check_judged(struct octo_world *world, enum programs_check check, uint64_t cases);
 
 /* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 

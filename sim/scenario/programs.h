@@ -262,19 +262,19 @@ bool programs_fit(const struct octo_sim_options *options,
 /* ---- The engine ---- */
 
 /* These are the bits of octo_sim_result.engine_checks, the checks that judged something, as (name,
- * text, what it needs). */
+ * text, what it needs, property). */
 /* clang-format off */
 #define PROGRAMS_CHECKS(C) \
-    C(LINEARIZABLE, "linearizability", "clients that print writes and reads") \
-    C(PROGRESS, "progress", "a client that still works after the faults") \
-    C(COMMAND, "the final check", "the command 'check'") \
-    C(NODE, "the check of each restart", "the command 'check-node'") \
-    C(AVAILABILITY, "availability", "the key 'availability'") \
-    C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read") \
-    C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis")
+    C(LINEARIZABLE, "linearizability", "clients that print writes and reads", LINEARIZABLE) \
+    C(PROGRESS, "progress", "a client that still works after the faults", LIVENESS) \
+    C(COMMAND, "the final check", "the command 'check'", ALWAYS) \
+    C(NODE, "the check of each restart", "the command 'check-node'", ALWAYS) \
+    C(AVAILABILITY, "availability", "the key 'availability'", AVAILABILITY) \
+    C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read", CONSISTENCY) \
+    C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis", ALWAYS)
 /* clang-format on */
 enum programs_check {
-#define PROGRAMS_CHECK_ENUM(name, text, how) PROGRAMS_CHECKED_##name,
+#define PROGRAMS_CHECK_ENUM(name, text, how, property) PROGRAMS_CHECKED_##name,
     PROGRAMS_CHECKS(PROGRAMS_CHECK_ENUM)
 #undef PROGRAMS_CHECK_ENUM
         PROGRAMS_CHECK_COUNT,

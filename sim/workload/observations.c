@@ -64,7 +64,8 @@ void observations_add(struct observations *all, enum observation_kind kind, cons
     (void)snprintf(item.name, sizeof item.name, "%s", name);
     uint32_t at = place_of(all, &item, &found);
     (void)observations_of(all, kind, &names);
-    if (!found && names >= OBSERVED_NAMES_MAX) {
+    if (!found &&
+        names >= (kind < OBSERVED_FIRST_TABLE ? OBSERVED_FUNCTIONS_MAX : OBSERVED_NAMES_MAX)) {
         item = (struct observation){.kind = kind, .name = OBSERVED_OTHERS};
         at = place_of(all, &item, &found);
     }

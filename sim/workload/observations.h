@@ -7,12 +7,17 @@
 
 #define OBSERVATION_NAME_BYTES 64u
 #define OBSERVED_NAMES_MAX     128u       /* of each kind */
-#define OBSERVATIONS_MAX       583u       /* three full kinds, all computers, faults and actions */
+#define OBSERVED_FUNCTIONS_MAX 32u        /* of each outcome of operations */
+#define OBSERVATIONS_MAX       896u       /* four full kinds, functions, computers and faults */
 #define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
 /* clang-format off */
 #define OBSERVATION_KINDS(K) \
+    K(OK, "ok", "acknowledged") \
+    K(FAIL, "fail", "failed") \
+    K(INFO, "info", "unknown") \
+    K(EXCUSE, "excused_cases", "cases that were excused") \
     K(PROBE, "probes", "probes reached") \
     K(REFUSAL, "refused_calls", "calls and options that were refused") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
@@ -32,6 +37,8 @@ enum observation_kind {
         OBSERVATION_KIND_COUNT,
 };
 
+/* The kinds before this one count the operations of each function that had that outcome. */
+#define OBSERVED_FIRST_TABLE   OBSERVED_EXCUSE
 /* The kinds before this one count occurrences. The others are warnings, and count runs. */
 #define OBSERVED_FIRST_WARNING OBSERVED_IDLE_CLIENT
 

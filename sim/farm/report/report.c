@@ -176,7 +176,7 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     /* The failures of a user's own state machine come before the kernel's counters. */
     if (is_own)
         print_all_failures(out, store);
-    for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_WARNING; kind++) {
+    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++) {
         if (!farm_report_has(summary, kind))
             continue;
         fputc('\n', out);

@@ -35,7 +35,7 @@ void sim_observations_table(FILE *out, const struct observations *all, enum obse
 {
     uint32_t count;
     const struct observation *const items = observations_of(all, kind, &count);
-    const int columns = kind == OBSERVED_REFUSAL ? 40 : 22;
+    const int columns = kind == OBSERVED_PROBE ? 22 : 40;
 
     if (count > 0)
         fprintf(out, "%*s%s\n", indent, "", observation_heading(kind));
@@ -57,14 +57,14 @@ void sim_assertions_print(FILE *out, const struct observations *all, int indent)
 
 void sim_observations_tables(FILE *out, const struct observations *all, int indent)
 {
-    for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_WARNING; kind++)
+    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++)
         sim_observations_table(out, all, kind, indent);
     sim_assertions_print(out, all, indent);
 }
 
 void sim_observations_json(struct octo_json *object, const struct observations *all)
 {
-    for (enum observation_kind kind = 0; kind < OBSERVATION_KIND_COUNT; kind++) {
+    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVATION_KIND_COUNT; kind++) {
         uint32_t count;
         const struct observation *const items = observations_of(all, kind, &count);
         struct octo_json map = octo_json_open(object, observation_key(kind));

@@ -85,7 +85,7 @@ static void operation_rows(const struct sim_program *program, uint64_t acked, ui
 
 static void check_rows(const struct sim_program *program, uint32_t used)
 {
-#define CHECK_TEXTS(name, text, how) {(text), (how)},
+#define CHECK_TEXTS(name, text, how, property) {(text), (how)},
     static const char *const of_engines[CHECK_COUNT][2] = {ENGINE_CHECKS(CHECK_TEXTS)};
     static const char *const of_programs[PROGRAMS_CHECK_COUNT][2] = {PROGRAMS_CHECKS(CHECK_TEXTS)};
 #undef CHECK_TEXTS
