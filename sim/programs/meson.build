@@ -3,7 +3,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = files(
     'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'swarm.c',
     'actions.c', 'client_faults.c', 'cluster.c', 'nodes.c', 'phases.c', 'replacements.c',
-    'driver.c', 'exceptions.c', 'exits.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
+    'driver.c', 'exceptions.c', 'exit_report.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
     'linux/controls.c', 'linux/groups.c', 'linux/prctl.c', 'linux/refusals.c', 'linux/resources.c',
     'linux/addresses.c', 'linux/attributes.c', 'linux/calls.c', 'linux/clocks.c', 'linux/connections.c',
     'linux/datagrams.c', 'linux/descriptors.c', 'linux/devices.c', 'linux/disk.c', 'linux/exec.c', 'linux/futexes.c',

@@ -256,7 +256,7 @@ void phase_look(struct octo_world *world);
  * until `check` has ended, because that may say what is lost. */
 void commands_stalled(struct octo_world *world, const char *why);
 
-/* ---- exits.c --------------------------------------------------------------------------------- */
+/* ---- exit_report.c --------------------------------------------------------------------------- */
 
 /* exit_break ends the run because `who`, a program or a command, has failed. */
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
