@@ -1,8 +1,7 @@
 /* These are the heaps of the nodes (sim/world/heap.h). A report of their misuse names the function
  * that allocated the block, or that made the call. */
 #include "sim/engine/node.h"
-#include "sim/foreign/foreign.h"
-#include "sim/main/isolation/crash_site.h"
+#include "sim/base/crash_site.h"
 
 #include <execinfo.h>
 

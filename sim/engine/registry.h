@@ -3,14 +3,11 @@
 #ifndef OCTO_SIM_ENGINE_REGISTRY_H
 #define OCTO_SIM_ENGINE_REGISTRY_H
 
-#include "sim/engine.h"
-#include "sim/sim.h"
+#include "sim/scenario/user_code.h"
 
 #include <stdio.h>
 
-/* user_engine returns the registered engine with its defaults filled in, or NULL. user_model
- * returns its model, which is zeroed if it has none. */
-const struct octo_engine *user_engine(void);
+/* user_model returns the engine's model, which is zeroed if it has none. */
 const struct octo_model *user_model(void);
 
 /* user_claim returns the arguments of octo_engine_availability. */
@@ -23,22 +20,6 @@ const struct user_claim *user_claim(void);
 
 /* user_survives returns whether the engine claims to survive a kind of fault. */
 bool user_survives(enum octo_fault fault);
-
-/* user_options_fit returns false, and says why, if the options ask for something that the engine
- * does not have or does not claim to survive. */
-bool user_options_fit(const struct octo_sim_options *options,
-                      char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
-
-/* These are the indexes of tuning.engine_values. user_setting returns the key of one in a scenario,
- * or NULL if the engine has none there. */
-enum user_setting {
-    SETTING_TUNABLES = 0,
-    SETTING_ACTIONS = OCTO_ENGINE_TUNABLES_MAX, /* The value is a mean interval. 0 is off. */
-    SETTING_REORDERING = SETTING_ACTIONS + OCTO_ENGINE_ACTIONS_MAX,
-    SETTING_AVAILABILITY, /* The value replaces the time that the engine has claimed. */
-    SETTING_COUNT,
-};
-const char *user_setting(uint32_t setting);
 
 /* These are the details of ENGINE decisions. */
 enum user_decision {

@@ -5,12 +5,6 @@
 
 #include <stdio.h>
 
-bool claim_lacks_nodes(const struct octo_sim_options *options)
-{
-    return ((options->tuning.node_counts | 1u << options->node_count) &
-            ((1u << CLAIM_NODES_MIN) - 1)) != 0;
-}
-
 bool claim_made(const struct octo_world *world)
 {
     return world->engine->checks->permanent_phase_began == claim_permanent_phase_began;

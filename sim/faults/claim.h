@@ -8,15 +8,6 @@
 
 #include "sim/world/world.h"
 
-/* With fewer nodes, no majority remains when one fails. */
-#define CLAIM_NODES_MIN 3u
-/* The world samples faults every 20 ms, which is too coarse for a shorter claim. */
-#define CLAIM_LEAST_NS  (100 * OCTO_MS)
-#define CLAIM_MOST_NS   (600 * OCTO_SECOND)
-
-/* claim_lacks_nodes returns true if a run with these options may have too few nodes. */
-bool claim_lacks_nodes(const struct octo_sim_options *options);
-
 /* claim_made returns true if the world's engine has claim_permanent_phase_began in its checks. */
 bool claim_made(const struct octo_world *world);
 void claim_permanent_phase_began(struct octo_world *world, uint32_t broken);

@@ -70,9 +70,6 @@ void schedule_end(struct octo_world *world);
 /* schedule_missing returns a scheduled kind that is on and has not occurred, or else COUNT. */
 enum octo_fault schedule_missing(const struct octo_world *world);
 
-/* operator_decides says whether a purpose is a family that the engine injects itself. */
-bool operator_decides(enum octo_decision purpose);
-
 /* aimed_decide decides whether a fault follows the moment that the key's actor has just reached. */
 bool aimed_decide(struct octo_world *world, const struct octo_key *key);
 
@@ -152,8 +149,6 @@ octo_time_ns permanent_disk_delay(const struct octo_world *world, octo_node_id i
 /* permanent_overdue returns true if an operation takes too long without a violation, so that the
  * phase has to end. */
 bool permanent_overdue(const struct octo_world *world);
-/* fault_is_permanent returns true if the kind is a permanent fault. */
-bool fault_is_permanent(enum octo_fault fault);
 /* permanent_vacuous returns true if the run was to have the phase, and no operation ended in it. */
 bool permanent_vacuous(const struct octo_world *world);
 
@@ -173,10 +168,6 @@ void fault_free_begin(struct octo_world *world);
 void fault_free_end(struct octo_world *world);
 
 /* ---- The steps of a scenario (scripted.c) ---------------------------------------------------- */
-
-/* In `whom` or `from` of a step, this stands for clients or an action that only the engine knows.
- */
-#define STEP_OF_ENGINE (1u << 14)
 
 struct octo_steps {
     uint32_t left;       /* number of steps that have not begun or not ended */

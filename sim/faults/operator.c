@@ -16,11 +16,6 @@ static const struct {
     {OCTO_DECIDE_CLIENT_FAULT, WHAT_CLIENT_FAULT},
 };
 
-bool operator_decides(enum octo_decision purpose)
-{
-    return purpose >= OCTO_DECIDE_ACTION && purpose <= OCTO_DECIDE_CLIENT_FAULT;
-}
-
 static bool is_drawn(const struct octo_world *world, uint32_t family)
 {
     return world->engine->cluster != NULL &&

@@ -5,25 +5,6 @@
 
 #define ONE_ROLE_PPM 750000u
 
-octo_node_id nodes_nth(uint32_t set, uint64_t index)
-{
-    if (set == 0)
-        return 0;
-    for (index %= host_count(set); index > 0; index--)
-        set &= set - 1;
-    return (octo_node_id)__builtin_ctz(set);
-}
-
-octo_node_id nodes_pick(uint32_t set, uint64_t bits)
-{
-    return set != 0 ? nodes_nth(set, octo_range(bits, host_count(set))) : 0;
-}
-
-octo_node_id nodes_next(uint32_t set, octo_node_id id)
-{
-    return nodes_nth(set, host_count(set & ((2u << id) - 1)));
-}
-
 uint32_t roles_in_service(const struct octo_world *world)
 {
     return ((2u << world->options.node_count) - 2) & ~(uint32_t)world->roles.off;

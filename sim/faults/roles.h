@@ -3,10 +3,7 @@
 #ifndef OCTO_SIM_FAULTS_ROLES_H
 #define OCTO_SIM_FAULTS_ROLES_H
 
-#include "sim/sim.h"
-
-/* A scenario can give each of these families of faults a target. */
-enum target_family { TARGET_CRASH, TARGET_PARTITION, TARGET_PAUSE, TARGET_DISK, TARGET_FAMILIES };
+#include "sim/scenario/settings.h"
 
 /* The engine fills this. If it is zeroed, all nodes have one role, and any fault may hit each. */
 struct octo_roles {
@@ -18,13 +15,6 @@ struct octo_roles {
     uint8_t clients[TARGET_FAMILIES];   /* The family's target names this many clients. */
     bool listed[TARGET_FAMILIES];       /* The family's target is a list. */
 };
-
-/* nodes_nth returns the member of a set that has `index` members before it, modulo their number.
- * nodes_pick returns a random member, and nodes_next the first one after `id`, in a circle. All
- * return 0 for an empty set. */
-octo_node_id nodes_nth(uint32_t set, uint64_t index);
-octo_node_id nodes_pick(uint32_t set, uint64_t bits);
-octo_node_id nodes_next(uint32_t set, octo_node_id id);
 
 /* roles_in_service returns all nodes in service, and roles_peers those with the role of node `id`.
  */

@@ -9,7 +9,7 @@
  * A drawn fault is first described as a timed line of a plan, and then injected from that line. The
  * timed lines of a plan are injected by the same functions, so a recording replays exactly. */
 #include "sim/world/network.h"
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 #include "sim/faults/schedule.h"
 
 #define FLAPS 6u /* approximate number of state changes of a flapping partition */

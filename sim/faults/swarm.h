@@ -4,6 +4,8 @@
 #define OCTO_SIM_FAULTS_SWARM_H
 
 #include "sim/sim.h"
+#include "sim/scenario/accepted.h"
+#include "sim/scenario/settings.h"
 
 #define SWARM_LATENCY_MAX_NS (12 * OCTO_MS) /* No seed selects a higher base latency. */
 
@@ -90,14 +92,6 @@ uint64_t swarm_scaled(struct octo_world *world, uint8_t item, uint64_t low, uint
 
 /* ---- Scenario settings (tuning.c) ------------------------------------------------------------ */
 
-#define SCENARIO_OVERLOAD (1u << 31) /* These bits of `engine_set` stand for `overload: on` and */
-#define SCENARIO_BURST    (1u << 30) /* `distant-burst: on`. An engine has fewer settings. */
-
-/* tuning_ok returns true if every value is within its limits. */
-bool tuning_ok(const struct octo_sim_tuning *tuning);
-bool tuning_has(const struct octo_sim_tuning *tuning, enum octo_tune tune);
-/* tuning_targets returns true if some family of faults has this target. */
-bool tuning_targets(const struct octo_sim_tuning *tuning, enum octo_sim_target target);
 /* tuning_idle returns a key that is set although none of its faults is on, or NULL. */
 const char *tuning_idle(const struct octo_sim_options *options, const struct octo_swarm *swarm);
 
@@ -107,9 +101,7 @@ void tuning_apply(struct octo_world *world);
 void tune_small(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint32_t *value);
 void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64_t *value);
 
-/* swarm_has_rate returns true if the kind has a rate of its own, which a scenario may set.
- * swarm_rates_off zeroes the rates of the kinds that are off. */
-bool swarm_has_rate(enum octo_fault fault);
+/* swarm_rates_off zeroes the rates of the kinds that are off. */
 void swarm_rates_off(struct octo_swarm *swarm);
 
 /* world_required returns how often a kind that is on has to occur. */

@@ -5,17 +5,6 @@
 /* ---- Limits ------------------------------------------------------------------------------------
  */
 
-bool tuning_has(const struct octo_sim_tuning *tuning, enum octo_tune tune)
-{
-    return (tuning->set >> tune & 1) != 0;
-}
-
-bool tuning_targets(const struct octo_sim_tuning *tuning, enum octo_sim_target target)
-{
-    return tuning->crash_target == target || tuning->disk_target == target ||
-           tuning->partition_target == target;
-}
-
 static bool values_ok(const struct octo_sim_tuning *tuning)
 {
     static const struct {

@@ -5,7 +5,7 @@
  * kept unless a FILE_LOST decision names it. Changes are numbered from the newest, so their keys
  * stay the same when earlier operations are removed. */
 #include "sim/files/volume.h"
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 #include "sim/world/vacuous.h"
 
 #include <inttypes.h>

@@ -3,13 +3,9 @@
 #ifndef OCTO_SIM_FILES_VOLUME_H
 #define OCTO_SIM_FILES_VOLUME_H
 
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 #include "sim/world/world.h"
 #include "vfs/files/files.h"
-
-/* These are the kinds of rot, in the order of the words of `how=` in a plan. Files treat OLD as
- * ZERO. TRUNCATE cuts a file within the sector, at byte `seed=` modulo the sector's size. */
-enum rot_how { ROT_FLIP, ROT_GARBAGE, ROT_ZERO, ROT_OLD, ROT_TRUNCATE };
 
 /* This says where rot falls, and what it does. A zeroed one allows all files, and the first three
  * kinds. */

@@ -5,8 +5,6 @@
 
 #include <stdlib.h>
 
-_Thread_local bool octo_wrap_suspended;
-
 static struct {
     void *section;
     size_t size;

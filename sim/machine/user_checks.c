@@ -3,11 +3,12 @@
 #include "sim/machine/guard.h"
 #include "sim/workload/malformed.h"
 #include "sim/world/trap.h"
+#include "sim/scenario/user_code.h"
+#include "sim/results/assertions.h"
 
 #include <stdio.h>
 
 #define SHOWN_BYTES 16u
-#include "sim/workload/assertions.h"
 
 #define MARK_BYTES   40u
 #define MARK_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"

@@ -37,8 +37,4 @@ void own_before(struct own *own, const struct octo_machine_context *context);
 bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
                char why[OCTO_WHY_BYTES]) OCTO_MUST_USE;
 
-/* own_probe_add returns the number of a coverage probe, which it adds if it is new. It returns
- * OCTO_OWN_MARKS_MAX if the name is empty or too long, or if there are too many. */
-uint32_t own_probe_add(const char *name);
-
 #endif

@@ -42,7 +42,7 @@ static uint64_t bits_of(const struct octo_plan *plan, const struct octo_key *key
         if (octo_key_hash(0, &plan->lines[i].key) == octo_key_hash(0, key))
             return plan->lines[i].bits;
     }
-    return octo_base_seeded(0, key); /* as in the calm base: sim/plan/decide.c */
+    return octo_base_seeded(0, key); /* as in the calm base: sim/decisions/decide.c */
 }
 
 static void command_add(struct commands *commands, uint32_t client, uint64_t sequence, bool read)

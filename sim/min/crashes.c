@@ -1,6 +1,6 @@
 /* Removes crashes on which later lines depend only through their incarnation and operation numbers,
  * and moves the remaining crashes to earlier operations. */
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/min/min.h"
 

@@ -1,7 +1,7 @@
 /* Minimizes the power losses of nodes with files, so that each loses only the changes that
  * matter. */
 #include "sim/engine/registry.h"
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 #include "sim/min/min.h"
 
 #define LISTED_MAX 8u /* A plan of programs names at most this many lost changes. */

@@ -1,6 +1,6 @@
 /* Finds the point of no return: the earliest event after which the failure is nearly certain.
  *
- * A future follows the plan up to a time, and another seed afterwards (sim/plan/branch.c). The
+ * A future follows the plan up to a time, and another seed afterwards (sim/decisions/branch.c). The
  * search bisects the times of the run's events, and tries several futures at each step. It assumes
  * that a failure which has become certain stays so, and needs no knowledge of the protocol. */
 #include "sim/min/min.h"

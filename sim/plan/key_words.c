@@ -1,9 +1,8 @@
 /* The words for the fields of a decision's key: docs/failures.md. */
 #include "sim/plan/key_words.h"
 
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 #include "sim/plan/vocabulary.h"
-#include "sim/workload/clients.h"
 #include "vfs/vfs.h"
 
 bool plan_key_is_window(const struct octo_key *key)

@@ -1,9 +1,10 @@
 /* Reads one line of a plan from text: docs/failures.md. */
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 #include "sim/plan/key_words.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/vocabulary.h"
-#include "sim/world/world.h"
+#include "sim/scenario/accepted.h"
+#include "sim/scenario/programs.h"
 #include "vfs/vfs.h"
 
 #define TEXT_BYTES  512u /* most bytes in a line */
@@ -236,7 +237,7 @@ static const char *operator_check(const struct octo_plan_line *line)
     if (key->purpose == OCTO_DECIDE_RELEASE && !is_node(key->actor))
         return "a timed line wants by= with its node";
     if (key->purpose == OCTO_DECIDE_CLIENT_FAULT &&
-        (key->actor <= OCTO_ACTOR_CLIENT || key->actor > OCTO_ACTOR_CLIENT + NETWORK_CLIENTS_MAX))
+        (key->actor <= OCTO_ACTOR_CLIENT || key->actor > OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX))
         return "client-fault wants by= with a client, c1 to c64";
     if (key->target != 0 || key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
         key->identity[0] != 0 || key->identity[1] != 0 || line->fault != 0 || line->none)

@@ -1,7 +1,7 @@
 /* Writes one line of a plan as text: docs/failures.md. */
 #include <stdarg.h>
 
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 #include "sim/plan/key_words.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/vocabulary.h"

@@ -254,4 +254,18 @@ static inline uint64_t plan_usual_choice(uint64_t random)
  * of the text, or NULL if there is no such name. */
 const char *plan_node_parse(const char *text, octo_node_id *id);
 
+/* operator_decides says whether a purpose is a family that the engine injects itself. */
+static inline bool operator_decides(enum octo_decision purpose)
+{
+    return purpose >= OCTO_DECIDE_ACTION && purpose <= OCTO_DECIDE_CLIENT_FAULT;
+}
+
+/* The state of a client is the detail of its decisions. */
+enum client_state {
+    CLIENT_IDLE = 1,    /* thinks; its timer begins the next operation */
+    CLIENT_WAITING = 2, /* for an answer; its timer is the timeout */
+    CLIENT_PAUSING = 3, /* before it tries again */
+    CLIENT_DONE = 4,    /* no operations are left */
+};
+
 #endif

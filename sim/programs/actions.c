@@ -1,6 +1,6 @@
 /* This runs the actions of the operator, each on its own computer or on its target. */
 #include "sim/faults/schedule.h"
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 #include "sim/programs/state.h"
 
 #include <inttypes.h>

@@ -1,6 +1,5 @@
 /* This lets a fork of the simulator go on with a copy of a world of programs. */
-#include "sim/main/run/checkpoints.h"
-#include "sim/main/run/world_memory.h"
+#include "sim/base/clock.h"
 #include "sim/programs/state.h"
 #include "sim/programs/tracer/copies.h"
 
@@ -59,10 +58,10 @@ static const char *split(struct octo_world *world, int owner)
 }
 
 /* For a memory hash, every run uses the same core. */
-static const char *adopt(struct octo_world *world, int core)
+static const char *adopt(struct octo_world *world, int core, void (*abandon)(const char *why))
 {
     return tracer_adopt(linux_tracer(run_of(world)->model), programs_inspection.memory ? -1 : core,
-                        checkpoint_abandon);
+                        abandon);
 }
 
 static void plan_changed(struct octo_world *world, const struct octo_world_plan *former)

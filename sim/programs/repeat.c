@@ -1,5 +1,5 @@
 /* A copy of the simulator repeats a run from its start, for linux/loops.c. */
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 #include "sim/programs/state.h"
 #include "sim/world/sampler.h"
 

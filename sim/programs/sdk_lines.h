@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_PROGRAMS_SDK_LINES_H
 #define OCTO_SIM_PROGRAMS_SDK_LINES_H
 
-#include "sim/workload/assertions.h"
+#include "sim/results/assertions.h"
 
 #include <stddef.h>
 

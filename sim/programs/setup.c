@@ -4,7 +4,7 @@
  * The images are in a sparse file in memory, which the workers of a farm and the trials of a
  * minimizer inherit. Each combination of a number of nodes and values of `vary` has a region of it,
  * with a header and then the image of each node. */
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/plan.h"
 #include "sim/programs/state.h"
 #include "sim/programs/tracer/storage.h"

@@ -1,6 +1,5 @@
 /* This reads the section `actions`, and the keys of `faults` that only programs have. */
 #include "sim/scenario/values.h"
-#include "sim/world/world.h"
 
 #include <string.h>
 #include <strings.h>

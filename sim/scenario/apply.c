@@ -2,7 +2,7 @@
 #include "sim/scenario/apply.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/values.h"
-#include "sim/world/world.h"
+#include "sim/scenario/accepted.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,6 +1,6 @@
 /* This reads the keys that aim the rot of programs' files, and checks them with the steps `corrupt`
  * and `truncate`. */
-#include "sim/files/volume.h"
+#include "sim/plan/file_words.h"
 #include "sim/scenario/values.h"
 
 #define SEPARATORS ", \t\n"

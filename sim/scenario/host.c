@@ -1,5 +1,5 @@
 /* The names of the hosts, and the settings that only one of them supports. */
-#include "sim/engine/registry.h"
+#include "sim/scenario/user_code.h"
 #include "sim/scenario/programs.h"
 
 #include <stdio.h>

@@ -1,10 +1,8 @@
 /* The keys of a scenario: their names, the values that they accept, and the settings that they
  * change. */
 #include "sim/scenario/apply.h"
-#include "sim/engine/registry.h"
-#include "sim/faults/claim.h"
+#include "sim/scenario/user_code.h"
 #include "sim/plan/vocabulary.h"
-#include "sim/machine/user_checks.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/values.h"
 
@@ -14,7 +12,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "sim/world/world.h" /* swarm_has_rate, tuning_has */
+#include "sim/scenario/accepted.h"
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 

@@ -1,7 +1,7 @@
 /* This reads the section `programs`, and refuses what programs cannot do. */
 #include "sim/scenario/programs.h"
 
-#include "sim/faults/claim.h"
+#include "sim/scenario/accepted.h"
 #include "sim/scenario/values.h"
 
 #include <stdlib.h>

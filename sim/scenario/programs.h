@@ -6,12 +6,12 @@
 #ifndef OCTO_SIM_SCENARIO_PROGRAMS_H
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
-#include "sim/faults/roles.h"
+#include "sim/scenario/settings.h"
 #include "sim/scenario.h"
 #include "sim/scenario/bundles.h"
 #include "sim/scenario/vary.h"
-#include "sim/workload/generated/operation.h"
-#include "sim/workload/observations.h"
+#include "sim/plan/operation.h"
+#include "sim/results/observations.h"
 
 #define PROGRAMS_PATTERN_BYTES 160u
 #define PROGRAMS_CLIENTS_MAX   64u

@@ -1,6 +1,5 @@
 /* This reads the section `roles`, and tells which node has which role. */
 #include "sim/scenario/values.h"
-#include "sim/world/world.h"
 
 #include <stdio.h>
 #include <string.h>

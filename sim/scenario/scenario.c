@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim/engine/registry.h"
+#include "sim/scenario/user_code.h"
 #include "sim/scenario/builtin.h"
 #include "sim/scenario/apply.h"
 #include "sim/scenario/source.h"

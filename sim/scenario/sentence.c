@@ -5,7 +5,6 @@
 
 #include "sim/plan/values.h"
 #include "sim/scenario/values.h"
-#include "sim/world/world.h"
 
 #define WORDS_MAX  64u
 #define CLOCK_MOST (24 * 3600 * OCTO_SECOND)

@@ -1,6 +1,6 @@
 /* This reads the names of computers, and the targets of faults that are lists of them. */
 #include "sim/scenario/values.h"
-#include "sim/world/world.h"
+#include "sim/plan/values.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -12,13 +12,6 @@
 #define CLIENT_BEGIN_NS (200 * OCTO_MS) /* the first election takes about this long */
 #define CLIENT_PAUSE_NS (20 * OCTO_MS)  /* A pause takes this long, and up to as much again. */
 
-enum client_state {
-    CLIENT_IDLE = 1,    /* thinks; its timer begins the next operation */
-    CLIENT_WAITING = 2, /* for an answer; its timer is the timeout */
-    CLIENT_PAUSING = 3, /* before it tries again */
-    CLIENT_DONE = 4,    /* no operations are left */
-};
-
 struct client {
     octo_client_id session; /* what it calls its session; also the id of one that opens itself */
     octo_client_id opened;  /* the id that the cluster gave it, 0 if none */

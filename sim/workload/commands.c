@@ -2,8 +2,8 @@
  * gives. If the plan has `op` lines, they are the whole workload, and they also say when each
  * client sends. */
 #include "sim/workload/user_commands.h"
-#include "sim/machine/guard.h"
-#include "sim/plan/table.h"
+#include "sim/world/guard.h"
+#include "sim/decisions/table.h"
 #include "sim/workload/kinds.h"
 #include "sim/workload/malformed.h"
 

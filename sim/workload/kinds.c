@@ -1,6 +1,6 @@
 #include "sim/workload/kinds.h"
 
-#include "sim/machine/guard.h"
+#include "sim/world/guard.h"
 #include "sim/plan/values.h"
 #include "sim/workload/malformed.h"
 #include "sim/world/trap.h"

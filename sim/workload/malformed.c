@@ -1,7 +1,7 @@
 #include "sim/workload/malformed.h"
 
-#include "sim/machine/guard.h"
-#include "sim/plan/table.h"
+#include "sim/world/guard.h"
+#include "sim/decisions/table.h"
 
 #define SEED_SALT    0x6d616c666f726d64ull /* "malformd" */
 #define SEEDS_PPM    250000u

@@ -2,8 +2,8 @@
  * what is sent again, or late, is what was asked for. */
 #include "sim/workload/user_commands.h"
 
-#include "sim/machine/guard.h"
-#include "sim/plan/table.h"
+#include "sim/world/guard.h"
+#include "sim/decisions/table.h"
 #include "sim/workload/malformed.h"
 
 struct kept {

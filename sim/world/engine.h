@@ -161,9 +161,9 @@ struct world_copier {
     const char *(*freeze)(struct octo_world *world, uint64_t *bytes);
     /* split copies the processes, for a descendant of the process `owner`. The simulator then
      * forks, and the new process takes them over with `adopt`, preferably on this core. After an
-     * error in either, no copy is left. */
+     * error in either, no copy is left. A copy that later cannot go on calls `abandon`. */
     const char *(*split)(struct octo_world *world, int owner);
-    const char *(*adopt)(struct octo_world *world, int core);
+    const char *(*adopt)(struct octo_world *world, int core, void (*abandon)(const char *why));
     /* plan_changed is called when a copy has got another plan with the same past. */
     void (*plan_changed)(struct octo_world *world, const struct octo_world_plan *former);
 };

@@ -5,6 +5,7 @@
 
 #include "sim/sim.h"
 #include "sim/world/queue.h"
+#include "sim/base/node_sets.h"
 
 #define WALL_START_NS (1767225600 * OCTO_SECOND) /* Wall clocks start in 2026. */
 
@@ -49,16 +50,6 @@ struct octo_host_node {
     octo_time_ns disk_stall_ns; /* The next disk operation takes this much longer. */
     octo_time_ns disk_until;    /* All submitted operations complete by this time. */
 };
-
-/* host_count returns the size of a set of nodes. */
-static inline uint32_t host_count(uint32_t nodes)
-{
-    uint32_t count = 0; /* __builtin_popcount is a call on plain x86-64, and the sets are small. */
-
-    for (; nodes != 0; nodes &= nodes - 1)
-        count++;
-    return count;
-}
 
 /* ---- Starts, stops and pauses (host.c) ------------------------------------------------------- */
 

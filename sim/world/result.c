@@ -1,5 +1,5 @@
 /* The result of a run. */
-#include "sim/machine/guard.h"
+#include "sim/world/guard.h"
 #include "sim/workload/clients.h"
 
 void world_probes(const struct octo_world *world, uint64_t probes[OCTO_MARK_COUNT])

@@ -65,4 +65,8 @@ void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a,
 void text_faults_end(const struct octo_world *world);
 void text_interrupted(struct octo_world *world, octo_node_id id);
 
+/* The linker wraps the simulator's own calls, too. The simulator sets this where it may allocate
+ * below a callback of a node: in the watcher of a trace, and in the recorder of a plan. */
+extern _Thread_local bool octo_wrap_suspended;
+
 #endif

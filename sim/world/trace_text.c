@@ -1,12 +1,13 @@
 /* The trace as text: one line for each event, effect and fault, in fixed columns (docs/formats.md),
  * and the state of one node. */
-#include "sim/foreign/foreign.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+
+_Thread_local bool octo_wrap_suspended;
 
 /* The watcher is not part of a world. Each thread has one, which watches one world. */
 static _Thread_local const struct octo_world *watched;

@@ -1,6 +1,6 @@
 /* This checks that a run did what its swarm configuration, its scenario and its plan ask for. */
 #include "sim/world/vacuous.h"
-#include "sim/machine/guard.h"
+#include "sim/world/guard.h"
 #include "sim/workload/clients.h"
 
 #define EXPECTED_AT_LEAST 40u /* With this many expected faults, 1 run in 10^17 has none. */

@@ -1,6 +1,6 @@
 /* This creates a world in one block, steps it item by item, and copies it. */
 #include "sim/faults/exempt.h"
-#include "sim/machine/guard.h"
+#include "sim/world/guard.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/network.h"
 #include "sim/world/sampler.h"

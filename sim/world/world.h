@@ -9,12 +9,11 @@
 #ifndef OCTO_SIM_WORLD_WORLD_H
 #define OCTO_SIM_WORLD_WORLD_H
 
-#include <setjmp.h>
-
+#include "sim/base/panic.h"
 #include "sim/faults/availability.h"
 #include "sim/faults/faults.h"
 #include "sim/faults/swarm.h"
-#include "sim/plan/decide.h"
+#include "sim/decisions/decide.h"
 #include "sim/world/engine.h"
 #include "sim/world/host.h"
 #include "sim/world/queue.h"
@@ -259,11 +258,6 @@ uint64_t world_culprit(const struct octo_world *world);
 uint64_t world_symptom(const struct octo_world *world);
 /* symptom_difference returns world->difference for the texts of two results. */
 uint64_t symptom_difference(const char *actual, const char *expected);
-
-/* After panic_arm, a failed assertion jumps to `jump`, and panic_text returns its expression and
- * place. NULL disarms it. */
-void panic_arm(jmp_buf *jump);
-const char *panic_text(void);
 
 /* ---- Timing ---------------------------------------------------------------------------------- */
 

@@ -84,6 +84,18 @@ class Lint(unittest.TestCase):
                               "vfs/disk.c: a comment names sim/gone.h, which does not exist",
                               "vfs/disk.c: a comment names gone.c, which does not exist"]))
 
+    def test_a_folder_of_the_simulator_uses_no_layer_above_it(self):
+        for folder in ("common", "kernel", "server", "vfs", "oracle", "shim", "tools", "examples", "bench", "fuzz",
+                       "sim/plan", "sim/world", "sim/faults", "sim/min", "sim/new"):
+            (self.path / folder).mkdir(parents=True)
+        (self.path / "sim/world/world.h").write_text("int step(void);\n")
+        for name in ("plan/read.c", "faults/crash.c", "min/cut.c", "new/thing.c", "sim.h"):
+            (self.path / "sim" / name).write_text('#include "sim/world/world.h"\n')
+        self.assertEqual(self.lint("headers.py", ".", "gcc"),
+                         (1, ["sim/new/thing.c: its folder is in no layer of sim/",
+                              "sim/plan/read.c: includes sim/world/world.h: the layer 'world' is above it",
+                              "sim/sim.h: includes sim/world/world.h: the layer 'world' is above it"]))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -4,7 +4,7 @@
 #define OCTO_TESTS_FILES_SCRIPT_H
 
 #include "vfs/files/files.h"
-#include "sim/files/words.h"
+#include "sim/plan/file_words.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -7,6 +7,7 @@ usage: headers.py ROOT COMPILER...
 
 A file may include every header of its own layer, which is its top folder. From the folders that LAYERS names for it, it
 may include the installed headers and the one that is named after its folder. Fuzzers look inside, as unit tests do.
+Inside sim/, a file may include the installed headers, and those of its own layer of SIM_LAYERS and the layers below.
 
 Exit status 0 or 1.
 """
@@ -17,6 +18,7 @@ import pathlib
 import re
 import subprocess
 import sys
+from collections.abc import Iterator
 
 # Each layer, with the folders that it may use. It may name only earlier layers, so there is no circle.
 LAYERS = {
@@ -35,9 +37,17 @@ LAYERS = {
     "bench": ["kernel", "kernel/wal", "server", "server/*", "vfs", "oracle", "oracle/history", "sim", "shim"],
     "fuzz": ["common*", "kernel*", "server*", "vfs*", "oracle*", "sim*", "shim*", "tools*"],
 }
+# The layers inside sim/, from the lowest up, with their folders.
+SIM_LAYERS = {
+    "base": ["base", "elf"],
+    "data": ["scenario", "plan", "history", "results", "view"],
+    "world": ["world", "decisions", "faults", "workload", "files"],
+    "engines": ["octo", "release", "programs", "engine", "foreign", "machine"],
+    "commands": ["farm", "min", "main"],
+}
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
 # leaders and majorities, and use the kernel's basic types and its disk operations.
-GENERIC = ("sim/world", "sim/faults", "sim/plan", "sim/workload")
+GENERIC = ("sim/world", "sim/faults", "sim/plan", "sim/decisions", "sim/results", "sim/workload")
 ENGINE_HEADERS = ("sim/octo/", "server/", "oracle/", "kernel/raft/", "kernel/wal/", "kernel/wire/")
 ENGINE_WORDS = re.compile(
     r"(?<![a-z])(raft|terms?|vot(e[drs]?|ers|ing)|append(s|ed)?|heartbeats?|snapshots?|segments?|wal|"
@@ -96,6 +106,21 @@ def layer_offences(root):
                     yield f"{where}: it is private to {target.parts[0]}/"
 
 
+def sim_layer_offences(root: pathlib.Path) -> Iterator[str]:
+    names = list(SIM_LAYERS)
+    level = {folder: names.index(name) for name, folders in SIM_LAYERS.items() for folder in folders}
+    for path in own_files(root, ["sim"]):
+        where = path.relative_to(root)
+        own = level.get(where.parts[1]) if len(where.parts) > 2 else -1  # Every layer includes those at the top.
+        if own is None:
+            yield f"{where}: its folder is in no layer of sim/"
+            continue
+        for _, name in includes(path):
+            parts = os.path.normpath(name).split("/")
+            if parts[0] == "sim" and level.get(parts[1], -1) > own:
+                yield f"{where}: includes {name}: the layer '{names[level[parts[1]]]}' is above it"
+
+
 def private_includes(root, path, seen):
     """Adds the headers that a file includes to `seen`, and follows those that are private to sim/."""
     for _, name in includes(path):
@@ -113,7 +138,7 @@ def generic_offences(root):
             if name.startswith(ENGINE_HEADERS) and not name.startswith("oracle/verdict/"):
                 yield f"{where}: depends on {name}: use sim/world/engine.h"
         for number, line in enumerate(path.read_text().splitlines(), 1):
-            if where.parent.name == "generated":  # A transaction appends to a list there, not to a log of Raft.
+            if where.parent.name == "generated" or where.stem in ("operation", "kv_text"):  # These append to values.
                 line = re.sub("append", "", line, flags=re.I)
             if word := ENGINE_WORDS.search(line):
                 yield f"{where}:{number}: '{word[0]}' belongs to an engine: use sim/world/engine.h"
@@ -153,8 +178,8 @@ def main():
     if missing:
         print(f"{root} has no folder {', '.join(missing)}: nothing was checked")
         return 1
-    offences = [*circle_offences(), *layer_offences(root), *generic_offences(root), *comment_offences(root),
-                *compile_offences(root, sys.argv[2:])]
+    offences = [*circle_offences(), *layer_offences(root), *sim_layer_offences(root), *generic_offences(root),
+                *comment_offences(root), *compile_offences(root, sys.argv[2:])]
     for offence in offences:
         print(offence)
     print(f"{len(offences)} offences")

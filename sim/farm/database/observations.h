@@ -1,4 +1,4 @@
-/* The observations of runs of programs (sim/workload/observations.h), with a row for each run and
+/* The observations of runs of programs (sim/results/observations.h), with a row for each run and
  * name. Private to sim/farm/. */
 #ifndef OCTO_SIM_FARM_DATABASE_OBSERVATIONS_H
 #define OCTO_SIM_FARM_DATABASE_OBSERVATIONS_H

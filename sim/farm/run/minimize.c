@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/farm/run/cpus.h"
 #include "sim/farm/run/plans.h"

@@ -1,7 +1,7 @@
 #include "sim/main/isolation/isolate.h"
 
 #include "sim/main/run/world_memory.h"
-#include "sim/main/isolation/crash_site.h"
+#include "sim/base/crash_site.h"
 #include "sim/octo/kernel/rpc.h"
 #include "common/command/command.h"
 

@@ -4,7 +4,7 @@
 #ifndef OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
 #define OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
 
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/main/isolation/crash_cause.h"
 
 #define SIM_ISOLATE_ERROR_BYTES 200u

@@ -3,7 +3,7 @@
 #define OCTO_SIM_MAIN_REPORT_OBSERVATIONS_H
 
 #include "common/json/json.h"
-#include "sim/workload/observations.h"
+#include "sim/results/observations.h"
 
 /* sim_observations_warn prints a line for each kind of observation that indicates untested
  * behaviour. `runs` is the number of runs that were summed, or 0 for a single one. */

@@ -24,10 +24,10 @@ static void why_tell(const char *why)
     (void)snprintf(own.board->why, sizeof own.board->why, "%s", why);
 }
 
-void checkpoint_abandon(const char *why)
+/* Ends a copy that cannot go on as its original would. The owner then repeats the run from the
+ * start. */
+static void checkpoint_abandon(const char *why)
 {
-    if (own.board == NULL)
-        return;
     why_tell(why);
     _exit(1);
 }
@@ -73,7 +73,7 @@ static bool copy_make(void)
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != own.board->owner)
         _exit(1);
     runner_announce();
-    if ((why = copier->adopt(own.world, own.board->core)) != NULL)
+    if ((why = copier->adopt(own.world, own.board->core, checkpoint_abandon)) != NULL)
         checkpoint_abandon(why);
     return true;
 }

@@ -1,5 +1,5 @@
 /* The owner's side of a cache of checkpoints: it chooses where a run begins, and what is kept. */
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/main/run/checkpoint_board.h"
 
 #include <errno.h>

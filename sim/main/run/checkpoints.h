@@ -9,7 +9,7 @@
 #define OCTO_SIM_MAIN_RUN_CHECKPOINTS_H
 
 #include "sim/main/run/world_memory.h"
-#include "sim/plan/past.h"
+#include "sim/decisions/past.h"
 
 #include <sys/types.h>
 
@@ -60,9 +60,5 @@ const char *checkpoints_note(struct checkpoints *cache);
  * checkpoints_memory_limit, it returns at most `bytes` in this process and its forks. */
 uint64_t checkpoints_memory(uint32_t caches);
 void checkpoints_memory_limit(uint64_t bytes);
-
-/* checkpoint_abandon ends a copy that cannot go on as its original would. The owner then repeats
- * the run from the start. Outside of a cache's processes, it does nothing. */
-void checkpoint_abandon(const char *why);
 
 #endif

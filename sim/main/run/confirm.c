@@ -1,7 +1,7 @@
 #include "sim/main/run/confirm.h"
 
 #include "sim/main/run/world_memory.h"
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/main/report/known.h"
 
 #include <errno.h>

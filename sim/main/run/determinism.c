@@ -2,7 +2,7 @@
 
 #include "sim/machine/guard.h"
 #include "sim/main/isolation/supervisor.h"
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/main/run/own_process.h"
 #include "sim/plan.h"
 #include "sim/scenario/programs.h"

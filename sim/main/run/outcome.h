@@ -8,7 +8,7 @@
 #include "sim/main/run/confirm.h"
 #include "sim/main/report/pairs.h"
 #include "sim/scenario/programs.h"
-#include "sim/workload/observations.h"
+#include "sim/results/observations.h"
 
 enum sim_exit {
     SIM_EXIT_OK = 0,

@@ -2,7 +2,7 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/plan/bundle.h"
-#include "sim/plan/decide.h"
+#include "sim/decisions/decide.h"
 #include "sim/plan/values.h"
 
 #include <inttypes.h>

@@ -3,7 +3,6 @@
 #include "sim/plan.h"
 
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
 #define DECOY_BYTES ((size_t)7 << 20)
@@ -83,11 +82,4 @@ __attribute__((noinline)) void sim_stack_fill(uint8_t pattern)
     uint8_t below[STACK_BYTES];
     memset(below, pattern, sizeof below);
     __asm__ volatile("" : : "r"(below) : "memory"); /* keeps the memset from being removed */
-}
-
-uint64_t sim_clock_ns(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * OCTO_SECOND + (uint64_t)now.tv_nsec;
 }

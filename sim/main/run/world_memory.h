@@ -3,6 +3,7 @@
 #define OCTO_SIM_MAIN_RUN_WORLD_MEMORY_H
 
 #include "sim/sim.h"
+#include "sim/base/clock.h"
 
 /* Reserved address space. Only the pages that are touched use memory. */
 struct sim_block {
@@ -32,8 +33,5 @@ uint64_t sim_resident_bytes(void);
 /* sim_stack_fill writes pattern over the stack below the caller, where later calls will have their
  * variables. */
 void sim_stack_fill(uint8_t pattern);
-
-/* sim_clock_ns reads the real monotonic clock. No run depends on it. */
-uint64_t sim_clock_ns(void);
 
 #endif

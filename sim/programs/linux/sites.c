@@ -4,7 +4,7 @@
  * The life of a process with threads is divided into *periods*, and hits are numbered from the
  * start of one. A hit costs real time, so a computer has credit for them, which its other stops
  * earn. A plan needs only the sites that its lines name. */
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 #include "sim/programs/linux/threads.h"
 
 #define PERIOD_NS       (250 * OCTO_MS)
@@ -136,7 +136,7 @@ static void sites_arm_planned(const struct thread *thread)
     const struct octo_key period = site_key(thread, NULL);
     uint64_t bits;
 
-    /* From now on the run depends on the lines of this period; see sim/plan/past.c. */
+    /* From now on the run depends on the lines of this period; see sim/decisions/past.c. */
     (void)world_chance(world, &period, 0, false, &bits);
     for (uint32_t i = 0; i < world->plan->source.count; i++) {
         const struct octo_key *const key = &world->plan->source.lines[i].key;

@@ -5,7 +5,7 @@
  * The copy then waits there, and goes on if another rewind follows. A JVM needs one for each
  * compilation of a loop. */
 #include "kernel/kernel.h"
-#include "sim/main/isolation/child.h"
+#include "sim/base/child.h"
 #include "sim/programs/tracer/state.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* This lists the functions of an ELF file by their place, and makes their names readable. */
 #include "kernel/kernel.h"
-#include "sim/main/isolation/rust_names.h"
+#include "sim/elf/rust_names.h"
 #include "sim/programs/tracer/code.h"
 
 #include <ctype.h>

@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_WORKLOAD_GENERATED_ANSWER_H
 #define OCTO_SIM_WORKLOAD_GENERATED_ANSWER_H
 
-#include "sim/workload/generated/operation.h"
+#include "sim/plan/operation.h"
 
 #define ANSWER_TEXT_BYTES 200u
 #define ANSWER_DEPTH_MAX  64u /* A line that nests deeper does not count as JSON. */

@@ -1,6 +1,6 @@
 #include "sim/workload/generated/op_lines.h"
 
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 #include "sim/scenario/programs.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* This file tells the oracles what clients and servers do. */
 #include "sim/machine/guard.h"
 #include "sim/octo/server/clients/remote.h"
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 
 static struct octo_oracles *oracles_of(const struct octo_world *world)
 {

@@ -2,7 +2,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/clients/state.h"
-#include "sim/plan/table.h"
+#include "sim/decisions/table.h"
 
 #define RETRY_TIMEOUTS 3u /* A server repeats a request within this many election timeouts, */
 #define RETRY_LEAST_NS (200 * OCTO_MS) /* or within twice its longest pause after a refusal. */

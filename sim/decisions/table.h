@@ -1,0 +1,91 @@
+/* A plan inside a world, and the recorder. Private to sim/. */
+#ifndef OCTO_SIM_DECISIONS_TABLE_H
+#define OCTO_SIM_DECISIONS_TABLE_H
+
+#include "sim/world/world.h"
+
+#define PLAN_NO_LINE UINT32_MAX
+
+/* The world's copy of a line that has a time or named values, or is an operation. */
+struct plan_entry {
+    struct octo_plan_line line;
+    uint32_t number;           /* of the line in its plan */
+    struct plan_bytes command; /* bytes == NULL: the line gives no command */
+};
+
+/* Decisions are found in an open-addressing table, by the hash of their keys. */
+struct plan_slot {
+    uint64_t name; /* 0: free */
+    uint64_t bits;
+    const struct plan_entry *entry; /* NULL: the line has only bits */
+    uint32_t number;
+    uint8_t fault;
+    bool none;
+    bool matched;
+};
+
+/* The `branch` lines. */
+struct plan_branches {
+    struct octo_plan_line *lines; /* those that change the seed */
+    uint32_t count;
+    octo_time_ns lines_until; /* After this time the other lines of the plan are ignored. */
+    octo_time_ns no_return;   /* OCTO_NEVER: there is none, or it is already in the trace */
+};
+
+struct octo_world_plan {
+    struct octo_plan source; /* for programs, a copy from which the run can be repeated */
+    enum octo_plan_base base;
+    uint64_t schedule_seed;
+    octo_time_ns quiet_ns, stage_ns;
+    uint32_t mask;
+    bool probes[OCTO_MARK_COUNT]; /* coverage probes that the run must reach */
+    struct plan_slot *slots;
+    uint8_t *data;
+    struct plan_entry *faults; /* the timed ones, by time and then by line */
+    uint32_t fault_count, faults_done;
+    struct plan_entry *operations; /* the `op` lines */
+    uint32_t operation_count;
+    bool has_commands;
+    struct plan_branches branches;
+    uint32_t stale_line; /* the first line that was not followed, or PLAN_NO_LINE */
+    char stale_why[OCTO_PLAN_ERROR_BYTES];
+};
+
+/* plan_slot_of returns the slot of a key, or a free one if the plan has no line for it. */
+static inline struct plan_slot *plan_slot_of(const struct octo_world_plan *plan,
+                                             const struct octo_key *key)
+{
+    const uint64_t name = octo_key_hash(0, key) | 1;
+    uint32_t at = (uint32_t)(name >> 32) & plan->mask;
+
+    while (plan->slots[at].name != 0 && plan->slots[at].name != name)
+        at = (at + 1) & plan->mask;
+    return &plan->slots[at];
+}
+
+/* plan_stale notes that a line did not do what it says. Only the first note is kept. */
+__attribute__((format(printf, 3, 4))) void plan_stale(struct octo_world *world,
+                                                      const struct plan_entry *entry,
+                                                      const char *format, ...);
+
+/* branches_install returns false if the arena is full. branches_record adds the plan's branches to
+ * a recording of programs, for the choices that no line records. The world must have a plan. */
+bool branches_install(struct octo_world *world, const struct octo_plan *plan) OCTO_MUST_USE;
+void branches_record(struct octo_plan *plan, const struct octo_world *world);
+
+/* If this is not NULL, it is told each key that is asked of a plan (past.h). */
+extern _Thread_local void (*plan_key_asked)(const struct octo_key *key);
+
+/* plan_current returns the entry of the latest decision, or NULL if it has none. */
+const struct plan_entry *plan_current(void);
+
+/* plan_recorder returns the plan that is being recorded, or NULL. plan_record_line adds a line
+ * to it and returns the index. */
+struct octo_plan *plan_recorder(void);
+uint32_t plan_record_line(const struct octo_plan_line *line);
+
+/* workload_record_end removes the commands and results that a replay must not rely on. */
+void workload_record_end(struct octo_plan *plan, const struct octo_world *world,
+                         enum octo_property violated);
+
+#endif

@@ -1,0 +1,12 @@
+/* Demangles Rust symbols, in both mangling schemes. Private to sim/main/. */
+#ifndef OCTO_SIM_ELF_RUST_NAMES_H
+#define OCTO_SIM_ELF_RUST_NAMES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* sim_rust_name writes the path of a function, such as "store::Log::append", without hashes and
+ * generic arguments. It returns false if the symbol is not a Rust symbol. */
+bool sim_rust_name(const char *symbol, char *name, size_t capacity);
+
+#endif

@@ -1,0 +1,240 @@
+#include "sim/plan/operation.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+
+const char *const generated_kind_names[] = {"",    "register", "set",  "list-append",
+                                            "log", "queue",    "lock", NULL};
+
+static const struct {
+    const char *name;
+    enum generated_kind kind;
+    bool writes;
+    const char *arguments;
+} functions[FUNCTION_COUNT] = {
+#define FUNCTION_ROW(name, text, kind, writes, arguments) \
+    {text, GENERATED_##kind, writes, arguments},
+    GENERATED_FUNCTIONS(FUNCTION_ROW)
+#undef FUNCTION_ROW
+};
+
+const char *generated_function_name(enum generated_function function)
+{
+    octo_assert(function < FUNCTION_COUNT);
+    return functions[function].name;
+}
+
+enum generated_function generated_function_find(enum generated_kind kind, const char *name,
+                                                size_t size)
+{
+    enum generated_function function = 0;
+
+    while (function < FUNCTION_COUNT &&
+           (functions[function].kind != kind || strlen(functions[function].name) != size ||
+            memcmp(functions[function].name, name, size) != 0))
+        function++;
+    return function;
+}
+
+uint32_t generated_functions_of(enum generated_kind kind)
+{
+    uint32_t bits = 0;
+
+    for (enum generated_function function = 0; function < FUNCTION_COUNT; function++)
+        bits |= (uint32_t)(functions[function].kind == kind) << function;
+    return bits;
+}
+
+struct generated_op generated_op_of(enum generated_function function, int64_t key, int64_t value)
+{
+    return (struct generated_op){
+        .function = function, .count = 1, .parts = {{functions[function].writes, key, value}}};
+}
+
+bool generated_op_writes(const struct generated_op *op)
+{
+    bool writes = false;
+
+    for (uint32_t i = 0; i < op->count; i++)
+        writes |= op->parts[i].writes;
+    return writes;
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+__attribute__((format(printf, 3, 4))) static void put(char text[GENERATED_TEXT_BYTES],
+                                                      uint32_t *size, const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    *size += (uint32_t)vsnprintf(text + *size, GENERATED_TEXT_BYTES - *size, format, list);
+    va_end(list);
+    octo_assert(*size < GENERATED_TEXT_BYTES);
+}
+
+uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TEXT_BYTES])
+{
+    uint32_t size = 0;
+
+    put(text, &size, "%s", functions[op->function].name);
+    for (const char *argument = functions[op->function].arguments; *argument != '\0'; argument++)
+        put(text, &size, " %" PRId64,
+            *argument == 'k'   ? op->parts[0].key
+            : *argument == 'e' ? op->expected
+                               : op->parts[0].value);
+    for (uint32_t i = 0; op->function == FUNCTION_TXN && i < op->count; i++) {
+        const struct generated_part *const part = &op->parts[i];
+        put(text, &size, "%s %s %" PRId64, i > 0 ? "," : "", part->writes ? "append" : "r",
+            part->key);
+        if (part->writes)
+            put(text, &size, " %" PRId64, part->value);
+    }
+    return size;
+}
+
+static bool has_value(const struct generated_op *op)
+{
+    return op->parts[0].writes || op->function == FUNCTION_POLL;
+}
+
+uint32_t generated_op_json(const struct generated_op *op, const char *host,
+                           char text[GENERATED_TEXT_BYTES])
+{
+    const struct generated_part *const first = &op->parts[0];
+    uint32_t size = 0;
+
+    put(text, &size, "{\"f\":\"%s\",\"value\":", functions[op->function].name);
+    if (op->function == FUNCTION_TXN) {
+        for (const struct generated_part *part = first; part < first + op->count; part++) {
+            put(text, &size, "%s[\"%s\",%" PRId64 ",", part == first ? "[" : ",",
+                part->writes ? "append" : "r", part->key);
+            put(text, &size, part->writes ? "%" PRId64 "]" : "null]", part->value);
+        }
+        put(text, &size, "]");
+    } else if (op->function == FUNCTION_CAS) {
+        put(text, &size, "[%" PRId64 ",%" PRId64 "]", op->expected, first->value);
+    } else {
+        put(text, &size, has_value(op) ? "%" PRId64 : "null", first->value);
+    }
+    if (functions[op->function].kind == GENERATED_REGISTER)
+        put(text, &size, ",\"key\":%" PRId64, first->key);
+    put(text, &size, ",\"node\":\"%s\"}\n", host);
+    return size;
+}
+
+void generated_op_edn(const struct generated_op *op, FILE *out)
+{
+    const struct generated_part *const first = &op->parts[0];
+
+    if (op->function == FUNCTION_TXN) {
+        for (const struct generated_part *part = first; part < first + op->count; part++) {
+            fputs(part == first ? "[" : " ", out);
+            fprintf(out,
+                    part->writes ? "[:append %" PRId64 " %" PRId64 "]" : "[:r %" PRId64 " nil]",
+                    part->key, part->value);
+        }
+        fputc(']', out);
+    } else if (op->function == FUNCTION_CAS) {
+        fprintf(out, "[%" PRId64 " [%" PRId64 " %" PRId64 "]]", first->key, op->expected,
+                first->value);
+    } else if (functions[op->function].kind == GENERATED_REGISTER) {
+        fprintf(out, first->writes ? "[%" PRId64 " %" PRId64 "]" : "[%" PRId64 " nil]", first->key,
+                first->value);
+    } else {
+        fprintf(out, has_value(op) ? "%" PRId64 : "nil", first->value);
+    }
+}
+
+/* ---- Reading a plan's form ------------------------------------------------------------------- */
+
+struct words {
+    const char *at, *end;
+};
+
+static void blanks_skip(struct words *words)
+{
+    while (words->at < words->end && *words->at == ' ')
+        words->at++;
+}
+
+/* Returns the size of the next word, and moves past it. */
+static size_t word_take(struct words *words, const char **word)
+{
+    blanks_skip(words);
+    for (*word = words->at; words->at < words->end && *words->at != ' ' && *words->at != ',';)
+        words->at++;
+    return (size_t)(words->at - *word);
+}
+
+static bool number_take(struct words *words, int64_t most, int64_t *number)
+{
+    const char *word;
+    const size_t size = word_take(words, &word);
+
+    *number = 0;
+    for (size_t i = 0; i < size; i++) {
+        if (word[i] < '0' || word[i] > '9' || *number > (most - (word[i] - '0')) / 10)
+            return false;
+        *number = 10 * *number + (word[i] - '0');
+    }
+    return size > 0;
+}
+
+static bool parts_take(struct words *words, struct generated_op *op)
+{
+    for (op->count = 0; op->count < GENERATED_PARTS_MAX; words->at++) {
+        struct generated_part *const part = &op->parts[op->count++];
+        const char *word;
+        const size_t size = word_take(words, &word);
+        part->writes = size == 6 && memcmp(word, "append", size) == 0;
+        if ((!part->writes && (size != 1 || *word != 'r')) ||
+            !number_take(words, GENERATED_VALUE_LIMIT - 1, &part->key) ||
+            (part->writes && !number_take(words, GENERATED_VALUE_LIMIT - 1, &part->value)))
+            return false;
+        blanks_skip(words);
+        if (words->at == words->end || *words->at != ',')
+            return true;
+    }
+    return false;
+}
+
+bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
+                        struct generated_op *op)
+{
+    struct words words = {text, text + size};
+    const char *name;
+    const size_t name_size = word_take(&words, &name);
+    const enum generated_function function = generated_function_find(kind, name, name_size);
+
+    if (function == FUNCTION_COUNT)
+        return false;
+    *op = generated_op_of(function, 0, 0);
+    for (const char *argument = functions[function].arguments; *argument != '\0'; argument++) {
+        if (!number_take(&words,
+                         *argument == 'o' ? GENERATED_NUMBER_MAX : GENERATED_VALUE_LIMIT - 1,
+                         *argument == 'k'   ? &op->parts[0].key
+                         : *argument == 'e' ? &op->expected
+                                            : &op->parts[0].value))
+            return false;
+    }
+    if (function == FUNCTION_TXN && !parts_take(&words, op))
+        return false;
+    blanks_skip(&words);
+    return words.at == words.end;
+}
+
+const char *generated_op_examples(enum generated_kind kind)
+{
+    static const char *const examples[] = {
+        [GENERATED_REGISTER] = "'read KEY', 'write KEY VALUE' or 'cas KEY EXPECTED VALUE'",
+        [GENERATED_SET] = "'add VALUE' or 'read'",
+        [GENERATED_LIST_APPEND] = "'txn r KEY, append KEY VALUE' with up to 16 parts",
+        [GENERATED_LOG] = "'send VALUE' or 'poll OFFSET'",
+        [GENERATED_QUEUE] = "'enqueue VALUE' or 'dequeue'",
+        [GENERATED_LOCK] = "'acquire' or 'release'",
+    };
+
+    octo_assert(kind != GENERATED_NONE);
+    return examples[kind];
+}

@@ -1,0 +1,97 @@
+/* The operations of the workloads that Octo generates for programs (docs/workloads.md), in the
+ * three forms that they take: a plan's text, a client's JSON and a history's EDN. Private to sim/.
+ */
+#ifndef OCTO_SIM_PLAN_OPERATION_H
+#define OCTO_SIM_PLAN_OPERATION_H
+
+#include "kernel/kernel.h"
+
+#include <stdio.h>
+
+enum generated_kind {
+    GENERATED_NONE = 0,
+    GENERATED_REGISTER,
+    GENERATED_SET,
+    GENERATED_LIST_APPEND,
+    GENERATED_LOG,
+    GENERATED_QUEUE,
+    GENERATED_LOCK,
+};
+
+/* The table lists (name, text, workload, whether it writes a new value, its arguments). An argument
+ * is a key, an expected value, a value or an offset. */
+/* clang-format off */
+#define GENERATED_FUNCTIONS(F) \
+    F(READ,     "read",    REGISTER,    false, "k") \
+    F(WRITE,    "write",   REGISTER,    true,  "kv") \
+    F(CAS,      "cas",     REGISTER,    true,  "kev") \
+    F(READ_SET, "read",    SET,         false, "") \
+    F(ADD,      "add",     SET,         true,  "v") \
+    F(TXN,      "txn",     LIST_APPEND, false, "") \
+    F(POLL,     "poll",    LOG,         false, "o") \
+    F(SEND,     "send",    LOG,         true,  "v") \
+    F(DEQUEUE,  "dequeue", QUEUE,       false, "") \
+    F(ENQUEUE,  "enqueue", QUEUE,       true,  "v") \
+    F(ACQUIRE,  "acquire", LOCK,        false, "") \
+    F(RELEASE,  "release", LOCK,        false, "")
+/* clang-format on */
+
+enum generated_function {
+#define GENERATED_FUNCTION_ENUM(name, text, kind, writes, arguments) FUNCTION_##name,
+    GENERATED_FUNCTIONS(GENERATED_FUNCTION_ENUM)
+#undef GENERATED_FUNCTION_ENUM
+        FUNCTION_COUNT,
+};
+
+#define GENERATED_PARTS_MAX  16u
+#define GENERATED_TEXT_BYTES 672u /* for any form of an operation */
+
+/* The keys and values of a plan are below this. The operations that Octo adds write larger ones. */
+#define GENERATED_VALUE_LIMIT INT64_C(1000000000)
+#define GENERATED_NUMBER_MAX  INT64_C(8999999999999999999) /* of an offset, or in an answer */
+
+/* One part of a transaction, or what another function does. */
+struct generated_part {
+    bool writes;
+    int64_t key;
+    int64_t value; /* what is written; the offset of a poll */
+};
+
+struct generated_op {
+    enum generated_function function;
+    octo_node_id node;
+    int64_t expected; /* by a compare-and-set */
+    uint32_t count;   /* Only a transaction has more than one part. */
+    struct generated_part parts[GENERATED_PARTS_MAX];
+};
+
+/* These are the names of the kinds. Entry 0 is empty, and NULL follows the last one. */
+extern const char *const generated_kind_names[];
+
+const char *generated_function_name(enum generated_function function);
+/* generated_function_find returns FUNCTION_COUNT if the workload has no such function.
+ * generated_functions_of returns its functions, as bits. */
+enum generated_function generated_function_find(enum generated_kind kind, const char *name,
+                                                size_t size);
+uint32_t generated_functions_of(enum generated_kind kind);
+
+/* generated_op_of returns an operation of one part. That of a transaction reads. */
+struct generated_op generated_op_of(enum generated_function function, int64_t key, int64_t value);
+bool generated_op_writes(const struct generated_op *op);
+
+/* generated_op_text writes a plan's form, such as "txn r 1, append 2 7", and returns its size.
+ * generated_op_parse reads that, and leaves `node` 0. It returns false for any other text. */
+uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TEXT_BYTES]);
+bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
+                        struct generated_op *op) OCTO_MUST_USE;
+/* generated_op_examples returns the forms of a workload's operations, for a message. */
+const char *generated_op_examples(enum generated_kind kind);
+
+/* generated_op_json writes the line that a client gets, with its end, and returns its size. `host`
+ * is the name of its node. */
+uint32_t generated_op_json(const struct generated_op *op, const char *host,
+                           char text[GENERATED_TEXT_BYTES]);
+/* generated_op_edn writes the value of the invocation. */
+void generated_op_edn(const struct generated_op *op, FILE *out);
+
+#endif
