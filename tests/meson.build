@@ -248,13 +248,14 @@ endif
 if shim_sources.length() > 0
   released = [executable('released-1b6dbea-counter', 'released/1b6dbea/counter.c', dependencies: sim, c_args: '-w',
     kwargs: plain)]
-  # The other examples of f426765 differ from those of d4d2257 only in comments.
+  # An example is here only if it uses something that those of earlier releases do not. None of caebf15 does.
   samples = {
     'd4d2257': {'bank': [], 'counter': [], 'lease': [], 'log': [], 'node': [], 'requests': [], 'ship': []},
     'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +
       (raft.found() ? {'engines/libraft': [farm, raft]} : {}) +
       (sqlite_engines.length() == 0 ? {} : {'engines/sqlite': [wrap, declare_dependency(sources: sqlite_object),
         sqlite.partial_dependency(compile_args: true), cc.find_library('m'), dependency('dl')]}),
+    '2c0fe5b': {'node': farm, 'engines/raft': farm, 'project/seats': farm},
   }
   foreach release, sources : samples
     foreach name, needs : sources
@@ -356,6 +357,10 @@ test('programs-suite', python, args: [runner, files('programs/test_suite.py'), m
   depends: octo_sim, suite: 'cli', kwargs: usual)
 test('programs-kept-bundles', python, args: [files('programs/bundles/kept.py'), meson.project_build_root()],
   depends: octo_sim, suite: ['golden', 'short'], kwargs: usual)
+test('programs-released', python, args: [runner, files('programs/test_released.py'), meson.project_build_root(),
+  'Recorded'], depends: octo_sim, suite: ['cli', 'short'], kwargs: usual)
+test('programs-released-examples', python, args: [runner, files('programs/test_released.py'),
+  meson.project_build_root(), 'Examples'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

@@ -4,7 +4,7 @@
 usage: test_released.py BUILD [unittest's arguments]
 
 The node directories of 1b6dbea are opened by test_octo_wal.py and tests/cluster/test_disk.py, and a snapshot of version 4 by
-test_backup.py.
+test_backup.py. tests/programs/test_released.py has the scenarios and plans of unmodified programs.
 """
 import importlib.util
 import json
@@ -23,7 +23,7 @@ from octo_cluster import Cluster
 
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
 PROGRAMS = SAMPLES / "f426765/programs"
-RELEASES = ("d4d2257", "f426765")  # These have the same kinds of samples; 1b6dbea has fewer.
+RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15")  # These have the same kinds of samples; 1b6dbea has fewer.
 BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
@@ -50,8 +50,8 @@ class Files(Released):
 
     def test_scenarios(self):
         """Each is read, and its first events run. The scenarios that are built in run to their end elsewhere."""
-        scenarios = {}  # Most have the same text in both releases.
-        for release, count in zip(RELEASES, (97, 122)):
+        scenarios = {}  # Most have the same text in several releases.
+        for release, count in zip(RELEASES, (97, 122, 127, 128), strict=True):
             with tarfile.open(SAMPLES / release / "scenarios.tar.xz") as archive:
                 archive.extractall(self.path / release)
             paths = sorted((self.path / release).glob("scenarios/*.yaml"))
@@ -63,7 +63,7 @@ class Files(Released):
 
     def test_plans(self):
         for plan, operations in ((SAMPLES / "1b6dbea/minimized.plan", 12), ("1b6dbea/recorded.plan.xz", 20),
-                                 ("d4d2257/recorded.plan.xz", 50), ("f426765/recorded.plan.xz", 50)):
+                                 *((f"{release}/recorded.plan.xz", 50) for release in RELEASES)):
             with self.subTest(plan):
                 done = self.execute("tools/octo-sim", "--replay", self.unpacked(plan) if isinstance(plan, str) else plan)
                 self.assertIn(f"ok (3 nodes, {operations} operations)", done.stdout)
@@ -94,10 +94,18 @@ class Programs(Released):
     def test_state_machines(self):
         for program, *words in (["1b6dbea-counter"], ["d4d2257-counter"], ["d4d2257-bank"], ["d4d2257-lease"],
                                 ["d4d2257-node"], ["d4d2257-ship", "sim"], ["d4d2257-requests", "sim"],
-                                ["f426765-bank"], ["f426765-bank2"], ["f426765-blocks"], ["f426765-queue"]):
+                                ["f426765-bank"], ["f426765-bank2"], ["f426765-blocks"], ["f426765-queue"],
+                                ["2c0fe5b-node"], ["2c0fe5b-raft"]):
             with self.subTest(program):
                 done = self.execute(f"tests/released-{program}", *words, "--seeds", "1..5", "--ops", "200")
                 self.assertIn("5 runs, 5 ok", done.stdout)
+
+    def test_project(self):
+        shutil.copytree(SAMPLES / "2c0fe5b/programs/project", self.path, dirs_exist_ok=True)
+        seats = "tests/released-2c0fe5b-seats"
+        self.execute(seats, "--replay", "plans", "--strict", "--known", "known-failures.txt")
+        farm = self.execute(seats, "farm", "--scenario", "scenarios/seats.yaml", "--seeds", "1..2", "--jobs", "1")
+        self.assertRegex(farm.stdout, r"\nseats +2 +2 ")
 
     def test_log(self):
         self.assertEqual(self.execute("tests/released-d4d2257-log", text="a note\n").stdout, "1\n")
@@ -195,11 +203,23 @@ class Nodes(Released):
         """They have snapshots of version 5, an entry of kind 10 and the file `commit`."""
         self.assert_starts("f426765")
 
+    def test_directories_of_2c0fe5b(self):
+        self.assert_starts("2c0fe5b")
+
+    def test_directories_of_caebf15(self):
+        self.assert_starts("caebf15")
+
     def test_backup_of_d4d2257(self):
         self.assert_restores("d4d2257")
 
     def test_backup_of_f426765(self):
         self.assert_restores("f426765")
+
+    def test_backup_of_2c0fe5b(self):
+        self.assert_restores("2c0fe5b")
+
+    def test_backup_of_caebf15(self):
+        self.assert_restores("caebf15")
 
     def test_backup_with_watched_keys(self):
         """A client was watching key:1 and an absent key, so the key-value snapshot has version 3."""

@@ -1,6 +1,7 @@
 """What the tests of `host: programs` share. The first argument of each is the build folder."""
 import json
 import pathlib
+import re
 import shutil
 import sys
 
@@ -38,6 +39,20 @@ class Case(FolderCase):
         done = self.tool("octo-sim", "--scenario", scenario, "--seed", seed, "--json", *words, **how)
         self.assertTrue(done.stdout, done.stderr)
         return json.loads(done.stdout)
+
+    def seeds_until(self, case, most=64):
+        """Yields seeds. The caller leaves the loop when it has met its case, or else the test fails."""
+        yield from range(1, most + 1)
+        self.fail(f"{most} seeds do not show {case}")
+
+    def failing_run(self, signature, *words, besides=None, **how):
+        """Returns the first run whose signature matches. Those before it pass, or fail in a way that matches `besides`."""
+        for seed in self.seeds_until(signature):
+            run = self.run_seed(*words, seed=seed, **how)
+            if run["verdict"] == "broken" and re.fullmatch(signature, run["signature"]):
+                return run
+            if not (besides and run["verdict"] == "broken" and re.fullmatch(besides, run["signature"])):
+                self.assertEqual(run["verdict"], "ok", f"seed {seed}: {run['signature']}: {run['why']}")
 
     def output(self, computer="c1", **how):
         """Returns what a computer prints in a run that is ok."""

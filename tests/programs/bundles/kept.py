@@ -6,7 +6,8 @@ usage: kept.py BUILD [--update | --add FOLDER]
   --update       rewrites hashes.txt, after a change that alters runs of programs
   --add FOLDER   builds tiny.c and packs a new set, such as format-2, for a new version of the format
 
-Never replace a bundle: it shows that later releases can open what earlier ones have written.
+Never replace a bundle: it shows that later releases can open what earlier ones have written. Release 0.4.0
+wrote format-1.
 """
 import json
 import os

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""The scenarios and plans of programs that earlier releases have shipped or written still work.
+
+usage: test_released.py BUILD [CASE]...
+
+Each tests/released/*/examples.tar.xz has the examples of a release. That release also recorded the plans in its folder
+plans/, and NAME.trace has the lines of its trace that show the faults. bundles/kept.py replays the released bundles.
+"""
+import collections
+import json
+import re
+import tarfile
+import unittest
+
+from scenario import HERE, Case
+
+SAMPLES = HERE.parent / "released"
+COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41)}  # of scenarios and plans
+TOLERANCE_MS = 10  # A fault at a file operation moves with the cost of the calls before it.
+
+
+def faults_of(trace):
+    """Returns the times of each kind of fault on each node, in milliseconds."""
+    times = collections.defaultdict(list)
+    for time, node, kind, detail in re.findall(
+            r"(?m)^ *\d+ +([\d.]+) (\S+) \S +\S+ +(fault|boot|release|client|action) +(.*)", trace.read_text()):
+        words = detail.split()[:1 if kind in ("fault", "boot") else 3]
+        times[" ".join([node, kind, *words, *re.findall(r"cut=\S+", detail)])].append(float(time) / 1000)
+    return times
+
+
+class Released(Case):
+    def unpack(self, release):
+        with tarfile.open(SAMPLES / release / "examples.tar.xz") as archive:
+            archive.extractall(self.folder / release)
+        return self.folder / release
+
+    def replay(self, plan, *words, **how):
+        done = self.tool("octo-sim", "--replay", plan, "--json", *words, **how)
+        self.assertTrue(done.stdout, done.stderr)
+        return json.loads(done.stdout)
+
+    def assert_shows_its_defect(self, top, plan):
+        """Today's signature may say more than the released one."""
+        run = self.replay(plan, cwd=top, status=1)
+        self.assertIsNone(run["stale"])
+        self.assertIn(re.search(r"(?m)^expect (.*)", plan.read_text())[1], run["signature"])
+
+
+class Recorded(Released):
+    def test_each_plan_injects_the_same_faults(self):
+        plans = sorted(SAMPLES.glob("*/plans/*.plan"))
+        self.assertTrue(plans)
+        for plan in plans:
+            with self.subTest(plan.stem):
+                run = self.replay(plan, "--trace", "trace")
+                self.assertEqual((run["verdict"], run["stale"]), ("ok", None), run["why"])
+                then, now = faults_of(plan.with_suffix(".trace")), faults_of(self.folder / "trace")
+                self.assertTrue(then)
+                for fault, times in then.items():
+                    self.assertEqual(len(now[fault]), len(times), f"{fault}: at {now[fault]}, not {times}")
+                    for old, new in zip(times, now[fault]):
+                        self.assertAlmostEqual(new, old, delta=TOLERANCE_MS, msg=fault)
+
+
+class Examples(Released):
+    def test_each_scenario_and_plan_opens(self):
+        for release, counts in COUNTS.items():
+            top = self.unpack(release)
+            (top / "build-root").symlink_to("/")
+            scenarios, plans = sorted(top.glob("examples/**/*.yaml")), sorted(top.glob("examples/**/*.plan"))
+            self.assertEqual((len(scenarios), len(plans)), counts)
+            for path in scenarios + plans:
+                # Unlike the other commands, this one runs before the first event, and so needs its server.
+                path.write_text(re.sub(r"(?m)^(\|? +)setup-once:.*\n(?:\1 .*\n)*", "", path.read_text()))
+                words = ("--replay", path) if path in plans else ("--scenario", path, "--seed", 1)
+                with self.subTest(f"{release}: {path.name}"):
+                    self.tool("octo-sim", *words, "--until", 1, cwd=top, status=0)
+
+    def test_plans_of_git_and_etcd_show_their_defects(self):
+        self.needs("git")
+        self.needs("etcd")
+        git = ["git-commit-lost", "git-objects-lost"]
+        for release, names in ("2c0fe5b", git), ("caebf15", [*git, "clusters/etcd-creation"]):
+            top = self.unpack(release)
+            for name in names:
+                with self.subTest(f"{release}: {name}"):
+                    self.assert_shows_its_defect(top, top / f"examples/programs/findings/{name}.plan")
+
+    def test_redis_loses_a_write_and_its_control_passes(self):
+        """The client of 2c0fe5b prints its own operations, and that of caebf15 serves a workload."""
+        self.needs("redis-server", module="redis")
+        for release in COUNTS:
+            with self.subTest(release):
+                folder = self.unpack(release) / "examples/programs"
+                self.failing_run("linearizable: .*|consistency: lost", scenario=folder / "redis-everysec.yaml",
+                                 besides="crash: .*")  # Redis also refuses zeros at the end of its log, which xfs never leaves.
+                self.tool("octo-sim", "--scenario", folder / "redis-always.yaml", "--seed", 1, "--file-system", "xfs",
+                          status=0)
+
+
+if __name__ == "__main__":
+    unittest.main()
