@@ -45,6 +45,18 @@ class Case(FolderCase):
         yield from range(1, most + 1)
         self.fail(f"{most} seeds do not show {case}")
 
+    def assert_seeds_show(self, wanted, shown_by, least=1, only=True):
+        """Runs `least` seeds or more, until the sets shown_by(seed) cover `wanted`. With `only`, they have nothing
+        else. Returns the last seed."""
+        missing = set(wanted)
+        for seed in self.seeds_until(missing):
+            shown = set(shown_by(seed))
+            if only:
+                self.assertLessEqual(shown, set(wanted), f"seed {seed}")
+            missing -= shown
+            if not missing and seed >= least:
+                return seed
+
     def failing_run(self, signature, *words, besides=None, **how):
         """Returns the first run whose signature matches. Those before it pass, or fail in a way that matches `besides`."""
         for seed in self.seeds_until(signature):

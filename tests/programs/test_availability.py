@@ -34,9 +34,8 @@ class Availability(Case):
 
     def test_seeds_draw_from_survives(self):
         self.quorum(2, mix="all", survives="node-mute")
-        faults = [self.run_seed(seed=seed)["faults"] for seed in range(1, 5)]
         kinds = SILENCING + OTHERS + ["power-loss"]
-        self.assertEqual({kind for run in faults for kind in kinds if run[kind]}, {"node-mute"})
+        self.assert_seeds_show({"node-mute"}, lambda seed: filter(self.run_seed(seed=seed)["faults"].get, kinds), least=4)
 
     def test_each_client_must_be_answered(self):
         self.quorum("$((OCTO_CLIENT + 1))", "node-mute", clients=2)
@@ -53,7 +52,8 @@ class Availability(Case):
 
     def test_a_failure_is_minimized_and_replayed(self):
         self.quorum(3, "node-deaf", time="5s", mix="swarm")
-        self.tool("octo-min", "--scenario", "test.yaml", "--seed", 1, "--for", 0, "--jobs", 1, "-o", "p.plan", status=0)
+        seed = self.failing_run(f"{LATE}, beside node-deaf", besides=f"{LATE}.*")["seed"]
+        self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "--for", 0, "--jobs", 1, "-o", "p.plan", status=0)
         plan = (self.folder / "p.plan").read_text()
         self.assertRegex(plan, r"\nstage-ns 2000000000\n(.*\n)*stage fault=node-deaf (.*\n)*# .* n\d stops receiving")
         self.assertIn("can send but not receive", self.tool("octo-sim", "--replay", "p.plan", "--strict", status=1).stdout)

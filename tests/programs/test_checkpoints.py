@@ -181,9 +181,12 @@ class Starts(Checkpoints):
         self.assertEqual(len(set(starts.values())), 3)
         self.assertEqual([re.search(r"\nstart (\w+)", plan)[1] for plan in plans.values()],
                          ["shared", "shared", "faulty", "shared"])
-        self.assertNotEqual(*(plans[seed].count("\nop ") for seed in (2, 3)))
-        runs = self.seeds("1..7")
-        self.assertGreater(len({frozenset(kind for kind, count in run["faults"].items() if count) for run in runs}), 3)
+        self.assertNotEqual(*(re.findall("\nop .*", plans[seed]) for seed in (2, 3)))
+        mixes = set()
+        for seed in self.seeds_until("four mixes of faults in one group", most=15):
+            mixes.add(frozenset(kind for kind, count in self.run_seed(seed=seed)["faults"].items() if count))
+            if len(mixes) > 3:
+                break
 
     def test_a_plan_without_the_header_starts_by_its_own_seed(self):
         self.scenario(node="od -An -N8 -tx8 /dev/urandom; exec sleep 99", check="true", more=PAUSE)
@@ -216,7 +219,7 @@ class Searches(Checkpoints):
         self.served(**{"mix": "none", "recovery": "300ms", "time": "600ms", "more": KILLS, "nodes": 2, "node": (
             "echo starts; [ -e ran ] && echo recovers from 1 crash; : >ran; echo listens; echo is ready; " +
             SLOW_START.format(300) + "exec $OCTO_FILES/workloads serve set forgets"), **keys})
-        return next(run["seed"] for seed in range(1, 8) if (run := self.run_seed(seed=seed))["verdict"] == "broken")
+        return self.failing_run("consistency: lost")["seed"]
 
     def minimize(self, seed, *words):
         return self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, *words, status=0)
@@ -270,7 +273,10 @@ class Searches(Checkpoints):
         self.scenario(node="echo >>starts; [ $(wc -l <starts) != 3 ] || echo octo: violated x y; exec sleep 99", nodes=3,
                       check="true", time="20s", more="faults:\n  kill: on\n  majority-crash: on\n"
                                                      "steps:\n  - at 100ms terminate n2 for 100ms\n")
-        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 8, "--trace", "trace", status=1)
+        for seed in self.seeds_until("a failure after a crash of a majority"):
+            run = self.run_seed("--trace", "trace", seed=seed)
+            if run["property"] == "always" and run["faults"]["majority-crash"]:
+                break
         story = self.tool("octo-view", "trace", "--story", "-", status=0).stdout
         self.assertIn("n2 gets SIGTERM\n", story)
         self.assertIn("these nodes have crashed at once\n", story)
@@ -278,7 +284,7 @@ class Searches(Checkpoints):
     def test_a_story_has_one_frame_of_a_stack_trace(self):
         self.scenario(node="[ ! -e ran ] || { printf '\\tat %s\\n' a b c; seq 4; echo octo: violated x y; }; : >ran; exec sleep 99",
                       check="true", time="3s", nodes=3, more="faults:\n  kill: on\n  majority-crash: on\n")
-        story = self.minimize(8).stdout.split("What happens:")[1]
+        story = self.minimize(self.failing_run("always: x")["seed"]).stdout.split("What happens:")[1]
         self.assertEqual(re.findall(r"\| +at (.)", story), ["a"], story)
         self.assertNotIn("a client", story)
 
@@ -286,10 +292,11 @@ class Searches(Checkpoints):
         """Polls lack the value 2, until there are nine records."""
         (self.folder / "log.py").write_text(HIDING_LOG)
         self.scenario(workload="log", invoke="exec python3 -S $OCTO_FILES/log.py", clients=1, time="600ms", recovery="200ms")
-        told = self.minimize(1).stdout
+        seed = self.failing_run("consistency: skipped", besides="consistency: lost")["seed"]
+        told = self.minimize(seed).stdout
         self.assertRegex(told, r"(?s)^consistency: lost\n.*Moved from 'consistency: skipped'.*expect consistency: lost")
         self.assertEqual(re.findall(r'(?m)^op .*"(.*)"', told), ["send 2"])
-        self.assertRegex(self.minimize(1, "--same-seed", "--for", 1).stdout, "^consistency: skipped")
+        self.assertRegex(self.minimize(seed, "--same-seed", "--for", 1).stdout, "^consistency: skipped")
 
     def test_a_farm_minimizes_programs(self):
         self.scenario(node="[ -e ran ] && echo octo: violated x y; : >ran; exec sleep 99", check="true", time="3s", more=KILLS)

@@ -67,6 +67,13 @@ class Cluster(Case):
             found += self.seen(kind, pattern)
         return found
 
+    def assert_traces_show(self, wanted, shown, **how):
+        """shown() looks at the trace of one seed. Returns the last seed."""
+        return self.assert_seeds_show(wanted, lambda seed: self.traced(seed=seed) and shown(), **how)
+
+    def nodes_with(self, kind, pattern=""):
+        return {node for _, node, _ in self.seen(kind, pattern)}
+
     def replays(self, seed=1):
         """Returns the lines of the seed's plan, after checking that they give the same run."""
         run = self.run_seed("--record", "run.plan", seed=seed)
@@ -102,11 +109,14 @@ class Roles(Cluster):
         writes = "while sleep 0.3; do echo >>file; sync file; done"
         self.write({"time": "3s"}, faults=on(EVERY_KIND), schedule={"down": "100ms", "pause": "100ms"},
                    roles={"store": {"count": 2, "node": writes, "faults": "off"}, "db": {"count": 3, "node": writes}})
-        faults = self.over_seeds(3, "fault")
-        self.assertEqual({node for _, node, _ in faults}, {"--", "n3", "n4", "n5"})
-        for cut in re.findall(r"cut=(\S+)", str(faults).replace("'", " ")):
-            self.assertTrue(any({"n1", "n2"} <= set(side.split("+")) for side in cut.split("|")) or
-                            not re.search("n[12]", cut), cut)
+
+        def targets():
+            for _, _, detail in self.seen("fault", r"cut=\S*n[12]"):
+                sides = re.search(r"cut=(\S+)", detail)[1].split("|")
+                self.assertTrue(any({"n1", "n2"} <= set(side.split("+")) for side in sides), detail)
+            return self.nodes_with("fault")
+
+        self.assert_traces_show({"--", "n3", "n4", "n5"}, targets, least=3)
 
     def test_targets_take_roles_lists_and_clients(self):
         for key, kind, names, hit in (("crash", "kill", "app", {"n4", "n5"}),
@@ -114,7 +124,7 @@ class Roles(Cluster):
                                       ("fault", "kill", "store2 n5", {"n2", "n5"})):
             self.write(roles=ROLES, faults=on(kind), schedule={
                 f"{key}-target": names, "window": "100ms", "down" if kind == "kill" else "pause": "10ms"})
-            self.assertEqual({node for _, node, _ in self.over_seeds(2, "fault", kind)}, hit)
+            self.assert_traces_show(hit, lambda: self.nodes_with("fault", kind), least=2)
         self.write({"client": TICKS}, faults=on("kill"), schedule={"crash-target": "c2", "down": "10ms"})
         self.assertEqual({detail[:12] for _, _, detail in self.over_seeds(1, "client", "killed")}, {"c2 is killed"})
         self.assertFalse(self.seen("fault"))
@@ -122,13 +132,17 @@ class Roles(Cluster):
     def test_seeds_draw_faults_by_role(self):
         self.write({"time": "4s"}, roles=ROLES, faults=on("partition-symmetric majority-crash"),
                    schedule={"window": "40ms", "partition-rate": "100%", "crash-rate": "10%", "down": "1ms"})
-        self.traced()
-        cuts = {frozenset(detail.split("cut=")[1].split("|")) for _, _, detail in self.seen("fault", "cut=")}
-        for sides in ("n1+n2+n3", "n4+n5"), ("n1", "n2+n3"), ("n4", "n5"), ("n6", "n1+n2+n3+n4+n5"):
-            self.assertIn(frozenset(sides), cuts)
-        kills = self.seen("fault", "^kill")
-        together = [{node for at, node, _ in kills if at == time} for time, _, _ in self.seen("fault", "majority")]
-        self.assertTrue(any(len(nodes) == 2 and nodes < {"n1", "n2", "n3"} for nodes in together), together)
+
+        def drawn():
+            for _, _, detail in self.seen("fault", "cut="):
+                yield frozenset(detail.split("cut=")[1].split("|"))
+            for time, _, _ in self.seen("fault", "majority"):
+                nodes = {node for at, node, _ in self.seen("fault", "^kill") if at == time}
+                if len(nodes) == 2 and nodes < {"n1", "n2", "n3"}:
+                    yield "a majority of the stores"
+
+        cuts = ("n1+n2+n3", "n4+n5"), ("n1", "n2+n3"), ("n4", "n5"), ("n6", "n1+n2+n3+n4+n5")
+        self.assert_traces_show({*map(frozenset, cuts), "a majority of the stores"}, drawn, only=False)
 
     def test_availability_is_that_of_the_role_that_serves(self):
         roles = {"store": {"count": 2, "node": IDLES}, "db": {"count": 3, "node": IDLES, "serves": "on"}}
@@ -192,7 +206,7 @@ class Actions(Cluster):
         self.write({"time": "8s"}, mix="swarm", faults=on("kill"), schedule={"down": "10ms", "window": "500ms"},
                    actions={"compact": "sleep 0.2", "backup": "sleep 0.2"})
         names, hit = set(), 0
-        for seed in range(1, 4):
+        for seed in self.seeds_until("both actions, and a kill during one"):
             self.traced(seed=seed)
             actions = self.seen("action")
             names |= {detail.split()[0] for _, _, detail in actions}
@@ -200,14 +214,17 @@ class Actions(Cluster):
                              ["begins", "succeeds"] * (len(actions) // 2))
             hit += sum(begins[0] < kill[0] < ends[0] for begins, ends in zip(actions[::2], actions[1::2])
                        for kill in self.seen("fault", "^kill"))
-        self.assertEqual(names, {"compact", "backup"})
-        self.assertGreater(hit, 0)
+            if names == {"compact", "backup"} and hit:
+                break
 
     def test_the_minimizer_leaves_the_actions_that_a_failure_needs(self):
         self.write({"time": "4s", "check": "! test -e broken"}, nodes=1, schedule={"window": "300ms"},
                    actions={"idle": "true", "load": "touch loaded", "fire": "! test -e loaded || touch broken"},
                    faults={"idle": "90%", "load": "90%", "fire": "90%"})
-        self.assertGreater(self.replays().count("\naction time="), 5)
+        for seed in self.seeds_until("a failure with more than five actions"):
+            plan = self.replays(seed)
+            if plan.count("\naction time=") > 5 and re.search(r'(?s)name="load".*name="fire"', plan):
+                break
         self.tool("octo-min", "run.plan", "-o", "small.plan", "--jobs", "1", status=0)
         self.assertEqual(re.findall(r'^action .*name="(\w+)"', (self.folder / "small.plan").read_text(), re.M),
                          ["load", "fire"])
@@ -259,10 +276,13 @@ class Replacements(Cluster):
     def test_seeds_upgrade_one_node_at_a_time_and_roll_back(self):
         self.write({"node": self.RELEASES, "time": "12s", "settle": "300ms"}, faults=on("upgrade"),
                    schedule={"down": "400ms"})
-        self.traced()
-        changes = self.seen("release")
+        for seed in self.seeds_until("an upgrade of all nodes"):
+            self.traced(seed=seed)
+            changes = self.seen("release")
+            self.assertTrue(all(b[0] > a[0] + 300 for a, b in zip(changes, changes[1:])), changes)
+            if len(changes) >= 3:
+                break
         self.assertEqual(sorted(node for _, node, _ in changes), ["n1", "n2", "n3"])
-        self.assertTrue(all(b[0] > a[0] + 300 for a, b in zip(changes, changes[1:])), changes)
         self.write({"node": self.RELEASES, "time": "12s", "settle": "300ms"}, faults=on("upgrade rollback"))
         self.assertRegex(self.replays(),
                          r"(?s)\nrelease by=n\d time=\S+ how=upgrade.*\nrelease by=n\d time=\S+ how=rollback")
@@ -278,9 +298,8 @@ class Replacements(Cluster):
         for budget, most in ({}, 2), ({"erase-budget": 4}, 4):
             self.write({"time": "4s", **budget}, nodes=5, faults=on("disk-wipe"),
                        schedule={"window": "100ms", "down": "1ms", "damage-rate": "100%"})
-            self.traced()
-            self.assertEqual(len({node for _, node, _ in self.seen("fault", "disk-wipe")}), most)
-        self.assertIn("fault=disk-wipe", self.replays())
+            seed = self.assert_traces_show(range(most), lambda: range(len(self.nodes_with("fault", "disk-wipe"))))
+        self.assertIn("fault=disk-wipe", self.replays(seed))
 
     def test_nothing_of_this_comes_unasked(self):
         self.write({"client": TICKS, "clients": 1}, mix="all")
@@ -289,11 +308,8 @@ class Replacements(Cluster):
         self.write({"client": TICKS, "clients": 1, "time": "6s", "settle": "1ms",
                     "survives": "client-crash, client-pause, client-partition, upgrade, disk-wipe"}, mix="all",
                    schedule={"window": "200ms", "down": "50ms", "pause": "50ms", "cut": "50ms"})
-        self.traced()
-        for kind, words in (("client", "killed"), ("client", "paused"), ("client", "cut off"), ("release", ""),
-                            ("fault", "disk-wipe")):
-            self.assertTrue(self.seen(kind, words), (kind, words))
-        self.replays()
+        kinds = ("client", "killed"), ("client", "paused"), ("client", "cut off"), ("release", ""), ("fault", "disk-wipe")
+        self.replays(self.assert_traces_show(kinds, lambda: {kind for kind in kinds if self.seen(*kind)}))
 
 
 class Clients(Cluster):
@@ -330,8 +346,7 @@ class Clients(Cluster):
         self.served("lock", "expires", nodes=1, programs={"time": "2s"})
         self.traced()
         self.served("lock", "expires", nodes=1, programs={"time": "2s"}, **pauses)
-        search = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..32", status=1)
-        self.assertIn("two-holders", search.stdout)
+        self.failing_run("consistency: two-holders")
         self.served("lock", nodes=1, programs={"time": "2s"}, **pauses)
         self.traced()
 

@@ -106,13 +106,14 @@ class Random(Files):
 
     def test_it_hits_the_named_files_of_a_minority(self):
         self.prepare(self.ROT, nodes=3, **{"rot-files": "*.blk, xwal/*", "rot-kinds": "truncate"})
-        names = set()
-        for seed in range(1, 7):
+
+        def names(seed):
             damaged = self.damaged(seed)
             self.assertEqual(len({node for node, _ in damaged}), 1)
             self.assertTrue(all(DATA.startswith(data) for data in damaged.values()))
-            names |= {name for _, name in damaged}
-        self.assertEqual(names, {"b.blk", "wal/1.blk", "xwal/3.log"})
+            return {name for _, name in damaged}
+
+        self.assert_seeds_show({"b.blk", "wal/1.blk", "xwal/3.log"}, names, least=6)
 
     def test_it_shares_the_budget_with_steps(self):
         for step in "corrupt a of n2", "erase log of n2":

@@ -4,6 +4,7 @@
 usage: test_disks.py BUILD
 """
 import json
+import re
 import shutil
 import unittest
 
@@ -25,10 +26,8 @@ class Disks(Case):
         return [run for line in done.stdout.splitlines() if "verdict" in (run := json.loads(line))]
 
     def first_failure(self):
-        run = next(run for seed in range(1, 31) if (run := self.run_seed(seed=seed))["verdict"] != "ok")
-        self.assertEqual(run["property"], "always", run["why"])
+        run = self.failing_run("always: the command 'check-node' on # exits with status #: lost #")
         self.assertIn("'check-node' on n1 exits with status 1; its last line: lost", run["why"])
-        self.assertEqual(run["signature"], "always: the command 'check-node' on # exits with status #: lost #")
         return run["seed"]
 
     def passes(self, *faults):
@@ -75,10 +74,16 @@ class Disks(Case):
         self.scenario(node="dd if=/dev/zero of=state bs=1 count=300 oflag=dsync", time="1s",
                       survives="disk-sync-error", **{"check-node": "true"})
         self.assertEqual(self.run_seed()["faults"]["disk-sync-error"], 0, "the mix is none")
-        done = self.tool("octo-sim", "--scenario", "test.yaml", "--faults", "all", "--seeds", "1..6", status=0)
-        self.assertRegex(done.stdout, r"disk-sync-error +\d")
-        self.assertNotIn("disk-write-error", done.stdout)
-        self.assertGreater(self.run_seed("--io-errors", 20)["faults"]["disk-write-error"], 0)
+
+        def errors(seed):
+            run = self.run_seed("--faults", "all", seed=seed)
+            self.assertEqual(run["verdict"], "ok", run["why"])
+            return {kind for kind in ("disk-sync-error", "disk-write-error") if run["faults"][kind]}
+
+        self.assert_seeds_show({"disk-sync-error"}, errors, least=6)
+        for seed in self.seeds_until("a write error"):
+            if self.run_seed("--io-errors", 20, seed=seed)["faults"]["disk-write-error"]:
+                break
         self.scenario(node="true", check="true", survives="disk-full, kill")
         self.assertIn("disk-unreadable", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
 
@@ -87,7 +92,7 @@ class Disks(Case):
                   "  try: print(os.pwrite(file, bytes(100), 0))\n  except OSError: print('error')")
         self.scenario(setup="touch state", node=f'exec python3 -S -c "{writes}"', time="100ms",
                       more="faults:\n  disk-write-error: 50%\n", **{"check-node": "true"})
-        self.assertLessEqual({"100", "50", "error"}, set(self.output("n1").split()))
+        self.assert_seeds_show({"100", "50", "error"}, lambda seed: self.output("n1", seed=seed).split(), only=False)
 
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",
@@ -106,7 +111,7 @@ class Disks(Case):
     def test_a_node_may_give_up_on_a_rotten_disk(self):
         self.rotting("disk-rot", "ext4", "while yes | head -c 8192 | cmp data -; do sleep .1; done; exit 9", "true")
         self.passes("disk-rot")
-        self.assertIn("differ", self.output("n1"))
+        self.assert_seeds_show({"differ"}, lambda seed: re.findall("differ", self.output("n1", seed=seed)))
 
     def test_a_full_disk(self):
         self.saver("replace-fsync-directory", more="steps:\n  - at 1ms fill the disk of n1 for 50ms\n")
@@ -182,10 +187,13 @@ else:
         run = "exec python3 -S $OCTO_FILES/steps.py"
         self.scenario(node=f"{run} node", time="300ms", **{"setup-once": f"{run} once", "check-node": f"{run} check"},
                       more="steps:\n  - at 100ms power off n1\n  - at 200ms start n1\n")
-        columns = zip(*(self.output("n1", seed=seed).split()[:5] for seed in range(1, 5)))
-        attribute, semaphores, synced, written, copied = map(set, columns)
-        self.assertEqual((attribute, semaphores, synced), ({"set"}, {"-1"}, {"True"}))
-        self.assertIn("False", written & copied)
+
+        def lost(seed):
+            *kept, written, copied = self.output("n1", seed=seed).split()[:5]
+            self.assertEqual(kept, ["set", "-1", "True"])
+            return {name for name, there in (("write", written), ("copy", copied)) if there == "False"}
+
+        self.assert_seeds_show({"write", "copy"}, lost, least=4)
 
     def test_keep_saves_an_empty_file_that_nobody_has_opened(self):
         self.scenario(setup="echo text >z", **{"setup-once": ": >b", "check-node": "true"})

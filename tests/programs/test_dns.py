@@ -69,16 +69,20 @@ class Dns(Case):
         self.scenario(mix="all", **keys)
         self.assertFalse({"failed", "slow"} & set(self.output().split()))
         self.scenario(more="faults:\n  look-up-failed: 50%\n", **keys)
-        self.assertLessEqual({"failed", "slow"}, set(self.output().split()))
-        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--check-determinism", status=0)
+        seed = self.assert_seeds_show({"failed", "slow"}, lambda seed: self.output(seed=seed).split(), only=False)
+        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", seed, "--check-determinism", status=0)
 
     def test_some_seeds_draw_faults_that_are_survived(self):
         self.scenario(client="for i in 1 2 3 4 5 6 7 8 9 10 11 12; do echo 0 :invoke :read nil; "
                              "getent hosts n1 >/dev/null; echo 0 :ok :read nil; sleep 1; done",
                       clients=1, time="10s", mix="all", survives="look-up-failed")
-        runs = [self.run_seed(seed=seed) for seed in range(1, 9)]
-        self.assertEqual({run["verdict"] for run in runs}, {"ok"})
-        self.assertEqual({run["faults"].get("look-up-failed", 0) > 0 for run in runs}, {False, True})
+
+        def has_failures(seed):
+            run = self.run_seed(seed=seed)
+            self.assertEqual(run["verdict"], "ok", run["why"])
+            return {run["faults"].get("look-up-failed", 0) > 0}
+
+        self.assert_seeds_show({False, True}, has_failures)
 
 
 if __name__ == "__main__":

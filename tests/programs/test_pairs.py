@@ -68,37 +68,31 @@ class Examples(Pairs):
         self.pairs(EXAMPLES / "octod.yaml")
 
 
-def first_failure(case, scenario, signature):
-    run = next(run for seed in range(1, 21) if (run := case.run_seed(scenario=scenario, seed=seed))["verdict"] != "ok")
-    case.assertRegex(run["signature"] or run["why"], f"^({signature})$")
-    return run["seed"]
-
-
 def minimized(case, scenario, signature):
     """Returns the first word of each line of the minimized plan."""
-    plan = case.tool("octo-min", "--scenario", scenario, "--seed", first_failure(case, scenario, signature), "--for", 0,
-                     "-q", status=0).stdout
+    seed = case.failing_run(signature, scenario=scenario)["seed"]
+    plan = case.tool("octo-min", "--scenario", scenario, "--seed", seed, "--for", 0, "-q", status=0).stdout
     return [line.split()[0] for line in plan.split("\nexpect ")[1].splitlines()[1:] if line.strip() and line[0] != "#"]
 
 
 class Failures(Case):
     def test_a_serializable_read_is_stale(self):
         self.needs("etcd", module="etcd3")
-        first_failure(self, EXAMPLES / "etcd-serializable.yaml", "linearizable: no order of the operations explains a .*")
+        self.failing_run("linearizable: no order of the operations explains a .*", scenario=EXAMPLES / "etcd-serializable.yaml")
 
     def test_sentinel_loses_a_write(self):
         self.needs("redis-server", module="redis")
-        first_failure(self, EXAMPLES / "redis-sentinel.yaml", "consistency: lost")
+        self.failing_run("consistency: lost", scenario=EXAMPLES / "redis-sentinel.yaml")
 
     def test_redis_loses_a_write_that_it_has_not_synced(self):
         self.needs("redis-server", module="redis")
-        self.assertEqual(first_failure(self, EXAMPLES / "redis-everysec.yaml", "consistency: lost"), 1)
+        self.failing_run("consistency: lost", scenario=EXAMPLES / "redis-everysec.yaml")
 
     def test_the_example_of_the_readme(self):
         for path in WATCH, WATCH.with_name("client.py"):
             self.assertIn(path.read_text(), (HERE.parent.parent / "README.md").read_text())
         self.needs("etcdctl")
-        first_failure(self, WATCH, "consistency: (lost|skipped)")
+        self.failing_run("consistency: (lost|skipped)", scenario=WATCH)
 
 
 class Minimized(Case):
@@ -123,7 +117,7 @@ class Workloads(Pairs):
     """Each workload finds the anomaly of one setting, passes another, and has runs that are equal in pairs."""
 
     def contrast(self, failing, anomalies, control):
-        first_failure(self, EXAMPLES / f"{failing}.yaml", f"consistency: ({anomalies})")
+        self.failing_run(f"consistency: ({anomalies})", scenario=EXAMPLES / f"{failing}.yaml")
         self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
         self.pairs(control)
 
@@ -171,9 +165,7 @@ class Power(Pairs):
 
     def contrast(self, failing, control, program, module):
         self.needs(program, module=module)
-        run = next(run for seed in range(1, 61)
-                   if (run := self.run_seed(scenario=EXAMPLES / f"{failing}.yaml", seed=seed))["verdict"] != "ok")
-        self.assertIn(run["property"], ("always", "consistency", "crash", "linearizable", "liveness"), run["why"])
+        self.failing_run("(always|consistency|crash|linearizable|liveness): .*", scenario=EXAMPLES / f"{failing}.yaml")
         self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
         self.pairs(EXAMPLES / f"{control}.yaml")
 

@@ -43,10 +43,10 @@ class Runs(Case):
         return run
 
     def forgetful(self):
-        """A store that loses its data when it is killed."""
+        """A store that loses its data when it is killed. No write after that can hide the loss."""
         for name in "store.py", "client.py":
             shutil.copy(HERE / "servers" / name, self.folder)
-        self.scenario(node="exec python3 $OCTO_FILES/store.py --forget", client="python3 -S $OCTO_FILES/client.py",
+        self.scenario(node="exec python3 $OCTO_FILES/store.py --forget", client="python3 -S $OCTO_FILES/client.py 6",
                       clients=2, time="4s", more="steps:\n  - at 1s pause n1 for 200ms\n  - at 2s restart n1\n"
                       "  - at 3s cut n1 from clients for 100ms\n")
 

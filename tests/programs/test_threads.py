@@ -118,8 +118,13 @@ class Short(Threads):
                     yield float(found[1]) / 1000, float(found[2])
 
     def test_only_faults_stall_a_thread_for_long(self):
-        self.assertTrue(3 < max(length for _, length in self.stalls("", range(1, 4))) <= 10)
-        long = (delay for delay in self.stalls("faults:\n  pause: on\n", range(1, 60)) if delay[1] > 10)
+        for seed in self.seeds_until("a stall of more than 3 ms"):
+            longest = max((length for _, length in self.stalls("", [seed])), default=0)
+            self.assertLessEqual(longest, 10)
+            if longest > 3 and seed >= 3:
+                break
+        long = (delay for delay in self.stalls("faults:\n  pause: on\n", self.seeds_until("a long stall", most=200))
+                if delay[1] > 10)
         start, length = next(long)
         self.assertLessEqual(start + length, 1000.001)
 

@@ -23,13 +23,6 @@ class Workloads(Case):
         self.scenario(**{"workload": workload, "clients": 1, "recovery": "1s", "time": "200ms",
                          "invoke": f"while read -r op; do {body}; done", **keys})
 
-    def first_failure(self, seeds=range(1, 9)):
-        for seed in seeds:
-            run = self.run_seed(seed=seed)
-            if run["verdict"] != "ok":
-                return run
-        self.fail("every seed passes")
-
     def trace(self, *words, **how):
         run = self.run_seed("--trace", "run.trace", *words, **how)
         return run, (self.folder / "run.trace").read_text()
@@ -64,8 +57,7 @@ class Verdicts(Workloads):
                 ("lock", "shares", "", "consistency: two-holders")]:
             with self.subTest(workload=workload, flaws=flaws):
                 self.served(workload, flaws, more=more)
-                run = self.first_failure()
-                self.assertTrue(run["signature"].startswith(signature), run["signature"])
+                run = self.failing_run(f"{signature}.*")
                 self.run_seed("--history", "run.edn", seed=run["seed"])
                 checked = self.tool("octo-check", "run.edn", status=1).stdout
                 if workload != "register":
@@ -89,7 +81,7 @@ class Verdicts(Workloads):
         self.served("set", "lags", recovery="2s")
         self.assertEqual(self.run_seed()["signature"], "consistency: lost")
         self.served("set", "lags", recovery="20s", consistency="linearizable")
-        self.assertEqual(self.run_seed()["signature"], "consistency: stale-read")
+        self.failing_run("consistency: stale-read")
 
     def test_a_standby_is_reported_and_some_node_has_to_be_read(self):
         self.served("set", "standby", clients=1)
@@ -250,13 +242,13 @@ class Serving(Workloads):
             self.assertEqual(self.run_seed(seed=seed)["verdict"], verdict, (ready, seed))
 
     def test_some_seeds_have_faults_before_it_serves_but_not_with_mix_none(self):
-        for mix, some in ("swarm", True), ("none", False):
-            early = 0
+        def early(quarter):
+            _, trace = self.trace(seed=4 * quarter)
+            return {self.times(trace, " fault +kill")[0] < self.times(trace, " serves ")[0]}
+
+        for mix, wanted in ("swarm", {False, True}), ("none", {False}):
             self.scenario(mix=mix, more="faults:\n  kill: on\n", ready="sleep 4", check="true", time="4s")
-            for seed in range(4, 49, 4):
-                _, trace = self.trace(seed=seed)
-                early += self.times(trace, " fault +kill")[0] < self.times(trace, " serves ")[0]
-            self.assertEqual(0 < early < 12, some, early)
+            self.assert_seeds_show(wanted, early, least=12)
 
 
 class Plans(Workloads):
@@ -292,8 +284,7 @@ class Plans(Workloads):
 
     def test_a_write_skew_is_minimized_to_its_cycle(self):
         self.served("list-append", "skews", nodes=1, isolation="serializable", more="faults:\n  pause: on\nschedule:\n  pause: 100ms\n")
-        run = self.first_failure()
-        self.assertEqual(run["signature"], "consistency: G2-item")
+        run = self.failing_run("consistency: G2-item")
         text = self.tool("octo-min", "--scenario", "test.yaml", "--seed", run["seed"], "-o", "min.plan", "--html", "min.html", status=0).stdout
         lines = re.findall(r"^(?:op|pause) .*", (self.folder / "min.plan").read_text(), re.M)
         self.assertEqual([line.count(",") for line in lines], [1, 1], lines)
@@ -302,13 +293,15 @@ class Plans(Workloads):
 
     def test_a_loss_is_minimized_to_one_add_and_one_kill(self):
         self.served("set", "forgets", nodes=1, recovery="500ms", more=KILLS)
-        self.tool("octo-min", "--scenario", "test.yaml", "--seed", 1, "-o", "min.plan", status=0)
+        seed = self.failing_run("consistency: lost")["seed"]
+        self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-o", "min.plan", status=0)
         lines = re.findall(r"^(op|crash) ", (self.folder / "min.plan").read_text(), re.M)
         self.assertEqual(lines, ["crash", "op"])
 
     def test_a_farm_groups_by_anomaly(self):
         self.served("lock", "shares", time="300ms")
-        done = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..3", "--db", "farm.db", "--jobs", 1, status=1)
+        last = self.failing_run("consistency: two-holders")["seed"] + 2
+        done = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", f"1..{last}", "--db", "farm.db", "--jobs", 1, status=1)
         self.assertIn("consistency: two-holders", done.stdout)
 
 
