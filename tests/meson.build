@@ -527,6 +527,8 @@ test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: ['l
   is_parallel: false, kwargs: usual)
 test('check-resume', python, args: [runner, files('cli/test_check_resume.py')], suite: ['lint', 'sources'],
   kwargs: usual)
+test('check-selection', python, args: [runner, files('cli/test_check_selection.py')], suite: ['lint', 'sources'],
+  kwargs: usual)
 test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false,
   kwargs: usual)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),

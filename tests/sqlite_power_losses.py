@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs examples/engines/sqlite.c until the power has failed so often, and fails at the first alarm.
 
-usage: sqlite_power_losses.py PROGRAM LOSSES
+usage: sqlite_power_losses.py PROGRAM LOSSES [FIRST-SEED]
 """
 import collections
 import json
@@ -16,9 +16,11 @@ BATCH = 25
 
 def main():
     program, wanted = sys.argv[1], int(sys.argv[2])
+    first = int(sys.argv[3]) if sys.argv[3:] else 1
     faults, runs = collections.Counter(), 0
     while faults["crash-at-io"] < wanted:
-        done = subprocess.run([program, "--scenario", SCENARIO, "--seeds", f"{runs + 1}..{runs + BATCH}", "--json"],
+        seeds = f"{first + runs}..{first + runs + BATCH - 1}"
+        done = subprocess.run([program, "--scenario", SCENARIO, "--seeds", seeds, "--json"],
                               stdout=subprocess.PIPE, text=True)
         lines = [json.loads(line) for line in done.stdout.splitlines()]
         if done.returncode != 0 or lines[-1]["ok"] != BATCH or lines[-1]["faults"]["crash-at-io"] == 0:

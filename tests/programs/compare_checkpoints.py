@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Runs seeds of a scenario with and without checkpoints, compares their hashes, and prints the ratio of CPU times.
 
-usage: compare_checkpoints.py BUILD SCENARIO SEEDS [--all]
+usage: compare_checkpoints.py BUILD SCENARIO [FIRST..]LAST [--all]
 
-It takes only two seeds if one costs five seconds or more, unless --all is given. With --all it makes no memory hashes,
-which cost time, and takes turns after each start group. Exit status 77: the scenario's programs are not installed.
+The runs without checkpoints look for loops that spin after 1 ms, which must not change them. --all is for measurements:
+it leaves out that probe and the memory hashes, which cost time. The two kinds of runs take turns after 16 seeds.
+Exit status 77: the scenario's programs are not installed.
 """
 import json
 import pathlib
@@ -32,26 +33,30 @@ def run(command, first, last, *words):
 
 
 def main():
-    build, scenario, seeds = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), int(sys.argv[3])
+    build, scenario = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
+    begin, _, end = sys.argv[3].rpartition("..")
+    seeds = range(int(begin or 1), int(end) + 1)
+    measures = sys.argv[4:] == ["--all"]
     command = [build / "tools/octo-sim", "--scenario", scenario, "--keep-going", "--json"]
-    if sys.argv[4:] != ["--all"]:
-        (trial,), seconds = run(command, 1, 1)
-        if not trial["crashes"] and re.search(MISSING, trial["why"] or ""):
-            print(f"{scenario.stem}: {trial['why']}")
-            sys.exit(77)
-        seeds = seeds if seconds < 5 else 2
-        command.append("--memory-hash")
+    command += [] if measures else ["--memory-hash"]
+    probe = [] if measures else ["env", "OCTO_PROBE_MICROSECONDS=1000"]
     costs, failed = [0.0, 0.0], 0
-    for first in range(1, seeds + 1, GROUP):
-        last = min(first + GROUP - 1, seeds)
-        (copies, with_them), (wholes, without) = run(command, first, last), run(command, first, last, "--no-checkpoints")
+    for first in seeds[::GROUP]:
+        last = min(first + GROUP - 1, seeds[-1])
+        copies, with_them = run(command, first, last)
+        if not copies[0]["crashes"] and re.search(MISSING, copies[0]["why"] or ""):
+            print(f"{scenario.stem}: {copies[0]['why']}")
+            sys.exit(77)
+        if all(copy["verdict"] == "undecided" for copy in copies):
+            sys.exit(f"{scenario.stem}: no run is decided: {copies[0]['why']}\nreplay {copies[0]['replay']}")
+        wholes, without = run(probe + command, first, last, "--no-checkpoints")
         costs = [costs[0] + with_them, costs[1] + without]
         failed += sum(whole["verdict"] != "ok" for whole in wholes)
         for copy, whole in zip(copies, wholes):
             for key in "hash", "memory_hash", "verdict", "why", "events", "faults":
                 if copy[key] != whole[key]:
                     sys.exit(f"{scenario.stem}, seed {copy['seed']}: {key} is {copy[key]}, but from the start {whole[key]}")
-    print(f"{scenario.stem}: {seeds} seeds are equal, and {failed} of them fail; {costs[0]:.1f} s of CPU, and "
+    print(f"{scenario.stem}: {len(seeds)} seeds are equal, and {failed} of them fail; {costs[0]:.1f} s of CPU, and "
           f"{costs[1]:.1f} s without checkpoints: {costs[1] / costs[0]:.2f} times")
 
 

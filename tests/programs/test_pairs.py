@@ -5,7 +5,8 @@ usage: test_pairs.py BUILD FIRST..LAST [CASE]...
 
 The two runs are made at the same time, so each keeps the computer busy for the other. The second looks for loops that
 spin after 1 ms, so the probe has to leave no mark. Compiled needs Go, Java and Rust, and downloads tokio. The other
-cases need only Debian's packages. Failures and Minimized check what the failing examples are meant to show.
+cases need only Debian's packages. Only Examples, Stores and Compiled make pairs; the others check what the examples are
+meant to show.
 """
 import concurrent.futures
 import json
@@ -30,7 +31,7 @@ class Pairs(Case):
             with self.subTest(seed=seed), concurrent.futures.ThreadPoolExecutor(2) as pool:
                 first, second = pool.map(lambda env: self.run_seed("--memory-hash", scenario=scenario, seed=seed, env=env),
                                          [{}, {"OCTO_PROBE_MICROSECONDS": "1000"}])
-                self.assertIn(first["verdict"], verdicts, first["why"])
+                self.assertIn(first["verdict"], verdicts, f"{first['why']}\n{first['replay']}")
                 self.assertIsNotNone(first["memory_hash"])
                 self.assertEqual((first["hash"], first["memory_hash"]), (second["hash"], second["memory_hash"]))
                 runs.append(first)
@@ -113,13 +114,17 @@ class Minimized(Case):
                       (["op"] * 2, ["op"] * 3))
 
 
-class Workloads(Pairs):
-    """Each workload finds the anomaly of one setting, passes another, and has runs that are equal in pairs."""
+class Controls(Case):
+    def passes(self, scenario):
+        self.tool("octo-sim", "--scenario", scenario, "--seeds", f"{FIRST}..{LAST}", "-q", status=0)
+
+
+class Workloads(Controls):
+    """Each workload finds the anomaly of one setting, and passes another."""
 
     def contrast(self, failing, anomalies, control):
         self.failing_run(f"consistency: ({anomalies})", scenario=EXAMPLES / f"{failing}.yaml")
-        self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
-        self.pairs(control)
+        self.passes(control)
 
     def postgres(self, failing, anomalies, weaker):
         """The control claims a weaker level of isolation."""
@@ -160,14 +165,13 @@ class Serializable(Case):
                 self.assertNotIn(0, (run["faults"]["kill"], run["faults"]["power-loss"]), run["seed"])
 
 
-class Power(Pairs):
-    """Each example that must fail does, its control passes, and the runs of both are equal in pairs."""
+class Power(Controls):
+    """Each example that must fail does, and its control passes."""
 
     def contrast(self, failing, control, program, module):
         self.needs(program, module=module)
         self.failing_run("(always|consistency|crash|linearizable|liveness): .*", scenario=EXAMPLES / f"{failing}.yaml")
-        self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
-        self.pairs(EXAMPLES / f"{control}.yaml")
+        self.passes(EXAMPLES / f"{control}.yaml")
 
     def test_redis(self):
         self.contrast("redis-everysec", "redis-always", "redis-server", "redis")

@@ -30,6 +30,11 @@ class Apply(Case):
         for bug in BUGS:
             self.assertTrue(bug.apply(self.folder))
 
+    def test_the_bugs_of_the_kernel_and_the_server_apply_too(self):
+        """tools/check --changed hunts them only now and then."""
+        for bug in octo_bugs.load(None):
+            self.assertTrue(bug.changed(), bug.name)
+
 
 class Hunt(Case):
     def last_run(self, octod, bug, seeds):

@@ -1,6 +1,8 @@
 """The builds, and the Meson tests that run in each."""
+import concurrent.futures
 import dataclasses
 import json
+import os
 import pathlib
 import platform
 from collections.abc import Sequence
@@ -17,6 +19,8 @@ class Test:
     name: str
     suites: frozenset[str]
     targets: tuple[str, ...]  # what Ninja must build for it
+    command: tuple[str, ...] = ()  # with paths from the top of the checkout
+    alone: bool = False  # Meson runs no other test beside it
 
 
 @dataclasses.dataclass
@@ -67,8 +71,18 @@ class Build:
         files = {target["id"]: str(pathlib.Path(target["filename"][0]).relative_to(self.folder))
                  for target in json.loads((info / "intro-targets.json").read_text())}
         return [Test(test["name"], frozenset(suite.partition(":")[2] for suite in test["suite"]),
-                     tuple(files[name] for name in test["depends"]))
+                     tuple(files[name] for name in test["depends"]),
+                     tuple(os.path.normpath(word).removeprefix(f"{ROOT}/") for word in test["cmd"]),
+                     not test["is_parallel"])
                 for test in json.loads((info / "intro-tests.json").read_text())]
+
+    def run_untimed_tests(self, report: Report, tests: Sequence[Test], group: str) -> None:
+        """Some tests run alone only to spare the timed ones. They get a lane of their own here, so no core is idle."""
+        untimed = [test for test in tests if "timed" not in test.suites]
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            lane = pool.submit(self.run_tests, report, [test for test in untimed if test.alone], f"{group}-serial", 1)
+            self.run_tests(report, [test for test in untimed if not test.alone], group, CORES)
+            lane.result()
 
     def run_tests(self, report: Report, tests: Sequence[Test], group: str, jobs: int) -> None:
         """Runs tests that are built. Their log is meson-logs/GROUP.txt."""

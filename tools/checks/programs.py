@@ -10,11 +10,11 @@ from scope import Scope, Stage
 
 FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs of programs use these.
 EXAMPLES = ROOT / "examples/programs"
+SHIPPED = ROOT / "tests/programs/shipped"
 
 
-def spans(first: int, last: int, step: int) -> list[str]:
-    """Divides a range of seeds, so that an interruption loses little."""
-    return [f"{begin}..{min(begin + step - 1, last)}" for begin in range(first, last + 1, step)]
+def test(name: str, *words: str) -> Command:
+    return [sys.executable, "tests/run.py", f"tests/programs/test_{name}.py", RELEASE.folder, *words]
 
 
 def from_conda_forge(folder: pathlib.Path, *packages: str) -> Command:
@@ -29,7 +29,7 @@ def install(scope: Scope, made: pathlib.Path, command: Command) -> bool:
         return True
     stamp.unlink(missing_ok=True)
     run(["rm", "-rf", "--one-file-system", made])  # mmdebstrap mounts /dev and /proc there.
-    installed = scope.report.check(Check(f"installing {made.name}", command, prepares=True))
+    installed = scope.report.check(Check(f"installing {made.name}", command, installs=True))
     if installed:
         stamp.write_text(words)
     return installed
@@ -54,26 +54,17 @@ def copy_examples(scope: Scope) -> tuple[pathlib.Path, set[str]]:
 
 
 def programs(scope: Scope) -> None:
-    """200 pairs of runs of examples and languages, 300 seeds of etcd and octod, workloads, minimizing, power losses"""
+    """new seeds of etcd, octod and PostgreSQL pass; workloads, minimizing, power losses"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
-    pairs, last = (3, 5) if scope.quick else (200, 300)
-    script = [sys.executable, "tests/run.py", "tests/programs/test_pairs.py", str(RELEASE.folder)]
+    count, parts = (2, 1) if scope.quick else (16, 12)
+    examples = [("Minimized", "1..1"), ("Findings", "1..1"),
+                *((case, scope.new_seeds(count)) for case in ["Power", "Workloads", *["Serializable"] * parts])]
     scope.report.in_parallel(
-        [Check(f"programs: {case}, seeds {span}", [*script, span, case], show=True, one_core=True)
-         for case, step in (("Examples", 10), ("Stores", 50), ("Compiled", 50), ("Serializable", 50))
-         for span in spans(1, pairs, step)] +
-        [Check(f"programs: {case}", [*script, "1..1", case], show=True) for case in ("Minimized", "Findings")] +
-        [Check("programs: power losses", [*script, f"1..{pairs // 10 or 1}", "Power"], show=True, one_core=True),
-         Check("programs: dead peers on the real Linux",
-               [*script[:2], "tests/programs/test_network.py", script[-1], "Native"]),
-         Check("programs: endless allocation, and Go's race detector",
-               [*script[:2], "tests/programs/test_sanitizers.py", script[-1], "Long"], may_skip=True),
-         Check("programs: workloads", [*script, f"1..{pairs // 10 or 1}", "Workloads"], show=True, one_core=True),
-         Check("programs: bugs in the shim", [*script[:2], "tests/programs/test_shim_bugs.py", script[-1], "Hunt"],
-               show=True)] +
-        [Check(f"programs: seeds {span} of etcd and octod",
-               [*script, span, "Examples.test_etcd", "Examples.test_octod"], show=True, one_core=True)
-         for span in spans(pairs + 1, last, 20)])
+        [Check("programs: dead peers on the real Linux", test("network", "Native")),
+         Check("programs: bugs in the shim", test("shim_bugs", "Hunt"), show=True),
+         Check("programs: endless allocation, and Go's race detector", test("sanitizers", "Long"), may_skip=True)] +
+        [Check(f"programs: {case}, seeds {seeds}", test("pairs", seeds, case)) for case, seeds in examples] +
+        [scope.search(count, f"--scenario examples/programs/{name}.yaml") for name in ("etcd", "octod") * parts])
 
 
 def threads(scope: Scope) -> None:
@@ -94,23 +85,25 @@ def suites(scope: Scope) -> None:
                               ("Go", "go/syscall" if scope.quick else "go/*")))
 
 
+def installed_servers(scope: Scope) -> dict[str, pathlib.Path]:
+    """Installs the servers of tests/programs/shipped. Returns each scenario by its name."""
+    return {path.stem: path for path in sorted(SHIPPED.glob("*/*.yaml"))
+            if scope.report.check(Check(f"installing {path.stem}", [SHIPPED / "install", path.stem], installs=True))}
+
+
 def servers(scope: Scope) -> None:
-    """servers of Debian and conda-forge, as they are shipped, pass kills and partitions, and their runs repeat"""
+    """servers of Debian and conda-forge, as they are shipped, pass kills and partitions"""
     scope.sim()
-    folder = ROOT / "tests/programs/shipped"
-    examples = [] if scope.quick else ["galera", "kafka", "mongodb", "patroni"]
-    installed = [name for name in sorted(path.stem for path in folder.glob("*/*.yaml")) + examples
-                 if scope.report.check(Check(f"servers: installing {name}", [folder / "install", name], prepares=True))]
-    scope.report.in_parallel(Check(f"servers: {name}", show=True, command=[
-        sys.executable, folder / "check.py", RELEASE.folder, "--seeds", "1" if scope.quick else "3", name])
-        for name in installed)
+    scope.report.in_parallel([Check(f"servers: {name}", show=True, command=[
+        sys.executable, SHIPPED / "check.py", RELEASE.folder, "--first", str(scope.seed_base + 1), "--seeds",
+        "1" if scope.quick else "3", name]) for name in installed_servers(scope)])
 
 
 def defects(scope: Scope) -> None:
     """each plan of a distributed system's defect still shows it"""
     scope.sim()
     plans = sorted(path.stem for path in ROOT.glob("examples/programs/findings/clusters/*.plan"))
-    if scope.report.check(Check("defects: installing the systems", prepares=True, command=[
+    if scope.report.check(Check("defects: installing the systems", installs=True, command=[
             "examples/programs/install", *sorted({name.partition("-")[0] for name in plans})])):
         scope.report.in_parallel(Check(f"defects: {name}", [
             sys.executable, "tests/run.py", "tests/programs/test_suite.py", RELEASE.folder,
@@ -159,24 +152,29 @@ def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
     suite = sorted(EXAMPLES.glob("*/*.yaml"))
     install(scope, root, ["mmdebstrap", "--variant=essential", "--include=redis-server", "bookworm", root])
     install(scope, folder / "nats-server", ["env", f"GOBIN={folder}", "go", "install", nats])
-    scope.report.check(Check("installing the suite", [EXAMPLES / "install", *(path.stem for path in suite)], prepares=True))
+    for path in suite:
+        scope.report.check(Check(f"installing {path.stem}", [EXAMPLES / "install", path.stem], installs=True))
     return {**{str(path.relative_to(EXAMPLES)): path for path in suite},
             **{path.name: folder / path.name for path in sorted(EXAMPLES.glob("*.yaml")) if path.stem not in lacking}}
 
 
-def checkpoints(scope: Scope) -> None:
-    """trace and memory hashes of the examples are equal with and without checkpoints"""
+def pairs(scope: Scope) -> None:
+    """three new seeds of each example, server and language have equal hashes in two runs, and with checkpoints"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octod", "tools/octoctl")
-    scenarios = ({name: EXAMPLES / name for name in ("postgres.yaml", "redis-log.yaml")} if scope.quick else
-                 installed_examples(scope))
-    scope.report.in_parallel(Check(f"checkpoints: {name}", show=True, one_core=True, command=[
-        sys.executable, "tests/programs/compare_checkpoints.py", RELEASE.folder, path, "3" if scope.quick else "20"])
-        for name, path in scenarios.items())
+    seeds = scope.new_seeds(3)
+    scenarios = ({name: EXAMPLES / name for name in ("sqlite.yaml", "redis-log.yaml")} if scope.quick else
+                 installed_servers(scope) | installed_examples(scope))
+    commands: dict[str, Command] = {
+        name: [sys.executable, "tests/programs/compare_checkpoints.py", RELEASE.folder, path, seeds]
+        for name, path in scenarios.items()}
+    commands |= {case: test("pairs", seeds, case) for case in ["Stores", *["Compiled"] * (not scope.quick)]}
+    scope.report.in_parallel(Check(f"pairs: {name}, seeds {seeds}", command, show=True, one_core=True)
+                             for name, command in commands.items())
 
 
 STAGES: list[Stage] = [
+    pairs,
     programs,
-    checkpoints,
     threads,
     suites,
     servers,

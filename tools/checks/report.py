@@ -5,7 +5,9 @@ import dataclasses
 import os
 import pathlib
 import queue
+import random
 import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -21,6 +23,9 @@ OUTPUT_MAX = 20000  # characters shown of a failed check
 STATUS_SKIPPED = 77
 # tests/run.py prints this line for each test case that is skipped.
 SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
+# The simulator prints this line for each seed that fails.
+REPLAY = re.compile(r"^ *replay +(\S.*)$", re.M)
+GRACE_SECONDS = 2  # for a command to clean up after each signal
 
 # Runs a command with the CPU time that nothing else wants. It needs a session of its own: Linux first divides the time
 # among sessions (see "autogroup" in sched(7)), and Meson gives each test one.
@@ -40,7 +45,8 @@ class Check:
     show: bool = False  # print its output even if it passes
     may_skip: bool = False  # exit status 77 means that the system lacks something
     advice: str = ""  # printed if it fails
-    prepares: bool = False  # later checks need what it builds or installs, so a resumed run repeats it
+    prepares: bool = False  # later checks need what it builds, so a resumed run repeats it
+    installs: bool = False  # like `prepares`, but a deadline waits for it, so that no package stays half installed
     inputs: Command = ()  # files of `journal.LOCAL` that it reads, but that its command does not name
     one_core: bool = False  # it binds itself to its first allowed core, as `octo-sim --memory-hash` does
 
@@ -51,18 +57,56 @@ class Check:
         return f"{self.name}: {' '.join(words)}".replace("\n", " ")
 
 
-def run(command: Command, environment: Mapping[str, str] | None = None,
-        idle: bool = False) -> subprocess.CompletedProcess[str]:
+class TimeIsOver(Exception):
+    """The deadline has stopped a command, or kept it from starting. That command has no result."""
+
+
+class Deadline:
+    at: float | None = None  # on the monotonic clock
+
+    def set(self, seconds: float) -> None:
+        self.at = time.monotonic() + seconds
+
+    def has_passed(self) -> bool:
+        return self.at is not None and time.monotonic() >= self.at
+
+    def order(self, checks: Iterable[Check]) -> list[Check]:
+        """Shuffles checks if there is a deadline, so that it does not always cut off the same ones."""
+        listed = list(checks)
+        return listed if self.at is None else random.sample(listed, len(listed))
+
+    def output_of(self, process: subprocess.Popen[str]) -> str:
+        """Waits for a process that leads a session. Python cleans up after SIGINT, and Meson after SIGTERM."""
+        while not self.has_passed():
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                return process.communicate(timeout=0.2)[0]
+        for number in signal.SIGINT, signal.SIGTERM, signal.SIGKILL:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, number)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(GRACE_SECONDS)
+        raise TimeIsOver
+
+
+DEADLINE = Deadline()
+
+
+def run(command: Command, environment: Mapping[str, str] | None = None, idle: bool = False,
+        stoppable: bool = True) -> subprocess.CompletedProcess[str]:
     """Runs a command at the top of the checkout. Its output is captured, and a missing program is status 127."""
+    if DEADLINE.has_passed():
+        raise TimeIsOver
+    limited = stoppable and DEADLINE.at is not None
     try:
         process = subprocess.Popen([*AT_IDLE_PRIORITY * idle, *command], cwd=ROOT, text=True, errors="replace",
                                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                   env={**os.environ, **(environment or {})}, start_new_session=idle)
+                                   env={**os.environ, **(environment or {})}, start_new_session=idle or limited)
     except FileNotFoundError as error:
         return subprocess.CompletedProcess(command, 127, str(error))
     if idle:
         IDLE_SESSIONS.add(process.pid)
-    output, _ = process.communicate()
+    with process:
+        output = DEADLINE.output_of(process) if limited else process.communicate()[0]
     IDLE_SESSIONS.discard(process.pid)
     return subprocess.CompletedProcess(command, process.returncode, output)
 
@@ -81,6 +125,8 @@ class Report:
         self.fail_on_skip = fail_on_skip
         self.journal = journal
         self.passed = 0
+        self.prepared = 0  # Of the passed checks, so many only built or installed something.
+        self.repeats: list[str] = []  # The commands that repeat the failures.
         self.failed: list[str] = []
         self.skipped: list[str] = []
         self.lock = threading.Lock()
@@ -113,10 +159,11 @@ class Report:
         return known
 
     def check(self, check: Check, idle: bool = False, prefix: Command = ()) -> bool:
-        if not check.prepares and self.passed_before(check.name, check.identity()):
+        prepares = check.prepares or check.installs
+        if not prepares and self.passed_before(check.name, check.identity()):
             return True
         began = time.monotonic()
-        done = run([*prefix, *check.command], idle=idle)
+        done = run([*prefix, *check.command], idle=idle, stoppable=not check.installs)
         if check.may_skip and done.returncode == STATUS_SKIPPED:
             self.skip(check.name, done.stdout.strip())
             return False
@@ -127,6 +174,10 @@ class Report:
         self.journal.record(check.identity(), good and not skipped)
         self.result(f"{check.name} ({time.monotonic() - began:.0f} s)", good,
                     f"{done.stdout}exit status {done.returncode}\n{check.advice}")
+        with self.lock:
+            self.prepared += good and prepares
+            if not good:
+                self.repeats += REPLAY.findall(done.stdout) or [shlex.join(map(str, check.command))]
         if good and check.show:
             print(done.stdout, flush=True)
         return good
@@ -145,7 +196,7 @@ class Report:
                 free.put(core)
 
         with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
-            list(pool.map(on_free_core, checks))
+            list(pool.map(on_free_core, DEADLINE.order(checks)))
 
     def close(self) -> int:
         """Prints the summary and returns the exit status. A run that checked nothing fails."""
@@ -153,5 +204,7 @@ class Report:
             print(f"skipped {name}")
         for name in self.failed:
             print(f"FAILED  {name}")
+        for command in self.repeats:
+            print(f"repeat  {command}")
         print(f"{self.passed} passed, {len(self.failed)} failed, {len(self.skipped)} skipped", flush=True)
         return 1 if self.failed or self.passed == 0 else 0

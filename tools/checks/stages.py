@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator
 
 import programs
 from builds import BUILDS, CLANG_PLAIN, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, earlier
-from report import CORES, ROOT, Check, Command, end_idle_commands, run
+from report import CORES, DEADLINE, ROOT, Check, Command, end_idle_commands, run
 from scope import Scope, Stage
 
 # Python that is older than the type check.
@@ -26,8 +26,8 @@ KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
 PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15")  # the releases from which a cluster is upgraded
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257")
-# For each cluster size, the default suite runs the seeds up to the first, --full to the second, and --long to the third.
-SHORT_SEEDS, FULL_SEEDS, LONG_SEEDS = 100, 300, 1000
+# For each cluster size, the default suite runs the seeds up to the first, and --full to the second.
+SHORT_SEEDS, FULL_SEEDS = 100, 300
 # --full runs 50 seeds with each of these, and --long 50 more.
 HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)), "--crash-cycles 5",
          "--unbounded")
@@ -95,13 +95,13 @@ def python(scope: Scope) -> None:
 def builds(scope: Scope) -> None:
     """each build without warnings, then its tests"""
     for build in BUILDS if scope.remaining else [RELEASE]:
-        tests = [test for test in build.tests(scope.report)
+        tests = [test for test in scope.select(build.tests(scope.report))
                  if build.in_full_suite(test) and (build is RELEASE or "sources" not in test.suites) and
                  (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
-        if scope.remaining:
+        if scope.remaining and tests:
             build.make(scope.report, "all")
         build.make(scope.report, *(target for test in tests for target in test.targets))
-        build.run_tests(scope.report, [test for test in tests if "timed" not in test.suites], "untimed", CORES)
+        build.run_untimed_tests(scope.report, tests, "untimed")
         scope.timed.append((build, [test for test in tests if "timed" in test.suites]))
 
 
@@ -134,9 +134,9 @@ def seeds(scope: Scope) -> None:
     """default seeds, damaged disks, and the known failures"""
     sim = scope.sim()
     short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, FULL_SEEDS, 50)
-    span = f"{1 if scope.short else short + 1}..{many if scope.remaining else short}"
+    spans = [f"{short + 1}..{many}"] * scope.remaining + [f"1..{short}"] * scope.short
     checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining)
-              for nodes in "753"]
+              for span in spans for nodes in "753"]
     if scope.remaining:
         sanitized = scope.sim(SANITIZE)
         checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q"]),
@@ -205,6 +205,15 @@ def bugs(scope: Scope) -> None:
             print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
 
 
+def catches(scope: Scope) -> None:
+    """the other two thirds of the planted bugs are caught"""
+    scope.sim()
+    for share in "2/3", "3/3":
+        scope.report.check(Check(f"share {share} of the planted bugs is caught", show=True, command=[
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known_seeds(), "--share", share,
+            "--control", "0"]))
+
+
 def plans(scope: Scope) -> None:
     """kept plans fail with their bugs and pass without; then the minimizer makes a new one"""
     scope.sim()
@@ -251,7 +260,7 @@ def matrix(scope: Scope) -> None:
         tests = [test for test in build.tests(scope.report)
                  if test.suites & build.long_suites and not build.in_full_suite(test)]
         build.make(scope.report, *(target for test in tests for target in test.targets))
-        build.run_tests(scope.report, [test for test in tests if "timed" not in test.suites], "matrix", CORES)
+        build.run_untimed_tests(scope.report, tests, "matrix")
         build.run_tests(scope.report, [test for test in tests if "timed" in test.suites], "matrix-timed", TIMED_JOBS)
 
 
@@ -265,18 +274,12 @@ def analyzer(scope: Scope) -> None:
 
 
 def soak(scope: Scope) -> None:
-    """12,000 more default seeds, and 50 seeds of each scenario"""
-    sim = scope.sim()
-    step, count = (10, 3) if scope.quick else (1000, 50)
-    spans = [f"{first}..{first + step - 1}" for first in range(10001, 10001 + 10 * step, step)]
-    rest = f"{FULL_SEEDS + 1}..{FULL_SEEDS + step if scope.quick else LONG_SEEDS}"
+    """12,000 new default seeds, and 50 new seeds of each scenario"""
+    step, count = (3, 3) if scope.quick else (250, 50)
     scope.report.in_parallel(
-        [Check(f"seeds {span}", [sim, "--seeds", span, "-q"]) for span in spans] +
-        [Check(f"seeds {rest}, {nodes} nodes", [sim, "--seeds", rest, "--nodes", nodes, "-q"]) for nodes in "753"] +
-        [Check(f"seeds 51..{50 + count}, {flags}", [sim, "--seeds", f"51..{50 + count}", "-q", *flags.split()])
-         for flags in HARSH] +
-        [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
-         for name in scenario_names(scope)])
+        [scope.search(step, f"--nodes {nodes}") for nodes in "753" * 3 + "5" * 39] +
+        [scope.search(count, flags) for flags in HARSH] +
+        [scope.search(count, f"--scenario {name}") for name in scenario_names(scope)])
 
 
 def hunts(scope: Scope) -> None:
@@ -284,11 +287,16 @@ def hunts(scope: Scope) -> None:
     scope.sim()
     known = known_seeds()
     planted = sorted(ROOT.glob("tests/bugs/*.bug"))
+    base = 0 if DEADLINE.at is None else scope.seed_base  # Only a soak gives up the time that known seeds save.
+    starts = ",".join(str(base + start) for start in (1, 1001, 2001))
+    checks = []
     for part in range(HUNTS):
         paths = planted[part::HUNTS]
-        scope.report.check(Check(f"planted bugs are caught, part {part + 1} of {HUNTS}", show=True, inputs=paths, command=[
-            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1,1001,2001", "--known", known,
+        checks.append(Check(f"planted bugs are caught, part {part + 1} of {HUNTS}", show=True, inputs=paths, command=[
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", starts, "--known", known,
             *(f"--only={path.stem}" for path in paths), *["--control", "0"] * (part > 0)]))
+    for check in DEADLINE.order(checks):
+        scope.report.check(check)
 
 
 def cluster(scope: Scope) -> None:
@@ -330,13 +338,10 @@ def previous(scope: Scope) -> None:
 
 
 def quic(scope: Scope) -> None:
-    """QUIC: 2,000 seeds, real clusters under faults, and a peer that is built on quic-go"""
-    sim = scope.sim()
+    """QUIC: 2,000 new seeds, real clusters under faults, and a peer that is built on quic-go"""
     step = 5 if scope.quick else 250
     names = ["quic"] * 4 + ["quic-datagrams", "quic-mixed"] * 2
-    scope.report.in_parallel([Check(f"scenario {name}, {step} seeds from {first}", [
-        sim, "--scenario", name, "--seeds", f"{first}..{first + step - 1}", "-q"])
-        for name, first in zip(names, range(10001, 20000, step))])
+    scope.report.in_parallel([scope.search(step, f"--scenario {name}") for name in names])
     RELEASE.make(scope.report, "all")
     runs = [["suite.py", "--transport", "quic", "--seconds", "300", "--pairs", "0.5"]]
     if shutil.which("go") is None:
@@ -370,7 +375,7 @@ def sqlite(scope: Scope) -> None:
     """SQLite survives 100,000 power losses"""
     scope.report.check(Check("SQLite under power losses", show=True, command=[
         sys.executable, "tests/sqlite_power_losses.py", RELEASE.program(scope.report, "examples/sqlite"),
-        "2000" if scope.quick else "100000"]))
+        "2000" if scope.quick else "100000", str(scope.seed_base + 1)]))
 
 
 def files(scope: Scope) -> None:
@@ -460,7 +465,9 @@ def run_postponed(scope: Scope) -> None:
 
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, analyzer, soak, hunts, sweeps, previous, libraft, *programs.STAGES, quic, clients, sqlite,
+# Only --changed selects this stage. `hunts` includes it.
+CHANGED_ONLY: list[Stage] = [catches]
+LONG: list[Stage] = [soak, *programs.STAGES, hunts, matrix, analyzer, sweeps, previous, libraft, quic, clients, sqlite,
                      recipes, project, aarch64, cluster, gigabytes, files, piles]
 # These long stages neither simulate programs nor check that the code for that compiles.
 WITHOUT_PROGRAMS: list[Stage] = [soak, hunts, sweeps, previous, libraft, quic, clients, sqlite, cluster, gigabytes, files,
