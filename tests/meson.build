@@ -333,6 +333,8 @@ test('programs-processor', python, args: [runner, files('programs/test_processor
   depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+test('programs-evidence', python, args: [runner, files('programs/test_evidence.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_check], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-checkpoints', python, args: [runner, files('programs/test_checkpoints.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_view], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],

@@ -165,12 +165,24 @@ static struct octo_json json_begin(const char *path, const struct history *histo
     return object;
 }
 
+/* Returns why a history without a violation is undecided, or NULL. */
+static const char *gap_text(const struct history *history)
+{
+    static const char *const texts[] = {[HISTORY_LACKS_FINAL_READS] =
+                                            "no node completed the final reads",
+                                        [HISTORY_LACKS_WRITES] = "no write succeeded"};
+
+    return texts[history->settings.gap];
+}
+
 static void print_json(const char *path, const struct history *history,
                        const struct history_judgement *judgement, int status)
 {
     struct octo_json object = json_begin(path, history, status);
 
     octo_json_number(&object, "steps", judgement->steps);
+    if (status == EXIT_UNDECIDED && gap_text(history) != NULL)
+        octo_json_text(&object, "why", gap_text(history));
     if (judgement->count > 0)
         explain_json(&object, history, judgement);
     octo_json_line(&object);
@@ -184,7 +196,9 @@ static void print_text(const char *path, const struct history *history,
 
     (void)printf("%s: %s (%s, %u operations)\n", path, verdicts[judgement->verdict],
                  history_model_names[history->model], history->count);
-    if (judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED)
+    if (judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED && gap_text(history) != NULL)
+        (void)printf("  %s\n", gap_text(history));
+    else if (judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED)
         (void)printf("  The search ran out of steps or memory: raise --steps or %s.\n",
                      limited ? "the memory limit of the process" : "--memory");
     if (judgement->count > 0)
@@ -212,6 +226,8 @@ static void print_finding_json(const char *path, const struct history *history, 
     octo_json_number(&object, "checked", finding->checked);
     if (history->model == HISTORY_MODEL_SET)
         octo_json_number(&object, "stale_reads", finding->stale_reads);
+    if (finding->excused > 0)
+        octo_json_number(&object, "excused", finding->excused);
     if (finding->verdict != OCTO_OPS_VALID)
         explain_finding_json(&object, history, finding);
     octo_json_line(&object);
@@ -230,6 +246,8 @@ static void print_finding(const char *path, const struct history *history, const
         (void)printf(", %u stale read%s", finding->stale_reads,
                      finding->stale_reads > 1 ? "s" : "");
     (void)puts(")");
+    if (finding->excused > 0 && finding->verdict == OCTO_OPS_VALID)
+        (void)printf("  excused %s: %u\n", history_excuse_text(history->model), finding->excused);
     if (finding->verdict == OCTO_OPS_VALID)
         return;
     (void)printf("  %s\n", finding->why);
@@ -290,8 +308,10 @@ static int check_registers(const char *path, const struct options *options,
     static const int exits[] = {EXIT_HARNESS, EXIT_VALID, EXIT_BROKEN, EXIT_UNDECIDED};
     struct history_judgement judgement;
     const bool limited = judge(history, options, memory, &judgement) < options->memory_bytes;
-    int status = exits[judgement.verdict];
 
+    if (judgement.verdict == OCTO_LINEARIZABLE && gap_text(history) != NULL)
+        judgement.verdict = OCTO_LINEARIZABLE_UNDECIDED;
+    int status = exits[judgement.verdict];
     if (options->json)
         print_json(path, history, &judgement, status);
     else if (!options->quiet || status != EXIT_VALID)
@@ -302,17 +322,32 @@ static int check_registers(const char *path, const struct options *options,
     return status;
 }
 
+/* A flag overrides what the history says. */
+static struct octo_ops_options checks_of(const struct options *options,
+                                         const struct history *history)
+{
+    struct octo_ops_options checks = history->settings.checks;
+
+    if (options->isolation != NULL || checks.isolation == 0)
+        checks.isolation = options->checks.isolation;
+    if (options->consistency != NULL)
+        checks.linearizable = options->checks.linearizable;
+    checks.duplicates |= options->checks.duplicates;
+    return checks;
+}
+
 static int check_ops(const char *path, const struct options *options, const struct history *history)
 {
     static const int exits[] = {EXIT_HARNESS, EXIT_VALID, EXIT_BROKEN, EXIT_UNDECIDED};
-    const char *const level = level_of(history, &options->checks);
+    const struct octo_ops_options checks = checks_of(options, history);
+    const char *const level = level_of(history, &checks), *const gap = gap_text(history);
     struct octo_ops_finding finding;
 
-    history_find(history, &options->checks, options->memory_bytes, &finding);
-    if (finding.verdict == OCTO_OPS_VALID && finding.checked == 0) {
+    history_find(history, &checks, options->memory_bytes, &finding);
+    if (finding.verdict == OCTO_OPS_VALID && (finding.checked == 0 || gap != NULL)) {
         finding.verdict = OCTO_OPS_UNDECIDED;
-        (void)snprintf(finding.why, sizeof finding.why,
-                       "too few operations succeeded to show an anomaly");
+        (void)snprintf(finding.why, sizeof finding.why, "%s",
+                       gap != NULL ? gap : "too few operations succeeded to show an anomaly");
     }
     int status = exits[finding.verdict];
     if (options->json)

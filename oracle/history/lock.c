@@ -78,6 +78,8 @@ static bool holds_collect(struct lock *lock)
             timeline_add(&lock->ends, op->completed, i,
                          hold->release == OCTO_OP_NEVER ? OCTO_OP_NEVER
                                                         : checker->ops[hold->release].invoked);
+        else
+            checker->finding->excused += hold->kind != HOLD_NONE;
     }
     octo_timeline_seal(&lock->ends);
     octo_timeline_seal(&lock->tokens);

@@ -318,5 +318,6 @@ void octo_check_log(const struct octo_ops *history, const struct octo_ops_option
             !poll_check(&log, i, op->final || (i == last.op && last.final)))
             return;
     }
+    finding->excused = record_find(&log, log.first);
     coverage_check(&log, last);
 }

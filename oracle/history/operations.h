@@ -49,7 +49,8 @@ struct octo_op {
     bool final; /* A final read must contain all that was acknowledged before its invocation. */
     bool
         drains; /* This dequeue repeats until the queue is empty. As INFO it may remove anything. */
-    uint32_t process;            /* Processes are numbered from 0, without gaps. */
+    bool undelivered; /* No byte of this INFO dequeue can reach a node, so it excuses nothing. */
+    uint32_t process; /* Processes are numbered from 0, without gaps. */
     uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
     int64_t value;  /* the element that is added, sent or enqueued; the offset of a poll */
     int64_t result; /* a send's offset, a dequeued element, a fencing token, a poll's `first` */
@@ -99,6 +100,9 @@ struct octo_ops_finding {
     bool cycle;           /* The last citation has an edge to the first. */
     uint32_t checked;     /* This many operations were evidence. 0: the verdict shows nothing. */
     uint32_t stale_reads; /* of a set, which are counted even where they are allowed */
+    /* Missing elements of a queue, compacted records of a log, or holds of a lock with an unknown
+     * end. A valid history says nothing about these. */
+    uint32_t excused;
 };
 
 typedef void octo_ops_checker(const struct octo_ops *history,

@@ -42,7 +42,7 @@ static void losses_check(struct queue *queue, struct last_read last)
 
     for (uint32_t i = 0; i < checker->count; i++) {
         const struct octo_op *const op = &checker->ops[i];
-        if (op->function == OCTO_OP_DEQUEUE && op->outcome == OCTO_OP_INFO) {
+        if (op->function == OCTO_OP_DEQUEUE && op->outcome == OCTO_OP_INFO && !op->undelivered) {
             excused++;
             drain = op->drains ? i : drain;
         }
@@ -56,8 +56,10 @@ static void losses_check(struct queue *queue, struct last_read last)
     }
     if (owed > 0)
         octo_checker_count_evidence(checker);
-    if (missing <= excused)
+    if (missing <= excused) {
+        checker->finding->excused = missing;
         return;
+    }
     const int64_t value = checker->ops[first].value;
     octo_checker_cite(checker, first, "acknowledges %" PRId64, value);
     octo_checker_cite(checker, drain, "may have removed any number of elements");

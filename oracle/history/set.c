@@ -158,6 +158,26 @@ static bool losses_check(struct set *set, struct last_read last)
     return true;
 }
 
+/* An add with an unknown outcome has taken effect once a read has returned its element. */
+static void sightings_check(struct set *set, uint32_t last)
+{
+    struct checker *const checker = &set->checker;
+    const uint32_t invoked = checker->ops[last].invoked;
+    const uint32_t missing = read_load(set, last, KNOWN, invoked);
+
+    if (missing == 0)
+        return;
+    const uint32_t element = first_missing(set, KNOWN, invoked);
+    const int64_t value = set->elements.items[element].value;
+    octo_checker_cite(checker, set->elements.items[element].first, "adds %" PRId64, value);
+    octo_checker_cite(checker, set->members[element].since[KNOWN], "returns %" PRId64, value);
+    octo_checker_cite(checker, last, "is the last final read, and lacks %" PRId64, value);
+    (void)octo_checker_report(
+        checker, "lost",
+        "%" PRId64 " was read, but the last final read lacks it (%u of %u elements lost)", value,
+        missing, octo_timeline_count(&set->timelines[KNOWN], invoked));
+}
+
 static void stale_reads_count(struct set *set)
 {
     for (uint32_t i = 0; i < set->read_count; i++) {
@@ -255,6 +275,8 @@ void octo_check_set(const struct octo_ops *history, const struct octo_ops_option
         return;
     if (options->linearizable && !linearizability_check(&set))
         return;
-    if (!last.final)
+    if (last.final)
+        sightings_check(&set, last.op);
+    else
         (void)losses_check(&set, last);
 }

@@ -138,6 +138,58 @@ static void shape_see(struct pairing *pairing)
     pairing->versioned = told > 0 && with_versions == told;
 }
 
+static bool is_collection(const struct history *history, struct history_slice form)
+{
+    struct edn edn = {.text = history->text, .at = form.at, .end = form.at + form.size};
+    const enum edn_form found = edn_peek(&edn);
+
+    return found == EDN_LIST || found == EDN_MAP || found == EDN_SET;
+}
+
+/* Says whether a read is invoked with places for its results, as in [[:r 1 nil]] or {:x nil}. */
+static bool asks_for_parts(const struct history *history, struct history_slice value)
+{
+    struct edn edn = {.text = history->text, .at = value.at, .end = value.at + value.size};
+    const enum edn_form outer = edn_peek(&edn);
+
+    if (outer == EDN_LIST)
+        (void)edn_enter(&edn);
+    return (outer == EDN_MAP || edn_peek(&edn) == EDN_LIST) &&
+           memmem(history->text + value.at, value.size, " nil", 4) != NULL;
+}
+
+/* Other workloads of Jepsen also call their functions read and write. Their reads name several
+ * keys, or collect many writes. */
+static bool workload_check(const struct pairing *pairing, bool has_initial)
+{
+    struct history *const history = pairing->history;
+    const struct event *collects = NULL, *foreign = NULL;
+    bool stores_collections = has_initial || pairing->textual.count > 0;
+
+    for (uint32_t i = 0; i < pairing->events->count && foreign == NULL; i++) {
+        const struct event *event = &pairing->events->items[i];
+        struct history_slice key, pair[2], value = value_split(pairing, event, &key);
+        if (event->kind == OCTO_HISTORY_CAS && edn_pair(history->text, value, pair))
+            value = pair[1];
+        if (event->type > EVENT_OK || !is_collection(history, value))
+            continue;
+        if (event->kind != OCTO_HISTORY_READ)
+            stores_collections = true;
+        else if (event->type == EVENT_INVOKE && asks_for_parts(history, value))
+            foreign = event;
+        else if (event->type == EVENT_OK && collects == NULL)
+            collects = event;
+    }
+    if (foreign == NULL && !stores_collections)
+        foreign = collects;
+    return foreign == NULL ||
+           history_refuse(history, foreign->at,
+                          "this read %s, so the workload is not known; if it is a register or a "
+                          "set, name that model",
+                          foreign == collects ? "returns a collection, but no write stores one"
+                                              : "asks for several values");
+}
+
 /* Finds the keys that have appends. */
 static bool textual_see(struct pairing *pairing)
 {
@@ -377,7 +429,9 @@ static bool registers_settle(struct history *history, const struct events *event
     struct pairing pairing = {.history = history, .events = events};
 
     shape_see(&pairing);
-    bool good = textual_see(&pairing) && initial_set(&pairing, options->initial);
+    bool good = textual_see(&pairing) && initial_set(&pairing, options->initial) &&
+                (options->model != HISTORY_MODEL_SEEN ||
+                 workload_check(&pairing, options->initial != NULL));
     pairing.nil_read = nil_read_of(history, options->nil_read);
     pairing.refuses =
         options->refusal == HISTORY_REFUSAL_DIFFERENT ||

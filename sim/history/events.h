@@ -31,6 +31,7 @@ struct event {
     bool has_reason : 1; /* FAIL: the event gives a reason in addition to the value */
     bool is_first : 1;   /* FAIL: `value` is the first offset that a log has retained */
     bool is_final : 1;
+    bool is_undelivered : 1;
 };
 
 struct events {

@@ -12,6 +12,14 @@ const char *const history_model_names[] = {
 const char *const history_isolation_names[] = {
     "", "read-committed", "snapshot-isolation", "serializable", "strict-serializable", NULL};
 
+const char *history_excuse_text(enum history_model model)
+{
+    if (model == HISTORY_MODEL_QUEUE)
+        return "elements that an indeterminate dequeue may have taken";
+    return model == HISTORY_MODEL_LOG ? "compacted records"
+                                      : "holds of the lock with an unknown end";
+}
+
 /* Replaces each number from OCTO_OP_NAMED on with the text of the value that it stands for. */
 static void names_substitute(const struct history *history, char text[OCTO_CITATION_BYTES])
 {
@@ -68,7 +76,7 @@ static void keys_check(const struct history *history, const struct octo_ops_opti
         [HISTORY_MODEL_LOCK] = octo_check_lock,
     };
     const uint32_t *const keys = history->store->keys;
-    uint32_t checked = 0, stale_reads = 0;
+    uint32_t checked = 0, stale_reads = 0, excused = 0;
 
     for (uint32_t begin = 0, end = 0;
          begin < history->count && finding->verdict != OCTO_OPS_VIOLATED; begin = end) {
@@ -79,11 +87,13 @@ static void keys_check(const struct history *history, const struct octo_ops_opti
                                  scratch, &found);
         checked += found.checked;
         stale_reads += found.stale_reads;
+        excused += found.excused;
         if (found.verdict != OCTO_OPS_VALID && found.verdict != finding->verdict)
             finding_keep(history, &found, begin, finding);
     }
     finding->checked = checked;
     finding->stale_reads = stale_reads;
+    finding->excused = excused;
 }
 
 void history_find(const struct history *history, const struct octo_ops_options *options,

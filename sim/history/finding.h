@@ -25,6 +25,9 @@ void history_find(const struct history *history, const struct octo_ops_options *
                   size_t memory_bytes, struct octo_ops_finding *finding);
 void history_finding_free(struct octo_ops_finding *finding);
 
+/* history_excuse_text says what `excused` of a finding counts, for a queue, a log or a lock. */
+const char *history_excuse_text(enum history_model model);
+
 /* A history_locator writes where an operation happened, such as "c2 at 4512 ms". */
 #define HISTORY_LOCATION_BYTES 96u
 typedef void history_locator(const void *context, const struct history_source *source,

@@ -39,6 +39,7 @@ void history_free(struct history *history)
     free(history->operations);
     free(history->sources);
     free(history->failures);
+    free(history->settings.initial);
     *history = (struct history){.text = NULL};
 }
 

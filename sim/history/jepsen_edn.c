@@ -3,6 +3,7 @@
  * strings in place of keywords. */
 #include "sim/history/edn.h"
 #include "sim/history/events.h"
+#include "sim/history/settings.h"
 
 struct reading {
     struct history *history;
@@ -39,7 +40,7 @@ static uint64_t number_of(const struct history *history, struct history_slice fo
 /* The members of a map that this reader uses. */
 struct members {
     struct history_slice type, function, process, client, client_id, key, value, index, time, error,
-        final, first;
+        final, first, undelivered, settings;
 };
 
 static bool members_read(struct reading *reading, struct members *members)
@@ -60,6 +61,8 @@ static bool members_read(struct reading *reading, struct members *members)
         {"first", offsetof(struct members, first)},
         {"clientid", offsetof(struct members, client_id)},
         {"client", offsetof(struct members, client)},
+        {"undelivered?", offsetof(struct members, undelivered)},
+        {"octo/check", offsetof(struct members, settings)},
     };
 
     const char closing = edn_enter(&reading->edn);
@@ -109,6 +112,8 @@ static bool event_read(struct reading *reading)
 
     if (!members_read(reading, &members))
         return false;
+    if (members.settings.size > 0 && !history_settings_read(history, members.settings))
+        return false;
     if (members.process.size == 0)
         members.process = members.client_id.size > 0 ? members.client_id : members.client;
     struct event event = {
@@ -121,6 +126,7 @@ static bool event_read(struct reading *reading)
         .type = events_type(history, members.type),
         .has_reason = members.error.size > 0 && !history_is(history, members.error, "nil"),
         .is_final = history_is(history, members.final, "true"),
+        .is_undelivered = history_is(history, members.undelivered, "true"),
         .kind = members.function.size == 0 && is_transaction(history, members.value)
                     ? EVENT_OPS + OCTO_OP_TXN
                     : events_kind(history, members.function),
@@ -219,8 +225,11 @@ bool history_parse_edn(struct history *history, const struct history_options *op
     struct reading reading = {.history = history,
                               .edn = {.text = history->text, .at = 0, .end = history->size}};
 
-    if ((history->format != HISTORY_FORMAT_JSON || json_convert(history)) && events_read(&reading))
-        return events_settle(history, &reading.events, options);
+    if ((history->format != HISTORY_FORMAT_JSON || json_convert(history)) &&
+        events_read(&reading)) {
+        const struct history_options merged = history_settings_merge(history, options);
+        return events_settle(history, &reading.events, &merged);
+    }
     events_drop(&reading.events);
     return false;
 }

@@ -1,5 +1,6 @@
 /* Jepsen's log, and the history.txt beside it. An event is a process, a type, a function, a value
- * and, optionally, the word :final and an error. It starts a line, or follows the name of a logger:
+ * and, optionally, the words :final and :undelivered and an error. It starts a line, or follows the
+ * name of a logger:
  *
  *     3 :invoke :write 4
  *     INFO  jepsen.util - 3 :ok :write 4
@@ -192,7 +193,11 @@ static bool value_read(struct history *history, struct history_slice line, struc
         event->has_reason = is_keyword(history, event->value) ||
                             (edn.at < edn.end && edn_peek_tag(&edn) != EDN_END);
         struct history_slice rest = trim(history, (struct history_slice){edn.at, edn.end - edn.at});
-        event->is_final = history_is(history, word_cut(history, &rest), ":final");
+        struct history_slice mark = word_cut(history, &rest);
+        event->is_final = history_is(history, mark, ":final");
+        if (event->is_final)
+            mark = word_cut(history, &rest);
+        event->is_undelivered = history_is(history, mark, ":undelivered");
     }
     if (!event->has_reason)
         return true;

@@ -18,7 +18,7 @@ history_sources = files(
   'models.c',
   'op_values.c',
   'ops.c',
-  'order.c',
+  'order.c', 'settings.c',
   'table.c',
   'text.c',
   'write.c',

@@ -185,6 +185,7 @@ static bool complete(struct pairing *pairing, const struct event *event, uint32_
         return events_refuse_pairing(history, event, source);
     source->answered = event->at;
     op->final = op->final || event->is_final;
+    op->undelivered = event->is_undelivered;
     if (event->type == EVENT_INFO)
         return true;
     op->completed = position;

@@ -50,6 +50,18 @@ struct history_options {
     const char *initial; /* the keys' initial value, in the format's syntax; NULL: the default */
 };
 
+/* What a simulated run has ended without. Its history can show a violation, but is never valid. */
+enum history_gap { HISTORY_WHOLE = 0, HISTORY_LACKS_FINAL_READS, HISTORY_LACKS_WRITES };
+
+/* What a history says about its own check. Zeros are the defaults. */
+struct history_settings {
+    enum history_model model;
+    enum history_refusal refusal;
+    struct octo_ops_options checks;
+    enum history_gap gap;
+    char *initial; /* The history owns it. */
+};
+
 /* A part of the text. size 0: there is none. */
 struct history_slice {
     uint32_t at;
@@ -91,6 +103,7 @@ struct history {
     uint32_t size; /* size of the text */
     enum history_format format;
     enum history_model model;
+    struct history_settings settings;
     /* sorted by call, without those that give no information */
     struct octo_history_operation *operations;
     struct history_source *sources; /* one for each operation */

@@ -1,4 +1,4 @@
-/* This makes properties of the assertions that programs write with Antithesis's SDKs. */
+/* This makes properties of the assertions that programs print, or write with Antithesis's SDKs. */
 #include "sim/programs/sdk_lines.h"
 #include "sim/programs/state.h"
 
@@ -15,6 +15,61 @@ struct writer {
     struct octo_world *world;
     uint32_t computer;
 };
+
+/* ---- Printed lines --------------------------------------------------------------------------- */
+
+/* Returns where a message ends that a logger may have put into quotes, brackets or a tag. */
+static size_t message_size(const char *line, const char *words, const char *message)
+{
+    static const char openers[] = "\"'[(>|", closers[] = "\"'])<|";
+    const char *const opener = words > line ? strchr(openers, words[-1]) : NULL;
+    bool quoted = false;
+    size_t size = 0;
+
+    for (const char *at = line; at < words; at += *at == '\\' ? 2 : 1)
+        quoted ^= *at == '"';
+    if (!quoted && opener == NULL)
+        return strlen(message);
+    while (message[size] != '\0' && message[size] != closers[opener != NULL ? opener - openers : 0])
+        size += message[size] == '\\' && message[size + 1] != '\0' ? 2 : 1;
+    return size;
+}
+
+/* Copies what follows `words` in a line, or returns false. Anything may precede them. */
+static bool message_find(const char *line, const char *words, char message[OCTO_WHY_BYTES])
+{
+    for (const char *at = line; (at = strstr(at, words)) != NULL; at++) {
+        const char *rest = at + strlen(words);
+        if (isalnum((unsigned char)*rest))
+            continue;
+        rest += strspn(rest, ": ");
+        (void)snprintf(message, OCTO_WHY_BYTES, "%.*s", (int)message_size(line, at, rest), rest);
+        return true;
+    }
+    return false;
+}
+
+/* A backslash ends a name, because loggers escape the end of a line. */
+void assertions_printed(struct octo_world *world, uint32_t computer, const char *text)
+{
+    char message[OCTO_WHY_BYTES];
+
+    if (message_find(text, "octo: reached", message)) {
+        message[strcspn(message, "\\")] = '\0';
+        if (message[0] != '\0')
+            probe_count(run_of(world), message);
+    }
+    if (!message_find(text, "octo: violated", message))
+        return;
+    const size_t length = strcspn(message, " ;\\");
+    output_trace(world, computer, "cites", "output");
+    world_break(world, OCTO_PROPERTY_ALWAYS, "%s%.*s; %s reports it%s%s",
+                length == 0 ? "unnamed" : "", (int)octo_min_u64(length, 100), message,
+                linux_name(run_of(world)->model, computer), message[length] != '\0' ? ":" : "",
+                message + length);
+}
+
+/* ---- The SDKs -------------------------------------------------------------------------------- */
 
 /* Every word of the name keeps its digits in the signature. */
 static void violation_report(const struct writer *writer, const struct sdk_record *record)
@@ -34,6 +89,19 @@ static void violation_report(const struct writer *writer, const struct sdk_recor
                 record->kind == SDK_ALWAYS ? "finds this assertion false"
                                            : "reaches this unreachable assertion",
                 record->context);
+}
+
+/* A client that prints no operations has only its assertions to show that it works. */
+static void client_credit(const struct writer *writer)
+{
+    struct programs_run *const run = run_of(writer->world);
+
+    if (run->history.event_count > 0)
+        return;
+    run->census.asserted = true;
+    run->computers[writer->computer].served = true;
+    if (writer->world->quiet && run->recovered_at == 0)
+        run->recovered_at = writer->world->now;
 }
 
 static void assertion_take(const struct writer *writer, const struct sdk_record *record)
@@ -58,6 +126,9 @@ static void assertion_take(const struct writer *writer, const struct sdk_record 
     if (record->hit)
         output_trace(writer->world, writer->computer, "assert", "%s %s | %s%s", kinds[record->kind],
                      holds ? "true" : "false", record->name, record->context);
+    if (holds && writer->computer >= FIRST_CLIENT &&
+        run->computers[writer->computer].command == PROGRAMS_CLIENT)
+        client_credit(writer);
     if (broken)
         violation_report(writer, record);
 }

@@ -12,7 +12,6 @@
 #define PAUSE_NS           (50 * OCTO_MS) /* It doubles with each setback. */
 #define PAUSE_MAX_NS       (2 * OCTO_SECOND)
 #define PAUSE_IMPATIENT_NS (200 * OCTO_MS)
-#define FINAL_PAUSE_MAX_NS (8 * OCTO_SECOND)
 #define AFTER_HEALING_NS   (2 * OCTO_SECOND) /* Generated operations go on for this long. */
 #define RELEASES_MAX       3u /* that fail, before a process with a token is replaced */
 #define SHOWN_BYTES        100
@@ -43,7 +42,7 @@ void driver_create(struct octo_world *world)
 
     generator_init(&run->driver.generator, world, &settings);
     run->driver.planned = op_lines_begin(&run->driver.lines, world);
-    run->driver.reads.kind = settings.kind;
+    run->recovery.reads.kind = settings.kind;
     for (uint32_t i = 0; i < run->clients; i++) {
         run->driver.clients[i].wake = OCTO_NEVER;
         run->computers[FIRST_CLIENT + i].operates = true;
@@ -52,7 +51,7 @@ void driver_create(struct octo_world *world)
 
 void driver_destroy(struct octo_world *world)
 {
-    final_reads_free(&driver_of(world)->reads);
+    final_reads_free(&run_of(world)->recovery.reads);
     answer_free(&driver_of(world)->answer);
 }
 
@@ -63,47 +62,20 @@ static octo_time_ns generation_end(const struct octo_world *world)
     return world->quiet ? world->quiet_since + after_healing_ns(world) : OCTO_NEVER;
 }
 
-static octo_time_ns final_deadline(const struct octo_world *world)
-{
-    return run_of(world)->phase_since + programs_value(world, PROGRAMS_RECOVERY);
-}
-
-/* Returns the node whose final reads a client should make next, or 0. It prefers that of its own
- * process, and leaves those of other processes to them. */
+/* A move starts a process, so a client leaves the nodes of other processes to them. */
 static octo_node_id final_node(const struct octo_world *world, uint32_t number)
 {
     const struct driver *const driver = driver_of(world);
-    const octo_node_id own = driver->clients[number].node;
-    octo_node_id best = 0;
-    uint32_t others = 0;
+    uint32_t taken = 0;
 
     for (uint32_t i = 0; i < run_of(world)->clients; i++)
-        others |= (uint32_t)!driver->clients[i].holds << driver->clients[i].node;
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        const struct driver_node *const node = &driver->nodes[id];
-        if (node->ended || node->busy || (id != own && (others >> id & 1) != 0))
-            continue;
-        if (id == own && node->due <= world->now)
-            return id;
-        best = best == 0 || node->due < driver->nodes[best].due ? id : best;
-    }
-    return best;
+        taken |= (uint32_t)!driver->clients[i].holds << driver->clients[i].node;
+    return recovery_target(world, driver->clients[number].node, taken);
 }
 
 static bool must_release(const struct octo_world *world, const struct driver_client *client)
 {
     return client->holds && (client->purpose != PURPOSE_WORK || run_of(world)->phase != PHASE_WORK);
-}
-
-/* A holder whose release fails is asked again while the final reads need the lock. It is not
- * killed, because that would excuse a second holder. */
-static bool lock_wanted(const struct octo_world *world)
-{
-    bool wanted = false;
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        wanted |= !driver_of(world)->nodes[id].ended;
-    return wanted && world->now < final_deadline(world);
 }
 
 static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
@@ -115,11 +87,14 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
     if ((phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL) ||
         run_of(world)->cluster.clients[number].down)
         return OCTO_NEVER;
+    /* A holder whose release fails is asked again while the final reads need the lock. It is not
+     * killed, because that would excuse a second holder. */
     if (must_release(world, client))
-        return phase == PHASE_FINAL && client->refusals > 0 && !lock_wanted(world) ? OCTO_NEVER : 0;
+        return phase == PHASE_FINAL && client->refusals > 0 && !recovery_goes_on(world) ? OCTO_NEVER
+                                                                                        : 0;
     if (phase == PHASE_FINAL) {
         const octo_node_id id = final_node(world, number);
-        return id != 0 ? driver->nodes[id].due : OCTO_NEVER;
+        return id != 0 ? run_of(world)->recovery.nodes[id].due : OCTO_NEVER;
     }
     if (phase == PHASE_STARTING || !client->probed)
         return 0;
@@ -144,16 +119,6 @@ void driver_wake(struct octo_world *world)
         if (wake != OCTO_NEVER)
             world_at(world, wake, ITEM_CLIENT, FIRST_CLIENT + i, 0);
     }
-}
-
-void driver_final_begin(struct octo_world *world)
-{
-    const uint32_t serving = programs_serving(&world->options) & roles_in_service(world);
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        driver_of(world)->nodes[id].ended = (serving >> id & 1) == 0;
-    final_reads_begin(&driver_of(world)->reads);
-    driver_wake(world);
 }
 
 bool driver_finished(const struct octo_world *world)
@@ -249,6 +214,7 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
     client->began_event = world->events;
     client->wake = world->now + programs_value(world, PROGRAMS_TIMEOUT);
     world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    final_reads_invoked(&run_of(world)->recovery.reads, &op);
     history_add(world, number, &op, NULL, NULL);
     linux_input(run_of(world)->model, FIRST_CLIENT + number, text,
                 generated_op_json(&op, linux_name(run_of(world)->model, op.node), text));
@@ -281,11 +247,8 @@ static void next_begin(struct octo_world *world, uint32_t number)
     if (must_release(world, client)) {
         operation_begin(world, number, generated_op_of(FUNCTION_RELEASE, 0, 0), PURPOSE_RELEASE);
     } else if (phase == PHASE_FINAL) {
-        const octo_node_id id = final_node(world, number);
-        struct generated_op op = final_reads_next(&driver->reads, driver->nodes[id].position);
-        op.node = id;
-        driver->nodes[id].busy = true;
-        operation_begin(world, number, op, PURPOSE_FINAL);
+        operation_begin(world, number, recovery_next(world, final_node(world, number)),
+                        PURPOSE_FINAL);
     } else if (phase == PHASE_STARTING || !client->probed) {
         client->probed = phase != PHASE_STARTING;
         operation_begin(world, number,
@@ -301,7 +264,7 @@ static void next_begin(struct octo_world *world, uint32_t number)
     }
 }
 
-static octo_time_ns pause_after(uint32_t *setbacks, octo_time_ns most)
+octo_time_ns driver_backoff(uint32_t *setbacks, octo_time_ns most)
 {
     return octo_min_u64(PAUSE_NS << octo_min_u64((*setbacks)++, 16), most);
 }
@@ -315,37 +278,24 @@ static void client_pause(struct octo_world *world, struct driver_client *client)
         : run->driver.generator.settings.impatient && !world->quiet ? PAUSE_IMPATIENT_NS
                                                                     : PAUSE_MAX_NS;
 
-    client->ready = world->now + pause_after(&client->setbacks, most);
+    client->ready = world->now + driver_backoff(&client->setbacks, most);
 }
 
 /* Adds the completion to the history, which has to know whether it is a node's last word. */
 static void final_end(struct octo_world *world, uint32_t number, struct answer *answer)
 {
-    struct driver *const driver = driver_of(world);
-    const struct driver_client *const client = &driver->clients[number];
-    struct driver_node *const node = &driver->nodes[client->op.node];
-    const bool last = client->began >= final_deadline(world);
+    const struct driver_client *const client = &driver_of(world)->clients[number];
     char *value = NULL;
     size_t size = 0;
     FILE *const out = open_memstream(&value, &size);
 
     octo_assert(out != NULL);
     answer_edn(&client->op, answer, out);
-    const struct final_step step =
-        final_reads_take(&driver->reads, &node->position, &client->op, answer, last);
-    fputs(step.binds ? " :final" : "", out);
+    fputs(recovery_take(world, &client->op, client->began, answer) ? " :final" : "", out);
     const bool written = fclose(out) == 0;
     octo_assert(written);
     history_add(world, number, &client->op, answer, value);
     free(value);
-    node->busy = false;
-    node->complete = step.progress == FINAL_COMPLETE;
-    node->ended = node->complete || (last && step.progress == FINAL_FAILED);
-    if (step.progress == FINAL_CONTINUES)
-        node->setbacks = 0;
-    else
-        node->due = octo_min_u64(world->now + pause_after(&node->setbacks, FINAL_PAUSE_MAX_NS),
-                                 final_deadline(world));
 }
 
 /* The process is `lost` if it has exited or is about to be killed. */
@@ -358,13 +308,14 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     const bool ok = answer->type == ANSWER_OK;
 
     client->busy = false;
+    client->lost = lost;
     client->ended = world->now;
     client->wake = OCTO_NEVER;
     if (client->purpose == PURPOSE_FINAL) {
         final_end(world, number, answer);
     } else {
         history_add(world, number, op, answer, NULL);
-        final_reads_note(&driver->reads, op, answer);
+        final_reads_note(&run_of(world)->recovery.reads, op, answer);
     }
     /* A client may use another node than it was told, or none, as with a shared file. */
     if (ok && service_heard(world, FIRST_CLIENT + number, client->began_event) == 0)

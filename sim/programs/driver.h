@@ -3,20 +3,20 @@
 #define OCTO_SIM_PROGRAMS_DRIVER_H
 
 #include "sim/programs/linux/linux.h"
-#include "sim/workload/generated/final_reads.h"
 #include "sim/workload/generated/op_lines.h"
 
 /* Only the first of these is a line of the plan. */
 enum driver_purpose {
     PURPOSE_WORK = 1,
     PURPOSE_PROBE,   /* It finds out whether the cluster serves, and lets the process connect. */
-    PURPOSE_FINAL,   /* It is one of the final reads. */
+    PURPOSE_FINAL,   /* It belongs to a stage of recovery.h. */
     PURPOSE_RELEASE, /* It releases a lock that no line of the plan would. */
 };
 
 struct driver_client {
     octo_node_id node; /* of its process; 0: it has none */
     bool busy;         /* `op` is in flight. */
+    bool lost;         /* Its process has exited or been killed, in `op`. */
     bool holds;        /* The process holds the lock. */
     bool fenced;       /* It has a token for it. */
     uint32_t refusals; /* Its release has failed so often. */
@@ -33,23 +33,13 @@ struct driver_client {
     bool garbled;                 /* It has printed something like an answer that is not JSON. */
 };
 
-/* The final reads of one node. */
-struct driver_node {
-    int64_t position;
-    octo_time_ns due;
-    uint32_t setbacks;
-    bool busy, ended, complete;
-};
-
 struct driver {
     struct generator generator;
     bool planned; /* `lines` replaces the generator. */
     struct op_lines lines;
     uint32_t generated;
-    struct final_reads reads;
     struct answer answer;
     struct driver_client clients[GENERATOR_CLIENTS_MAX];
-    struct driver_node nodes[OCTO_SIM_NODES_MAX + 1];
 };
 
 void driver_create(struct octo_world *world);
@@ -60,8 +50,8 @@ void driver_destroy(struct octo_world *world);
 void driver_wake(struct octo_world *world);
 void driver_item(struct octo_world *world, uint32_t computer);
 
-/* driver_final_begin begins the final reads, from the nodes that serve now. */
-void driver_final_begin(struct octo_world *world);
+/* driver_backoff counts a setback, and returns the pause that follows it: at most `most`. */
+octo_time_ns driver_backoff(uint32_t *setbacks, octo_time_ns most);
 
 /* driver_kill ends the process of a client, for a fault. driver_pause gives a client neither an
  * operation nor a timeout between two times. */

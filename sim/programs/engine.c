@@ -83,8 +83,6 @@ static void faults_judge(struct octo_world *world)
 
 static bool check_end(struct octo_world *world, bool rests)
 {
-    char complaint[COMPLAINT_BYTES];
-
     (void)rests;
     /* A node may stay down on a rotten disk. The world counts the nodes that are not held. */
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -94,12 +92,8 @@ static bool check_end(struct octo_world *world, bool rests)
         if (world->hosts[id].held)
             (world->hosts[id].up ? case_judged : case_exempted)(world, CHECK_RECOVERY);
     }
-    if (!operations_judge(world) || !assertions_judge(world))
+    if (!operations_judge(world) || !assertions_judge(world) || !census_judge(world))
         return false;
-    if (world->clients->acked == 0)
-        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "no operation succeeded; the clients printed %u :invoke and no :ok%s",
-                    world->clients->begun, service_complaint(world, complaint));
     damage_judge(world);
     faults_judge(world);
     linux_loops_judge(run_of(world)->model, false);

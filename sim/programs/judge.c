@@ -253,42 +253,57 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
                    : "");
 }
 
+static struct octo_ops_options checks_of(const struct programs *programs)
+{
+    return (struct octo_ops_options){
+        .isolation = (enum octo_isolation)name_number(history_isolation_names,
+                                                      programs->texts[PROGRAMS_ISOLATION]),
+        .linearizable = programs->linearizable,
+        .duplicates = programs->duplicates};
+}
+
 /* Until a run has made its final reads, it is no surprise that they are missing. */
 static void anomalies_search(struct octo_world *world, const struct history *history)
 {
     struct programs_run *const run = run_of(world);
-    const struct octo_ops_options options = {
-        .isolation = (enum octo_isolation)name_number(history_isolation_names,
-                                                      run->programs->texts[PROGRAMS_ISOLATION]),
-        .linearizable = run->programs->linearizable,
-        .duplicates = run->programs->duplicates};
+    const struct octo_ops_options options = checks_of(run->programs);
     struct octo_ops_finding finding;
 
     history_find(history, &options, SEARCH_BYTES, &finding);
+    if (finding.excused > 0 && !run->history.counted)
+        observations_add(&run->reached, OBSERVED_EXCUSE, history_excuse_text(history->model),
+                         finding.excused);
     if (finding.stale_reads > 0 && !run->history.counted)
         observations_add(&run->reached, OBSERVED_PROBE, "stale-reads", finding.stale_reads);
     run->history.counted = true;
     if (finding.verdict == OCTO_OPS_VIOLATED)
         anomaly_report(world, history, &finding);
     else if (finding.verdict == OCTO_OPS_VALID)
-        check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, finding.checked);
-    else if (run->phase == PHASE_DONE && !run->history.unread)
+        check_judged(world, PROGRAMS_CHECKED_CONSISTENCY,
+                     run->recovery.gap == HISTORY_WHOLE ? finding.checked : 0);
+    else if (run->phase == PHASE_DONE && !run->history.unread && run->recovery.gap == HISTORY_WHOLE)
         (void)operations_refuse(world, "the history cannot be checked: %s", finding.why);
     history_finding_free(&finding);
 }
 
 /* ---- The history ----------------------------------------------------------------------------- */
 
+const char *operations_model(const struct octo_world *world)
+{
+    const struct programs *const programs = run_of(world)->programs;
+
+    if (programs->workload == GENERATED_REGISTER)
+        return "cas-register";
+    return generates(world) ? generated_kind_names[programs->workload]
+                            : programs->texts[PROGRAMS_MODEL];
+}
+
 static bool history_read(struct octo_world *world, struct history *history)
 {
     const struct programs_run *const run = run_of(world);
-    const enum generated_kind workload = run->programs->workload;
-    const char *const model = workload == GENERATED_REGISTER ? "cas-register"
-                              : generates(world)             ? generated_kind_names[workload]
-                                                             : run->programs->texts[PROGRAMS_MODEL];
     const struct history_options options = {
         .format = HISTORY_FORMAT_LOG,
-        .model = (enum history_model)name_number(history_model_names, model),
+        .model = (enum history_model)name_number(history_model_names, operations_model(world)),
         .refusal = generates(world) ? HISTORY_REFUSAL_NOTHING : HISTORY_REFUSAL_SEEN,
         .initial = run->programs->texts[PROGRAMS_INITIAL]};
     char *const copy = malloc(run->history.size + 1);
@@ -309,12 +324,34 @@ static bool history_read(struct octo_world *world, struct history *history)
                              history->error);
 }
 
+static bool is_checked(const struct octo_world *world)
+{
+    return run_of(world)->history.event_count > 0 &&
+           (world->options.tuning.unjudged >> OCTO_PROPERTY_LINEARIZABLE & 1) == 0;
+}
+
+bool operations_show_anomaly(struct octo_world *world)
+{
+    const struct programs *const programs = run_of(world)->programs;
+    const struct octo_ops_options options = checks_of(programs);
+    struct history history = {.count = 0};
+    struct octo_ops_finding finding = {.verdict = OCTO_OPS_UNDECIDED};
+
+    if (!is_checked(world) || programs->workload == GENERATED_REGISTER)
+        return false;
+    operations_seal(world);
+    if (history_read(world, &history))
+        history_find(&history, &options, SEARCH_BYTES, &finding);
+    history_finding_free(&finding);
+    history_free(&history);
+    return finding.verdict == OCTO_OPS_VIOLATED;
+}
+
 bool operations_judge(struct octo_world *world)
 {
     struct history history = {.count = 0};
 
-    if (run_of(world)->history.event_count == 0 ||
-        (world->options.tuning.unjudged >> OCTO_PROPERTY_LINEARIZABLE & 1) != 0)
+    if (!is_checked(world))
         return true;
     operations_seal(world);
     if (history_read(world, &history))

@@ -30,6 +30,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/atomics.c', 'tracer/loops.c', 'tracer/rewind.c', 'tracer/symbols.c',
     'start.c', 'copier.c', 'linux/copies.c', 'tracer/copies.c', 'tracer/borrowed.c', 'tracer/memo.c',
     'aims.c', 'moments.c', 'strategies.c',
+    'census.c', 'deliveries.c', 'recovery.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

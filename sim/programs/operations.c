@@ -96,9 +96,9 @@ static void event_add(struct octo_world *world, const struct history_process *pr
 
     history->events = grown(history->events, &history->event_capacity, history->event_count + 1,
                             sizeof *history->events);
-    history->events[history->event_count++] =
-        (struct history_event){world->now,           world->events,     (uint32_t)history->size,
-                               process->pending - 1, process->computer, node};
+    history->events[history->event_count++] = (struct history_event){
+        world->now, world->events, (uint32_t)history->size, process->pending - 1, process->computer,
+        node,       false};
     history->text = grown(history->text, &history->capacity, history->size + most, 1);
     history->size +=
         (size_t)snprintf(history->text + history->size, most, "%u %s %s\n", process->number,
@@ -119,38 +119,92 @@ uint32_t operations_lane(uint32_t computer)
     return computer > LINUX_CLIENT ? computer - LINUX_CLIENT : 100 + computer;
 }
 
-/* Finds the value of an operation, unless it has none, and the mark that may follow it. Returns the
- * error message after them. */
-static const char *error_of(const struct printed *printed, struct history_slice *value, bool *final)
+/* What follows the function of an event. Offsets count from there. */
+struct tail {
+    struct history_slice value; /* size 0: none */
+    bool final, undelivered;
+    const char *error;
+};
+
+static bool mark_take(const char **text, const char *mark)
+{
+    const size_t size = strcspn(*text, " ");
+
+    if (size != strlen(mark) || memcmp(*text, mark, size) != 0)
+        return false;
+    *text += size + strspn(*text + size, " ");
+    return true;
+}
+
+static struct tail tail_of(const struct printed *printed)
 {
     const char *const rest = printed->function + printed->function_size;
     struct edn edn = {.text = rest, .end = (uint32_t)strlen(rest)};
-    const enum edn_form form = edn_next(&edn, value);
+    struct tail tail = {.error = NULL};
+    const enum edn_form form = edn_next(&edn, &tail.value);
 
     if (form == EDN_BROKEN || form == EDN_END ||
-        (rest[value->at] == ':' && printed->type > TYPE_OK))
-        *value = (struct history_slice){0, 0};
-    const char *error = rest + value->at + value->size;
-    error += strspn(error, " ");
-    *final = value->size > 0 && strcspn(error, " ") == 6 && strncmp(error, ":final", 6) == 0;
-    error += *final ? 6 : 0;
-    return error + strspn(error, " ");
+        (rest[tail.value.at] == ':' && printed->type > TYPE_OK))
+        tail.value = (struct history_slice){0, 0};
+    tail.error = rest + tail.value.at + tail.value.size;
+    tail.error += strspn(tail.error, " ");
+    tail.final = tail.value.size > 0 && mark_take(&tail.error, ":final");
+    tail.undelivered = tail.value.size > 0 && mark_take(&tail.error, ":undelivered");
+    return tail;
+}
+
+static bool function_is(const struct printed *printed, const char *name)
+{
+    return strlen(name) == (size_t)printed->function_size &&
+           strncmp(printed->function, name, strlen(name)) == 0;
+}
+
+static bool is_write(const struct printed_history *history, const struct printed *printed,
+                     const struct history_event *invocation)
+{
+    static const char *const writes[] = {
+        ":write",           ":cas", ":put",  ":append",  ":delete", ":set",
+        ":compare-and-set", ":add", ":send", ":enqueue", ":acquire"};
+    const char *const line = history->text + invocation->at;
+
+    for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++) {
+        if (function_is(printed, writes[i]))
+            return true;
+    }
+    return function_is(printed, ":txn") && memmem(line, strcspn(line, "\n"), "append", 6) != NULL;
 }
 
 /* The node that has served a printed operation is the last one that its client has heard from. */
 static void event_credit(struct octo_world *world, const struct printed *printed,
                          const struct history_event *invocation)
 {
-    struct history_slice value;
-    bool final;
-    const char *const error = error_of(printed, &value, &final);
+    struct programs_run *const run = run_of(world);
+    const struct tail tail = tail_of(printed);
+    const octo_node_id heard = service_heard(world, invocation->computer, invocation->event);
+    const bool dequeues = function_is(printed, ":dequeue") || function_is(printed, ":drain");
 
-    run_of(world)->history.has_final |= final;
+    run->history.has_final |= tail.final;
+    if (printed->type == TYPE_INVOKE) {
+        run->deliveries.computers[invocation->computer].pending++;
+        return;
+    }
+    run->deliveries.computers[invocation->computer].pending--;
+    census_note(world,
+                &(struct census_operation){.node = generates(world) ? invocation->node : heard,
+                                           .began = invocation->time,
+                                           .ok = printed->type == TYPE_OK,
+                                           .writes = is_write(&run->history, printed, invocation)});
+    if (dequeues && printed->type == TYPE_OK)
+        deliveries_dequeued(world);
+    if (dequeues && printed->type == TYPE_INFO)
+        deliveries_unknown(world);
     if (printed->type == TYPE_OK)
-        service_succeeded(world, invocation->computer,
-                          service_heard(world, invocation->computer, invocation->event));
-    else if (printed->type != TYPE_INVOKE)
-        service_failed(world, invocation->computer, error);
+        service_succeeded(world, invocation->computer, heard);
+    else
+        service_failed(world, invocation->computer, tail.error);
+    run->history.failed_cas |=
+        printed->type == TYPE_FAIL && !generates(world) &&
+        (function_is(printed, ":cas") || function_is(printed, ":compare-and-set"));
 }
 
 static void event_count(struct octo_world *world, const struct printed *printed,
@@ -258,6 +312,32 @@ void operations_holder_ended(struct octo_world *world, uint32_t computer)
     }
 }
 
+void operations_mark(struct octo_world *world, uint32_t event, const char *mark)
+{
+    struct printed_history *const history = &run_of(world)->history;
+    struct printed printed;
+    char words[32];
+
+    history->text = grown(history->text, &history->capacity, history->size + sizeof words, 1);
+    char *const line = history->text + history->events[event].at, *const end = strchr(line, '\n');
+    *end = '\0';
+    const bool parsed = printed_parse(line, &printed);
+    octo_assert(parsed);
+    const struct tail tail = tail_of(&printed);
+    *end = '\n';
+    const size_t at = (size_t)(tail.error - history->text);
+    const size_t size =
+        (size_t)snprintf(words, sizeof words, "%s%s%s%s", tail.error == end ? " " : "",
+                         tail.value.size == 0 ? "nil " : "", mark, tail.error == end ? "" : " ");
+    octo_assert(size < sizeof words);
+    memmove(history->text + at + size, history->text + at, history->size + 1 - at);
+    memcpy(history->text + at, words, size);
+    history->size += size;
+    for (size_t i = (size_t)event + 1; i < history->event_count; i++)
+        history->events[i].at += (uint32_t)size;
+    history->has_final |= strcmp(mark, ":final") == 0;
+}
+
 /* In a history without a final operation, the last read counts as one. A workload's last read is no
  * such thing, so it gets one that was never answered. */
 void operations_seal(struct octo_world *world)
@@ -269,6 +349,7 @@ void operations_seal(struct octo_world *world)
     struct programs_run *const run = run_of(world);
     const char *const read = reads[run->programs->workload];
 
+    deliveries_mark(world);
     if (read == NULL || run->history.has_final || run->history.event_count == 0)
         return;
     run->history.has_final = run->history.unread = true;
@@ -277,37 +358,69 @@ void operations_seal(struct octo_world *world)
 
 /* ---- Jepsen's EDN ---------------------------------------------------------------------------- */
 
-/* What follows the value is an error, and becomes a string. */
+/* What follows the value is an error, and becomes a string. The map stays open. */
 static void event_write(const struct printed_history *history, size_t index, FILE *file)
 {
     char *const line = history->text + history->events[index].at, *const end = strchr(line, '\n');
-    struct history_slice value = {0, 0};
     struct printed printed;
-    bool final;
 
     *end = '\0';
     const bool parsed = printed_parse(line, &printed);
     octo_assert(parsed);
-    const char *const rest = error_of(&printed, &value, &final);
+    const struct tail tail = tail_of(&printed);
+    const struct history_slice value = tail.value;
+    const char *const rest = tail.error;
     const bool valued = value.size > 0;
     fprintf(file,
             "{:index %zu, :time %" PRIu64 ", :process %" PRIu64 ", :type %s, :f %.*s, :value %.*s",
             index, history->events[index].time, printed.process, type_words[printed.type],
             printed.function_size, printed.function, valued ? (int)value.size : 3,
             valued ? printed.function + printed.function_size + value.at : "nil");
-    fputs(final ? ", :final? true" : "", file);
+    fputs(tail.final ? ", :final? true" : "", file);
+    fputs(tail.undelivered ? ", :undelivered? true" : "", file);
     fputs(*rest != '\0' ? ", :error \"" : "", file);
     for (const char *at = rest; *at != '\0'; at++)
         fprintf(file, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);
-    fputs(*rest != '\0' ? "\"}\n" : "}\n", file);
+    fputs(*rest != '\0' ? "\"" : "", file);
     *end = '\n';
+}
+
+/* Tells octo-check whatever it would not assume (sim/history/settings.h). */
+static void settings_write(const struct octo_world *world, FILE *file)
+{
+    static const char *const gaps[] = {
+        [HISTORY_LACKS_FINAL_READS] = "final-reads", [HISTORY_LACKS_WRITES] = "writes"};
+    const struct programs_run *const run = run_of(world);
+    const struct programs *const programs = run->programs;
+    const char *const settings[][2] = {
+        {":model :", generates(world) && run->census.writes ? NULL : operations_model(world)},
+        {":isolation :", programs->texts[PROGRAMS_ISOLATION]},
+        {":consistency :", programs->linearizable ? "linearizable" : NULL},
+        {":duplicates ", programs->duplicates ? "true" : NULL},
+        {":initial ", programs->texts[PROGRAMS_INITIAL]},
+        {":failed-cas :", run->history.failed_cas ? "different" : NULL},
+        {":lacks :", gaps[run->recovery.gap]},
+    };
+    bool begun = false;
+
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
+        if (settings[i][1] == NULL)
+            continue;
+        fprintf(file, ", %s%s%s", begun ? "" : ":octo/check {", settings[i][0], settings[i][1]);
+        begun = true;
+    }
+    fputs(begun ? "}" : "", file);
 }
 
 static void history_edn_write(struct octo_world *world, FILE *file)
 {
     operations_seal(world);
-    for (size_t i = 0; i < run_of(world)->history.event_count; i++)
+    for (size_t i = 0; i < run_of(world)->history.event_count; i++) {
         event_write(&run_of(world)->history, i, file);
+        if (i == 0)
+            settings_write(world, file);
+        fputs("}\n", file);
+    }
 }
 
 void operations_offer(struct octo_world *world, uint32_t computer)

@@ -96,16 +96,6 @@ static size_t line_clean(char *text, size_t size)
     return kept;
 }
 
-/* Returns what follows `words` in a line, which a logger may have prefixed, or NULL. */
-static const char *after(const char *text, const char *words)
-{
-    const char *const at = strstr(text, words);
-
-    return at != NULL && (at == text || at[-1] == ' ')
-               ? at + strlen(words) + strspn(at + strlen(words), " ")
-               : NULL;
-}
-
 void probe_count(struct programs_run *run, const char *name)
 {
     const size_t size = strcspn(name, " ");
@@ -179,8 +169,10 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     size = line_clean(text, size);
     const bool answers = run->computers[computer].command == PROGRAMS_INVOKE && !errors;
     if (size == 0 || (answers && driver_line(world, computer, text, size)) ||
-        (!generates(world) && operations_take(world, computer, 0, text)))
+        (!generates(world) && operations_take(world, computer, 0, text))) {
+        assertions_printed(world, computer, text);
         return;
+    }
     (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
                    (int)LAST_LINE_BYTES - 1, text);
     run->computers[computer].last_line_at = world->now;
@@ -191,15 +183,5 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     excuse_follow(world, computer, text);
     moment_logged(world, computer, text);
     sanitizer_judge(world, computer, text);
-    const char *const probe = after(text, "octo: reached ");
-    const char *const violated = after(text, "octo: violated ");
-    if (probe != NULL)
-        probe_count(run, probe);
-    if (violated == NULL)
-        return;
-    const size_t length = strcspn(violated, " ;");
-    output_trace(world, computer, "cites", "output");
-    world_break(world, OCTO_PROPERTY_ALWAYS, "%.*s; %s reports it%s%s",
-                (int)octo_min_u64(length, 100), violated, name, violated[length] != '\0' ? ":" : "",
-                violated + length);
+    assertions_printed(world, computer, text);
 }

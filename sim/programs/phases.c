@@ -149,21 +149,6 @@ static void node_checks_look(struct octo_world *world)
     }
 }
 
-/* Nobody repairs a disk, so a role needs a majority of sound ones to make progress. */
-static bool progress_is_due(const struct octo_world *world)
-{
-    uint32_t rotten = 0;
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        rotten |= (uint32_t)is_rotten(world, id) << id;
-    for (uint32_t rest = rotten & roles_in_service(world); rest != 0; rest &= rest - 1) {
-        const uint32_t role = roles_peers(world, nodes_nth(rest, 0));
-        if (2 * host_count(role & rotten) >= host_count(role))
-            return false;
-    }
-    return (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
-}
-
 static void clients_stop(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
@@ -193,15 +178,15 @@ void commands_stalled(struct octo_world *world, const char *why)
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s", run->stall);
 }
 
-static void recovery_fail(struct octo_world *world, octo_time_ns healed)
+static void progress_fail(struct octo_world *world, octo_time_ns healed)
 {
     char why[OCTO_WHY_BYTES];
 
-    (void)snprintf(
-        why, sizeof why, "%s; %" PRIu64 " ms have passed, and %u of %u operations succeeded before",
-        run_of(world)->recovered_at == 0 ? "no operation succeeds after healing"
-                                         : "no node completes the final reads",
-        (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked, world->clients->begun);
+    (void)snprintf(why, sizeof why,
+                   "no operation succeeds after healing; %" PRIu64
+                   " ms have passed, and %u of %u operations succeeded before",
+                   (world->now - healed) / (uint64_t)OCTO_MS, world->clients->acked,
+                   world->clients->begun);
     commands_stalled(world, world->clients->begun > 0
                                 ? why
                                 : "no client has printed an operation; only lines such as "
@@ -211,27 +196,25 @@ static void recovery_fail(struct octo_world *world, octo_time_ns healed)
 /* The final reads of a workload begin when all other operations have ended. */
 static void workload_look(struct octo_world *world)
 {
-    struct programs_run *const run = run_of(world);
-    bool read = false;
+    const struct programs_run *const run = run_of(world);
+    char why[OCTO_WHY_BYTES];
 
     if (!driver_finished(world) || (run->phase == PHASE_WORK && !nodes_are_back(world)))
         return;
     if (run->phase == PHASE_WORK) {
-        text_request(world, 0, "final", "the final reads begin");
         phase_begin(world, PHASE_FINAL);
-        driver_final_begin(world);
+        recovery_begin(world);
         return;
     }
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        read |= run->driver.nodes[id].complete;
-    check_judged(world, PROGRAMS_CHECKED_PROGRESS, read);
-    if (!read && progress_is_due(world))
-        recovery_fail(world, run->phase_since);
+    if (recovery_advance(world, why))
+        return;
+    if (why[0] != '\0')
+        commands_stalled(world, why);
     else
         clients_stop(world);
 }
 
-static void recovery_look(struct octo_world *world)
+static void clients_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
     const octo_time_ns healed = octo_max_u64(octo_max_u64(world->quiet_since, run->phase_since),
@@ -242,8 +225,11 @@ static void recovery_look(struct octo_world *world)
         (clients_run(run) && !overdue &&
          (run->recovered_at == 0 || world->now < run->recovered_at + OBSERVED_NS)))
         return;
-    if (overdue && clients_run(run) && progress_is_due(world)) {
-        recovery_fail(world, healed);
+    /* An SDK writes an assertion only the first time that it holds, so its silence is no stall. */
+    const bool only_asserts = run->census.asserted && world->clients->begun == 0;
+    if (overdue && clients_run(run) && !only_asserts && liveness_is_on(world) &&
+        !census_excuses_stall(world, false)) {
+        progress_fail(world, healed);
         return;
     }
     check_judged(world, PROGRAMS_CHECKED_PROGRESS, run->recovered_at != 0);
@@ -304,8 +290,10 @@ void phase_look(struct octo_world *world)
         work_begin_maybe(world);
     else if (run->phase == PHASE_STARTING)
         serving_look(world);
-    else if ((run->phase == PHASE_WORK || run->phase == PHASE_FINAL) && world->quiet)
-        (generates(world) ? workload_look : recovery_look)(world);
+    else if (run->phase <= PHASE_FINAL && world->quiet && generates(world))
+        workload_look(world);
+    else if (run->phase == PHASE_WORK && world->quiet)
+        clients_look(world);
     else if (run->phase == PHASE_STOPPING && (lasted >= CLIENT_STOP_NS || !clients_run(run)))
         check_begin(world);
     else if (run->phase == PHASE_CHECK && lasted > recovery_ns(world))

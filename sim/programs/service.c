@@ -21,8 +21,10 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     struct computer_state *const computers = run_of(world)->computers;
 
     computers[computer].connected = computers[sender].connected = true;
+    deliveries_sent(world, sender);
     if (sender > LINUX_CLIENT)
         return;
+    census_sent(world, sender);
     aims_sent(world, sender);
     computers[computer].heard = sender;
     computers[computer].heard_event = world->events;
@@ -152,7 +154,6 @@ static void operator_observe(const struct octo_world *world, struct observations
 void service_observe(const struct octo_world *world, struct observations *out)
 {
     const struct programs_run *const run = run_of(world);
-    bool operates = false; /* Without operations, checks judge the run. */
 
     *out = run->reached;
     for (uint32_t i = 0; i < out->count; i++) {
@@ -161,8 +162,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
     }
     if (run->phase != PHASE_DONE)
         return;
-    for (uint32_t i = 0; i < LINUX_COMPUTERS; i++)
-        operates |= run->computers[i].served;
+    census_observe(world, out);
     for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
         if (!run->computers[i].served && run->computers[i].operates)
             computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);
@@ -171,11 +171,11 @@ void service_observe(const struct octo_world *world, struct observations *out)
         const bool serves = (programs_serving(&world->options) >> id & 1) != 0;
         if ((roles_in_service(world) >> id & 1) == 0)
             continue;
-        if (!run->computers[id].served && operates && serves)
+        if (!run->computers[id].served && run->census.operated && serves)
             computer_observe(run, out, OBSERVED_IDLE_NODE, id);
-        if (generates(world) && !run->driver.nodes[id].complete && serves)
+        if (generates(world) && (run->recovery.read >> id & 1) == 0 && serves)
             computer_observe(run, out, OBSERVED_UNREAD_NODE, id);
-        if (!run->computers[id].connected && world->options.node_count > 1)
+        if (!run->computers[id].connected && (world->options.node_count > 1 || generates(world)))
             computer_observe(run, out, OBSERVED_ISOLATED_NODE, id);
     }
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {

@@ -136,7 +136,7 @@ void serving_look(struct octo_world *world)
                        : awaits_setup(run) ? "no program has written " PROGRAMS_SDK_SETUP
                                            : "no operation has succeeded",
                        lasted / (uint64_t)OCTO_SECOND);
-        if ((world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0)
+        if (liveness_is_on(world))
             commands_stalled(world, why);
         else
             world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s%s", why,

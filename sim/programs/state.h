@@ -5,7 +5,10 @@
 #include "sim/faults/exempt.h"
 #include "sim/programs/aims.h"
 #include "sim/programs/cluster.h"
+#include "sim/programs/census.h"
+#include "sim/programs/deliveries.h"
 #include "sim/programs/driver.h"
+#include "sim/programs/recovery.h"
 #include "sim/programs/exceptions.h"
 #include "sim/programs/sanitizers.h"
 #include "sim/programs/linux/linux.h"
@@ -30,7 +33,7 @@ enum phase {
     PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
     PHASE_STARTING, /* With `workload` or `ready`, the run waits until the cluster serves. */
     PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
-    PHASE_FINAL,    /* The clients of a workload make the final reads. */
+    PHASE_FINAL,    /* The clients of a workload show that it has recovered. */
     PHASE_STOPPING, /* Clients have been asked to end. */
     PHASE_CHECK,
     PHASE_DONE,
@@ -70,6 +73,7 @@ struct history_event {
     uint32_t operation; /* the number of its invocation among the events */
     uint32_t computer;
     octo_node_id node; /* that a generated operation was sent to; otherwise 0 */
+    bool undelivered;  /* It waits for that mark (deliveries.h). */
 };
 
 /* A process of a client, in Jepsen's sense, which has an operation in flight or may begin one. */
@@ -92,9 +96,10 @@ struct printed_history {
     uint32_t prompt; /* This many operations completed at the very event of their invocation. */
     uint64_t invoked_event;
     bool keyless_read, keyed_write; /* Such an operation has been invoked. */
+    bool failed_cas;                /* One has found another value. */
     bool has_final;                 /* An operation is marked as final. */
     bool unread;                    /* A workload has ended without a final read. */
-    bool counted;                   /* Its stale reads are among the probes. */
+    bool counted;                   /* Its stale reads and excuses have been counted. */
 };
 
 /* What programs have written for Antithesis, besides their assertions. */
@@ -141,6 +146,9 @@ struct programs_run {
     struct cluster_run cluster;
     struct aims aims;
     struct printed_history history;
+    struct census census;
+    struct deliveries deliveries;
+    struct recovery recovery; /* with `workload` */
     struct sdk_state sdk;
     enum damage_miss damage_misses[OCTO_SIM_STEPS_MAX];
     struct driver driver;                   /* with `workload` */
@@ -160,6 +168,11 @@ static inline uint64_t programs_value(const struct octo_world *world, enum progr
 static inline bool generates(const struct octo_world *world)
 {
     return run_of(world)->programs->workload != GENERATED_NONE;
+}
+
+static inline bool liveness_is_on(const struct octo_world *world)
+{
+    return (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
 }
 
 static inline bool has(const struct octo_world *world, enum programs_text command)
@@ -345,6 +358,8 @@ void assertions_line(struct octo_world *world, uint32_t computer, const char *te
                      bool ended);
 bool assertions_judge(struct octo_world *world);
 void assertions_end(struct octo_world *world);
+/* assertions_printed looks for "octo: violated" and "octo: reached" in a clean line of output. */
+void assertions_printed(struct octo_world *world, uint32_t computer, const char *text);
 
 /* ---- operations.c ---------------------------------------------------------------------------- */
 
@@ -354,6 +369,8 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
 /* operations_holder_ended notes that the command of a computer has been killed or, if Octo drives
  * it, has exited. Its processes may have released their locks at any time. */
 void operations_holder_ended(struct octo_world *world, uint32_t computer);
+/* operations_mark adds a word such as ":final" behind the value of an event. */
+void operations_mark(struct octo_world *world, uint32_t event, const char *mark);
 /* operations_seal is called before the history is read. */
 void operations_seal(struct octo_world *world);
 /* operations_lane returns the number of a computer's lane in the trace. */
@@ -371,5 +388,9 @@ void operations_end(struct octo_world *world);
 
 /* operations_judge returns false if it has ended the run. */
 bool operations_judge(struct octo_world *world);
+/* operations_show_anomaly says whether that would find `consistency` violated now. */
+bool operations_show_anomaly(struct octo_world *world);
+/* operations_model returns the name of the history's model, or NULL if it is to be detected. */
+const char *operations_model(const struct octo_world *world);
 
 #endif

@@ -24,6 +24,8 @@
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
     K(ISOLATED_NODE, "isolated_nodes", "nodes that exchanged no data with another computer") \
+    K(ABSENT_NODE, "absent_nodes", "nodes that took part before the faults, but not after them") \
+    K(MISSING_EVIDENCE, "missing_evidence", "evidence that is missing") \
     K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred") \
     K(FAILED_ACTION, "failed_actions", "actions that ran, but never succeeded") \
     K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor") \

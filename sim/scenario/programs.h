@@ -37,7 +37,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") T(INVOKE, "invoke") T(READY, "ready") \
     T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
-    T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") \
+    T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") T(MIN_SERVING, "min-serving") \
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
     T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") \
     T(EXCUSED_EXITS, "excused-exits")
@@ -179,8 +179,9 @@ struct programs {
     uint32_t functions; /* that are generated, as bits of enum generated_function */
     bool linearizable;  /* This is `consistency`. */
     bool duplicates;
-    bool preempts; /* if the key `preemption` is given */
-    bool aims;     /* This is `aim`, if that is given. */
+    uint64_t min_serving; /* 0: not given */
+    bool preempts;        /* if the key `preemption` is given */
+    bool aims;            /* This is `aim`, if that is given. */
     bool time_is_stated;
     uint32_t rot_kinds; /* bits of enum rot_how; 0: the usual ones */
     struct vary vary;

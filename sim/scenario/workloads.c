@@ -35,6 +35,8 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
 
     if (key == PROGRAMS_DUPLICATES)
         return value_switch(apply, &programs->duplicates);
+    if (key == PROGRAMS_MIN_SERVING)
+        return value_number(apply, UNIT_COUNT, 1, OCTO_SIM_NODES_MAX, &programs->min_serving);
     if ((key == PROGRAMS_WORKLOAD || key == PROGRAMS_MODEL) && is_unsupported(apply))
         return false;
     if (key == PROGRAMS_WORKLOAD) {
@@ -126,7 +128,7 @@ static bool model_keys_fit(const struct entries *entries, const struct programs 
 
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
 {
-    static const char *const generated[] = {"invoke", "functions", "timeout"};
+    static const char *const generated[] = {"invoke", "functions", "timeout", "min-serving"};
     static const char *const printed[] = {"client", "model"};
     struct programs *const programs = programs_of(&scenario->options);
 

@@ -297,6 +297,25 @@ void *sockets_owner(const struct octo_world *world)
     return world->sockets->rules.owner;
 }
 
+bool sockets_may_deliver(const struct octo_world *world, uint8_t actor, octo_time_ns since,
+                         bool connects)
+{
+    for (const struct stream *stream = world->sockets->streams; stream != NULL;
+         stream = stream->next) {
+        for (const struct socket *from = stream->ends; from < stream->ends + 2; from++) {
+            const struct socket *const to = from->other;
+            if (from->actor != actor || is_local(from))
+                continue;
+            if (connects && from->handler != NULL && from->tcp.connecting)
+                return true;
+            if (to->queued_bytes > 0 && to->last->arrives >= since && to->handler != NULL &&
+                to->tcp.orphaned_at == OCTO_NEVER)
+                return true;
+        }
+    }
+    return false;
+}
+
 size_t sockets_bytes(const struct octo_world *world)
 {
     return SIZE_MAX - world->sockets->pool.left;

@@ -138,6 +138,11 @@ struct socket *sockets_connect(struct octo_world *world, uint8_t actor, octo_nod
 struct socket *sockets_dial(struct octo_world *world, const struct octo_key *key,
                             enum stream_path path, const struct socket_handler *handler,
                             void *context);
+/* sockets_may_deliver says whether an actor with a kernel has bytes in transit to another computer
+ * that were not due before `since`, and that a process could still read. With `connects`, a
+ * connection that it is still opening counts too. */
+bool sockets_may_deliver(const struct octo_world *world, uint8_t actor, octo_time_ns since,
+                         bool connects);
 /* sockets_bytes returns the most memory that streams and their packets have taken at a time. */
 size_t sockets_bytes(const struct octo_world *world);
 

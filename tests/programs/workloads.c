@@ -16,6 +16,8 @@
  *     expires     a lock has a lease of 600 ms, and no token
  *     compacts    the log keeps its last 20 records
  *
+ * test_evidence.py describes further flaws, most of which begin when n1 restarts.
+ *
  * Every other node passes on one operation at a time, and a lock ends with its connection. */
 #include <arpa/inet.h>
 #include <poll.h>
@@ -46,6 +48,8 @@ struct connection {
 
 static struct item items[ITEMS];
 static long count, head, tokens, last_write;
+static long restored; /* items from the journal */
+static bool restarted;
 static int holder = -1;
 static char **words;
 static FILE *journal;
@@ -60,6 +64,11 @@ static bool has(const char *word)
             return true;
     }
     return false;
+}
+
+static bool now_has(const char *word)
+{
+    return restarted && has(word);
 }
 
 static long now_ms(void)
@@ -107,7 +116,8 @@ static int invoke(void)
 
     for (int file = -1; fgets(request, sizeof request, stdin) != NULL;) {
         if (file < 0 && (file = dial(strstr(request, "\"node\":\"") + 8)) < 0) {
-            puts("{\"type\":\"fail\",\"error\":\"no connection\"}");
+            printf("{\"type\":\"%s\",\"error\":\"no connection\"}\n",
+                   getenv("UNSURE") != NULL ? "info" : "fail");
         } else if (exchange(file, request)) {
             fputs(answer, stdout);
         } else {
@@ -190,8 +200,10 @@ static void transaction_do(const char *value, long snapshot)
 
 static void poll_do(long offset)
 {
-    if (has("compacts") && offset < count - 20) {
-        SAY("{\"type\":\"fail\",\"first\":%ld}", count - 20);
+    const long first = now_has("trims") ? count : has("compacts") ? count - 20 : 0;
+
+    if (offset < first) {
+        SAY("{\"type\":\"fail\",\"first\":%ld}", first);
         return;
     }
     SAY("{\"type\":\"ok\",\"value\":[");
@@ -263,6 +275,90 @@ static void perform(const char *request, int file, long snapshot)
         fflush(journal);
 }
 
+/* ---- Flaws of recovery ----------------------------------------------------------------------- */
+
+static bool is_write(const char *request)
+{
+    static const char *const functions[] = {"write", "cas",     "add",    "append",
+                                            "send",  "enqueue", "acquire"};
+
+    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
+        if (strstr(request, functions[i]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool refuses(int node, bool writes)
+{
+    static int answers;
+
+    if (writes ? has("forbids") || now_has("read-only") || (has("replicas") && node != 1)
+               : now_has("write-only"))
+        return true;
+    if (has("moves")) /* With `tires`, the old primary steps down late. */
+        return node != (restarted ? 2 : 3) && !(node == 3 && has("tires") && answers++ < 1);
+    return node == 3 && (now_has("demotes") || (now_has("tires") && answers++ >= 1) ||
+                         (now_has("chokes") && count > restored));
+}
+
+/* Returns how many of the latest items a read through this node lacks. */
+static long hidden_from(int node)
+{
+    static long reads;
+
+    if (node == 2 && (now_has("diverges") || (now_has("converges") && reads++ < 2)))
+        return 1;
+    if (node == 3 && now_has("empties"))
+        return count;
+    return node == 3 && now_has("freezes") ? count - restored : 0;
+}
+
+static void perform_flawed(const char *request, int file, long snapshot)
+{
+    const int node = atoi(strstr(request, "\"node\":\"n") + 9);
+    const bool writes = is_write(request);
+    const long before = count, hidden = writes ? 0 : hidden_from(node);
+
+    if (refuses(node, writes)) {
+        strcpy(answer, "{\"type\":\"fail\",\"error\":\"refused\"}\n");
+        return;
+    }
+    if (writes && now_has("stalls")) {
+        strcpy(answer, " ");
+        return;
+    }
+    count -= hidden;
+    perform(request, file, snapshot);
+    count += hidden;
+    if (writes && now_has("drops"))
+        count = before;
+    if (writes && count > before && items[before].value == 6 && (has("denies") || has("doubts")))
+        strcpy(answer, has("denies") ? "{\"type\":\"fail\"}\n" : "{\"type\":\"info\"}\n");
+}
+
+static void restart_flawed(bool primary)
+{
+    if (has("exits"))
+        exit(1);
+    if (has(primary ? "hangs" : "strands"))
+        pause();
+    if (count < 2)
+        return;
+    const struct item last = items[count - 1];
+    if (has("swaps")) {
+        items[count - 1] = items[count - 2];
+        items[count - 2] = last;
+    }
+    items[count - 1].value += has("garbles") ? 100 : 0;
+    if (has("replays"))
+        items[count++] = last;
+    if (has("beheads"))
+        memmove(items, items + 1, (size_t)--count * sizeof *items);
+    count -= has("truncates");
+    restored = count;
+}
+
 /* ---- Serving --------------------------------------------------------------------------------- */
 
 /* Returns false if the outcome is unknown. */
@@ -313,7 +409,8 @@ static bool connection_serve(int number, bool primary)
     if (connection->waits && now_ms() < connection->commits)
         return true;
     if (primary)
-        perform(connection->request, number, connection->waits ? connection->snapshot : count);
+        perform_flawed(connection->request, number,
+                       connection->waits ? connection->snapshot : count);
     else if (!pass_on(connection))
         return false;
     connection->size = 0;
@@ -338,8 +435,11 @@ static int serve(void)
     const bool primary = strcmp(getenv("OCTO_NODE"), "1") == 0;
     int used = 1;
 
+    restarted = access("journal", F_OK) == 0;
     if (!has("forgets"))
         journal_open();
+    if (restarted)
+        restart_flawed(primary);
     files[0] = (struct pollfd){socket(AF_INET, SOCK_STREAM, 0), POLLIN, 0};
     setsockopt(files[0].fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     if (bind(files[0].fd, (const struct sockaddr *)&address, sizeof address) != 0 ||

@@ -216,6 +216,23 @@ static bool misses_append(const struct octo_op *reader, const struct octo_op *wr
     return false;
 }
 
+/* Says whether the last final read of the key began after this read, and lacks one of its elements.
+ */
+static bool is_forgotten(const struct octo_ops *history, const struct octo_op *reader,
+                         const struct octo_micro_op *read)
+{
+    const struct octo_micro_op *last = NULL;
+
+    for (const struct octo_op *op = history->ops; op < history->ops + history->count; op++)
+        for (uint32_t m = 0; op->final && op->invoked > reader->completed && m < op->count; m++)
+            if (!op->micro_ops[m].appends && op->micro_ops[m].key == read->key)
+                last = &op->micro_ops[m];
+    for (uint32_t i = 0; last != NULL && i < read->count; i++)
+        if (!read_has(last, read->list[i]))
+            return true;
+    return false;
+}
+
 static bool is_legal(const struct octo_ops *history, enum octo_isolation isolation)
 {
     const struct octo_op *end = history->ops + history->count;
@@ -224,6 +241,10 @@ static bool is_legal(const struct octo_ops *history, enum octo_isolation isolati
         for (const struct octo_op *writer = history->ops; reader->final && writer < end; writer++)
             if (writer->outcome == OCTO_OP_OK && writer->completed < reader->invoked &&
                 misses_append(reader, writer))
+                return false;
+    for (const struct octo_op *reader = history->ops; reader < end; reader++)
+        for (uint32_t m = 0; m < reader->count; m++)
+            if (is_forgotten(history, reader, &reader->micro_ops[m]))
                 return false;
     return can_finish(&(struct execution){.history = history, .isolation = isolation}, 0, 0);
 }

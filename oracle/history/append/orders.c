@@ -189,6 +189,40 @@ static bool is_prefix_of_order(struct check *check, uint32_t read)
     return false;
 }
 
+/* An append with an unknown outcome has taken effect once a read has returned it. All reads are
+ * prefixes of the order by now, so their lengths say what they lack. */
+static bool sightings_are_kept(struct check *check)
+{
+    uint32_t *last_final = check_alloc_none(check, check->key_count);
+
+    if (last_final == NULL)
+        return false;
+    for (uint32_t i = 0; i < check->access_count; i++)
+        if (!check->accesses[i].micro->appends && check->ops[check->accesses[i].op].final)
+            last_final[check->accesses[i].key] = i;
+    for (uint32_t i = 0; i < check->access_count; i++) {
+        const struct access *read = &check->accesses[i];
+        if (read->micro->appends || last_final[read->key] == NONE)
+            continue;
+        const struct access *final = &check->accesses[last_final[read->key]];
+        const uint32_t length = final->micro->count;
+        if (read->micro->count <= length ||
+            check->ops[read->op].completed > check->ops[final->op].invoked)
+            continue;
+        const int64_t key = read->micro->key, value = read->micro->list[length];
+        octo_append_violated(check, "lost",
+                             "the append of %" PRId64 " to key %" PRId64
+                             " was read, but the last final read lacks it",
+                             value, key);
+        octo_append_cite_access(check, check->keys[read->key].order[length], NONE);
+        octo_append_cite_access(check, i, length);
+        octo_append_cite(check, final->op,
+                         "is the last final read of key %" PRId64 ", without %" PRId64, key, value);
+        return false;
+    }
+    return true;
+}
+
 /* The version order must have a transaction's appends in the order in which it made them. */
 static bool appends_keep_their_order(struct check *check)
 {
@@ -253,7 +287,7 @@ bool octo_append_orders(struct check *check)
     return orders_derive(check) && every_read(check, ends_with_own_appends) &&
            every_read(check, final_read_is_complete) && every_read(check, is_prefix_of_order) &&
            appends_keep_their_order(check) && every_read(check, lacks_own_later_appends) &&
-           every_read(check, is_not_intermediate);
+           every_read(check, is_not_intermediate) && sightings_are_kept(check);
 }
 
 /* ---- Snapshots ------------------------------------------------------------------------------- */

@@ -64,6 +64,15 @@ size_t connection_unsent(const struct endpoint *socket)
     return stream_of(socket) != NULL ? stream_of(socket)->other->queued_bytes : 0;
 }
 
+bool linux_may_deliver(const struct linux_model *model, uint32_t computer, octo_time_ns since,
+                       bool connects)
+{
+    const struct computer *const sender = model->computers[computer];
+
+    return sender->datagrams_in_transit > 0 ||
+           sockets_may_deliver(model->world, sender->actor, since, connects);
+}
+
 static size_t space_of(const struct endpoint *socket)
 {
     return socket->send_bytes - octo_min_u64(socket->send_bytes, connection_unsent(socket));

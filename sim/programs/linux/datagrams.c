@@ -115,6 +115,7 @@ void datagram_item(struct linux_model *model, const struct octo_item *item)
 {
     struct datagram *const datagram = (struct datagram *)(uintptr_t)item->token;
 
+    datagram->sender->datagrams_in_transit--;
     if (is_reachable(datagram->sender, datagram->receiver)) {
         model->world->events++;
         traffic_trace(datagram->receiver, datagram->sender, true, "datagram", datagram->size);
@@ -132,6 +133,7 @@ static void copy_launch(const struct datagram *datagram, struct octo_key *key)
     struct datagram *const copy = model_alloc(model, sizeof *copy + datagram->size);
     const octo_time_ns late = network_late(world, key, (uint32_t)datagram->size);
 
+    datagram->sender->datagrams_in_transit++;
     *copy = *datagram;
     copy->bytes = memcpy(copy + 1, datagram->bytes, datagram->size);
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;

@@ -137,6 +137,10 @@ void linux_kill(struct linux_model *model, uint32_t number);
 /* linux_unplug precedes linux_kill if the power fails. All connections vanish without a packet. */
 void linux_unplug(struct linux_model *model, uint32_t number);
 bool linux_runs(const struct linux_model *model, uint32_t computer);
+/* linux_may_deliver says whether bytes that a computer has sent at `since` or later may still reach
+ * another one. With `connects`, a connection that it is still opening counts too. */
+bool linux_may_deliver(const struct linux_model *model, uint32_t computer, octo_time_ns since,
+                       bool connects);
 /* linux_wipe empties the working directory of a computer that has no processes. Its disk then gets
  * no errors until linux_sync. */
 void linux_wipe(struct linux_model *model, uint32_t computer);

@@ -115,6 +115,7 @@ struct computer {
     uint64_t cpu_ns; /* of all processes since the boot */
     uint64_t boot_id[2];
     struct traffic traffic[2][2]; /* since the boot: on lo and eth0; sent and received */
+    uint32_t datagrams_in_transit;
     uint32_t thread_count, queued_signals, posix_timers;
     struct process *processes; /* by ID, with zombies */
     uint32_t process_count;

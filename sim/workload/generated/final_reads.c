@@ -1,19 +1,86 @@
-/* The position of a node is an offset in a log, and otherwise an index into the elements. */
+/* The position of a node is an offset in a log, and otherwise the least key that is left to read.
+ */
 #include "sim/workload/generated/final_reads.h"
 
 #include <stdlib.h>
 
 #define KEYS_A_TRANSACTION 8u
 #define DRAIN_FACTOR       4u /* A queue that delivers each element more often may never end. */
+#define NO_KEY             INT64_MAX
 
-static void element_add(struct final_reads *reads, struct final_element element)
+/* Returns the index of the first element that is not below this one. */
+static size_t element_place(const struct final_reads *reads, int64_t key, int64_t value)
 {
-    if (reads->count == reads->capacity) {
-        reads->capacity = 2 * reads->capacity + 64;
-        reads->elements = realloc(reads->elements, reads->capacity * sizeof *reads->elements);
-        octo_assert(reads->elements != NULL);
+    size_t low = 0, high = reads->count;
+
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        const struct final_element *const element = &reads->elements[middle];
+        if (element->key != key ? element->key < key : element->value < value)
+            low = middle + 1;
+        else
+            high = middle;
     }
-    reads->elements[reads->count++] = element;
+    return low;
+}
+
+static struct final_element *element_find(const struct final_reads *reads, int64_t key,
+                                          int64_t value)
+{
+    const size_t at = element_place(reads, key, value);
+
+    return at < reads->count && reads->elements[at].key == key && reads->elements[at].value == value
+               ? &reads->elements[at]
+               : NULL;
+}
+
+/* The key of a write that fails is read too, because it must not show that write. Keys and values
+ * rise, so few elements move. */
+void final_reads_invoked(struct final_reads *reads, const struct generated_op *op)
+{
+    for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
+        if (!part->writes || element_find(reads, part->key, part->value) != NULL)
+            continue;
+        if (reads->count == reads->capacity) {
+            reads->capacity = 2 * reads->capacity + 64;
+            reads->elements = realloc(reads->elements, reads->capacity * sizeof *reads->elements);
+            octo_assert(reads->elements != NULL);
+        }
+        const size_t at = element_place(reads, part->key, part->value);
+        memmove(reads->elements + at + 1, reads->elements + at,
+                (reads->count++ - at) * sizeof *reads->elements);
+        reads->elements[at] = (struct final_element){.key = part->key, .value = part->value};
+    }
+}
+
+/* The numbers of a part of an answer end here. */
+static size_t part_end(const struct final_reads *reads, const struct answer *answer, uint32_t part)
+{
+    return reads->kind == GENERATED_LIST_APPEND ? answer->ends[part] : answer->count;
+}
+
+/* Notes the elements of an `ok`, and returns whether one of them was not known to be written. */
+static bool returns_note(struct final_reads *reads, const struct generated_op *op,
+                         const struct answer *answer)
+{
+    bool reveals = false;
+    size_t at = 0;
+
+    if (op->function != FUNCTION_READ_SET && op->function != FUNCTION_TXN &&
+        op->function != FUNCTION_DEQUEUE)
+        return false;
+    for (uint32_t i = 0; i < op->count; i++) {
+        for (; at < part_end(reads, answer, i); at++) {
+            struct final_element *const element =
+                element_find(reads, op->parts[i].key, answer->numbers[at]);
+            if (element == NULL || element->returned)
+                continue;
+            element->returned = true;
+            reads->missing -= element->acknowledged;
+            reveals |= !element->acknowledged;
+        }
+    }
+    return reveals;
 }
 
 static void offset_note(struct final_reads *reads, int64_t offset)
@@ -25,18 +92,31 @@ static void offset_note(struct final_reads *reads, int64_t offset)
 void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer)
 {
-    const bool ok = answer->type == ANSWER_OK;
-
-    reads->excused += op->function == FUNCTION_DEQUEUE && answer->type == ANSWER_INFO;
-    if (ok && op->function == FUNCTION_DEQUEUE && answer->count > 0)
-        element_add(reads, (struct final_element){.value = answer->numbers[0], .dequeued = true});
-    for (size_t i = 0; ok && reads->kind == GENERATED_LOG && i < answer->count; i += 2)
+    if (answer->type != ANSWER_OK)
+        return;
+    (void)returns_note(reads, op, answer);
+    for (size_t i = 0; reads->kind == GENERATED_LOG && i < answer->count; i += 2)
         offset_note(reads, answer->numbers[i]);
-    /* The key of a write that has failed is read too, because it must not show that write. */
     for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
-        if (part->writes)
-            element_add(reads, (struct final_element){part->key, part->value, ok, false});
+        struct final_element *const element =
+            part->writes ? element_find(reads, part->key, part->value) : NULL;
+        if (element == NULL || element->acknowledged)
+            continue;
+        element->acknowledged = true;
+        reads->missing += !element->returned;
     }
+}
+
+void final_reads_expect(struct final_reads *reads, int64_t fresh)
+{
+    octo_assert(fresh > 0);
+    reads->fresh = fresh;
+    reads->read_back = false;
+}
+
+static bool awaits_fresh(const struct final_reads *reads)
+{
+    return reads->fresh != 0 && !reads->read_back;
 }
 
 static int by_number(const void *left, const void *right)
@@ -46,40 +126,14 @@ static int by_number(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-static int by_element(const void *left, const void *right)
+/* Returns the first key to read from `least` on, or NO_KEY. Each node is read at least once. */
+static int64_t key_from(const struct final_reads *reads, int64_t least)
 {
-    const struct final_element *const a = left, *const b = right;
+    const size_t at = element_place(reads, least, INT64_MIN);
 
-    return a->key != b->key ? by_number(&a->key, &b->key) : by_number(&a->value, &b->value);
-}
-
-void final_reads_begin(struct final_reads *reads)
-{
-    size_t kept = 0;
-
-    if (reads->count == 0) /* Each node is read at least once. */
-        element_add(reads, (struct final_element){.key = 0});
-    qsort(reads->elements, reads->count, sizeof *reads->elements, by_element);
-    for (size_t i = 1; i < reads->count; i++) {
-        const struct final_element element = reads->elements[i];
-        if (by_element(&reads->elements[kept], &element) != 0)
-            reads->elements[++kept] = element;
-        reads->elements[kept].acknowledged |= element.acknowledged;
-        reads->elements[kept].dequeued |= element.dequeued;
-    }
-    reads->count = kept + 1;
-    for (size_t i = 0; i < reads->count; i++)
-        reads->missing += reads->elements[i].acknowledged && !reads->elements[i].dequeued;
-}
-
-/* Returns the index of the first element of the next key. */
-static size_t key_end(const struct final_reads *reads, size_t at)
-{
-    const int64_t key = reads->elements[at].key;
-
-    while (at < reads->count && reads->elements[at].key == key)
-        at++;
-    return at;
+    if (reads->count == 0 || reads->fresh != 0)
+        return least == 0 ? 0 : NO_KEY;
+    return at < reads->count ? reads->elements[at].key : NO_KEY;
 }
 
 struct generated_op final_reads_next(const struct final_reads *reads, int64_t position)
@@ -88,7 +142,7 @@ struct generated_op final_reads_next(const struct final_reads *reads, int64_t po
 
     switch (reads->kind) {
     case GENERATED_REGISTER:
-        return generated_op_of(FUNCTION_READ, reads->elements[position].key, 0);
+        return generated_op_of(FUNCTION_READ, key_from(reads, position), 0);
     case GENERATED_SET:
         return generated_op_of(FUNCTION_READ_SET, 0, 0);
     case GENERATED_LOG:
@@ -101,45 +155,48 @@ struct generated_op final_reads_next(const struct final_reads *reads, int64_t po
     case GENERATED_NONE:
         break;
     }
-    for (size_t at = (size_t)position; at < reads->count && op.count < KEYS_A_TRANSACTION;
-         at = key_end(reads, at))
-        op.parts[op.count++].key = reads->elements[at].key;
+    for (int64_t key = key_from(reads, position); key != NO_KEY && op.count < KEYS_A_TRANSACTION;
+         key = key_from(reads, key + 1))
+        op.parts[op.count++].key = key;
     return op;
 }
 
-/* Says whether the numbers from .. to of an answer have the acknowledged elements of one key. */
-static bool key_is_whole(const struct final_reads *reads, size_t at, struct answer *answer,
-                         size_t from, size_t to)
+/* Says whether a part of an answer has all elements of its key that were acknowledged or read. */
+static bool key_is_whole(const struct final_reads *reads, int64_t key, struct answer *answer,
+                         uint32_t part)
 {
-    const size_t end = key_end(reads, at);
+    const size_t to = part_end(reads, answer, part);
+    size_t from = part > 0 ? part_end(reads, answer, part - 1) : 0;
 
     if (from < to)
         qsort(answer->numbers + from, to - from, sizeof *answer->numbers, by_number);
-    for (; at < end; at++) {
+    for (size_t at = element_place(reads, key, INT64_MIN);
+         at < reads->count && reads->elements[at].key == key; at++) {
         const struct final_element *const element = &reads->elements[at];
         while (from < to && answer->numbers[from] < element->value)
             from++;
-        if (element->acknowledged && (from == to || answer->numbers[from] != element->value))
+        if ((element->acknowledged || element->returned) &&
+            (from == to || answer->numbers[from] != element->value))
             return false;
     }
     return true;
 }
 
-static struct final_step keys_take(const struct final_reads *reads, int64_t *position,
+static struct final_step keys_take(struct final_reads *reads, int64_t *position,
                                    const struct generated_op *op, struct answer *answer, bool last)
 {
-    const bool lists = reads->kind == GENERATED_LIST_APPEND;
-    size_t at = (size_t)*position;
+    const bool registers = reads->kind == GENERATED_REGISTER;
+    const bool reveals = returns_note(reads, op, answer);
 
-    for (uint32_t i = 0; i < op->count; i++, at = key_end(reads, at)) {
-        if (reads->kind != GENERATED_REGISTER && !last &&
-            !key_is_whole(reads, at, answer, i > 0 ? answer->ends[i - 1] : 0,
-                          lists ? answer->ends[i] : answer->count))
-            return (struct final_step){FINAL_LACKS, false};
+    for (uint32_t i = 0; i < op->count && !last; i++) {
+        if (registers ? awaits_fresh(reads) : !key_is_whole(reads, op->parts[i].key, answer, i))
+            return (struct final_step){.progress = FINAL_LACKS, .reveals = reveals};
     }
-    *position = (int64_t)at;
-    return (struct final_step){at == reads->count ? FINAL_COMPLETE : FINAL_CONTINUES,
-                               reads->kind != GENERATED_REGISTER};
+    *position = op->parts[op->count - 1].key + 1;
+    return (struct final_step){.progress = key_from(reads, *position) == NO_KEY ? FINAL_COMPLETE
+                                                                                : FINAL_CONTINUES,
+                               .binds = !registers,
+                               .reveals = reveals};
 }
 
 static struct final_step poll_take(const struct final_reads *reads, int64_t *position,
@@ -152,45 +209,42 @@ static struct final_step poll_take(const struct final_reads *reads, int64_t *pos
             *position = answer->numbers[i] + 1;
     }
     if (*position >= reads->log_end || (last && *position == before))
-        return (struct final_step){FINAL_COMPLETE, true};
-    return (struct final_step){*position > before ? FINAL_CONTINUES : FINAL_LACKS, false};
+        return (struct final_step){.progress = FINAL_COMPLETE, .binds = true};
+    return (struct final_step){.progress = *position > before ? FINAL_CONTINUES : FINAL_LACKS};
 }
 
-static struct final_step dequeue_take(struct final_reads *reads, const struct answer *answer,
-                                      bool last)
+static struct final_step dequeue_take(struct final_reads *reads, const struct generated_op *op,
+                                      const struct answer *answer, bool last)
 {
-    if (answer->count > 0) {
-        const struct final_element wanted = {.value = answer->numbers[0]};
-        struct final_element *const element =
-            bsearch(&wanted, reads->elements, reads->count, sizeof wanted, by_element);
-        const bool news = element != NULL && !element->dequeued;
-        reads->missing -= news && element->acknowledged;
-        if (news)
-            element->dequeued = true;
-        if (++reads->drained <= DRAIN_FACTOR * reads->count || news)
-            return (struct final_step){FINAL_CONTINUES, false};
-    }
-    const bool done = last || reads->missing <= reads->excused;
-    return (struct final_step){done ? FINAL_COMPLETE : FINAL_LACKS, done};
+    const uint64_t missing = reads->missing;
+    const bool news = returns_note(reads, op, answer) || reads->missing < missing;
+
+    if (answer->count > 0 && (++reads->drained <= DRAIN_FACTOR * reads->count || news))
+        return (struct final_step){.progress = FINAL_CONTINUES};
+    const bool done = last || (reads->missing <= reads->excused && !awaits_fresh(reads));
+    return (struct final_step){.progress = done ? FINAL_COMPLETE : FINAL_LACKS, .binds = done};
 }
 
 struct final_step final_reads_take(struct final_reads *reads, int64_t *position,
                                    const struct generated_op *op, struct answer *answer, bool last)
 {
-    reads->excused += op->function == FUNCTION_DEQUEUE && answer->type == ANSWER_INFO;
+    const size_t stride = reads->kind == GENERATED_LOG ? 2 : 1;
+
     if (answer->type == ANSWER_FAIL && answer->count > 0 && answer->numbers[0] > *position) {
         *position = answer->numbers[0]; /* The log has been compacted. */
         return (struct final_step){
-            last && *position > reads->log_end ? FINAL_FAILED : FINAL_CONTINUES, false};
+            .progress = last && *position > reads->log_end ? FINAL_FAILED : FINAL_CONTINUES};
     }
     if (answer->type != ANSWER_OK)
-        return (struct final_step){FINAL_FAILED, false};
+        return (struct final_step){.progress = FINAL_FAILED};
+    for (size_t i = stride - 1; i < answer->count && awaits_fresh(reads); i += stride)
+        reads->read_back = answer->numbers[i] >= reads->fresh;
     if (reads->kind == GENERATED_LOG)
         return poll_take(reads, position, answer, last);
     if (reads->kind == GENERATED_QUEUE)
-        return dequeue_take(reads, answer, last);
+        return dequeue_take(reads, op, answer, last);
     if (reads->kind == GENERATED_LOCK)
-        return (struct final_step){FINAL_COMPLETE, false};
+        return (struct final_step){.progress = FINAL_COMPLETE};
     return keys_take(reads, position, op, answer, last);
 }
 

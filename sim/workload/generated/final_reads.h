@@ -9,25 +9,31 @@
 struct final_element {
     int64_t key, value;
     bool acknowledged; /* Otherwise it may or may not have been written. */
-    bool dequeued;
+    bool returned;     /* by a read of a set or a list, or by a dequeue */
 };
 
 /* A zeroed one with its kind is empty. */
 struct final_reads {
     enum generated_kind kind;
-    struct final_element *elements; /* sorted by key and value, from final_reads_begin on */
+    struct final_element *elements; /* sorted by key and value */
     size_t count, capacity;
     int64_t log_end;  /* This follows the highest offset that any client has seen. */
-    uint64_t missing; /* acknowledged elements that are still in the queue, */
-    uint64_t excused; /* and dequeues whose outcome is unknown */
+    uint64_t missing; /* acknowledged elements that have not been returned */
+    uint64_t excused; /* The caller sets this: so many may be missing from a queue. */
     uint64_t drained; /* The final reads have dequeued this many. */
+    int64_t fresh;    /* See final_reads_expect; 0 before that. */
+    bool read_back;   /* An answer has had such a value. */
 };
 
-/* final_reads_note takes the outcome of each operation before the final ones. final_reads_begin
- * follows the last of those. */
+/* final_reads_invoked takes each operation as it begins. final_reads_note takes the outcome of each
+ * one that does not come from final_reads_next. */
+void final_reads_invoked(struct final_reads *reads, const struct generated_op *op);
 void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer);
-void final_reads_begin(struct final_reads *reads);
+
+/* final_reads_expect limits the reads to key 0, and makes them wait for a value of at least
+ * `fresh`. Nodes begin again at position 0, except in a log. */
+void final_reads_expect(struct final_reads *reads, int64_t fresh);
 
 /* final_reads_next returns a node's next operation. Each node has a `position`, at first 0. */
 struct generated_op final_reads_next(const struct final_reads *reads, int64_t position);
@@ -41,7 +47,8 @@ enum final_progress {
 
 struct final_step {
     enum final_progress progress;
-    bool binds; /* What the answer lacks is lost. */
+    bool binds;   /* What the answer lacks is lost. */
+    bool reveals; /* It has an element that was not known, so other nodes have to be read again. */
 };
 
 /* final_reads_take takes the answer to that operation, and advances the position. If it is the

@@ -10,6 +10,7 @@
 #define WANDER_NS     (8 * OCTO_SECOND) /* It moves without a reason about this often. */
 #define REFUSALS_MAX  4u
 #define PROBES_A_NODE 4u
+#define REVISIT_PART  16u /* This part of the time has passed at the second visit of a node. */
 
 /* These are details of DRAWING decisions. */
 enum {
@@ -120,6 +121,12 @@ void generator_init(struct generator *generator, struct octo_world *world,
     *generator = (struct generator){.settings = *settings};
     for (uint32_t i = 0; i < settings->clients; i++)
         generator->clients[i].node = nodes_nth(targets, first_node + i);
+    /* A visit to a standby would count as a wait of an impatient client. */
+    if (generator_writes(generator) && !settings->impatient) {
+        for (uint32_t i = settings->clients; i < host_count(targets); i++)
+            generator->unvisited |= 1u << nodes_nth(targets, first_node + i);
+    }
+    generator->silent = generator->unvisited;
     generator_redraw(generator, world);
 }
 
@@ -134,8 +141,37 @@ static const enum generated_function writing[] = {
     [GENERATED_LIST_APPEND] = FUNCTION_TXN, [GENERATED_LOG] = FUNCTION_SEND,
     [GENERATED_QUEUE] = FUNCTION_ENQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE};
 
-/* Some stores cannot read before their first write, so every fourth probe writes. A dequeue without
- * an answer would excuse a loss, so the probes of a queue always do. */
+bool generator_writes(const struct generator *generator)
+{
+    return allows(generator, writing[generator->settings.kind]) || allows(generator, FUNCTION_CAS);
+}
+
+/* A dequeue without an answer would excuse a loss, so the probes of a queue write. */
+bool generator_probes_write(const struct generator *generator)
+{
+    const enum generated_kind kind = generator->settings.kind;
+
+    return allows(generator, writing[kind]) &&
+           (kind == GENERATED_QUEUE || kind == GENERATED_LOCK || !allows(generator, reading[kind]));
+}
+
+static struct generated_op write_of(const struct generator *generator, int64_t value)
+{
+    const enum generated_function function = writing[generator->settings.kind];
+    struct generated_op op =
+        generated_op_of(allows(generator, function) ? function : FUNCTION_CAS, 0, value);
+
+    op.parts[0].writes = function != FUNCTION_ACQUIRE;
+    return op;
+}
+
+struct generated_op generator_write(struct generator *generator)
+{
+    octo_assert(generator_writes(generator));
+    return write_of(generator, GENERATED_VALUE_LIMIT + ++generator->probes);
+}
+
+/* Some stores cannot read before their first write, so every fourth probe writes. */
 struct generated_op generator_probe(struct generator *generator, const struct octo_world *world,
                                     uint32_t client, uint32_t attempt)
 {
@@ -144,14 +180,12 @@ struct generated_op generator_probe(struct generator *generator, const struct oc
     const uint32_t before = host_count(targets & ((1u << generator->clients[client].node) - 1));
     const uint32_t moves =
         generator->settings.clients < host_count(targets) ? attempt / PROBES_A_NODE : 0;
-    const bool writes = kind != GENERATED_LOCK && allows(generator, writing[kind]) &&
-                        (attempt % PROBES_A_NODE == PROBES_A_NODE - 1 || kind == GENERATED_QUEUE ||
-                         !allows(generator, reading[kind]));
+    const bool writes =
+        generator_probes_write(generator) ||
+        (allows(generator, writing[kind]) && attempt % PROBES_A_NODE == PROBES_A_NODE - 1);
     struct generated_op op =
-        generated_op_of(writes ? writing[kind] : reading[kind], 0,
-                        writes ? GENERATED_VALUE_LIMIT + ++generator->probes : 0);
+        writes ? generator_write(generator) : generated_op_of(reading[kind], 0, 0);
 
-    op.parts[0].writes = writes;
     op.node = nodes_nth(targets, before + moves);
     return op;
 }
@@ -224,6 +258,31 @@ static struct generated_op op_choose(struct generator *generator,
     return generated_op_of(reading[kind], 0, chance(bits, 20000) ? 0 : client->offset);
 }
 
+/* Returns the node that is visited next, or 0. */
+static octo_node_id visit_choose(struct generator *generator, const struct octo_world *world)
+{
+    if (generator->revisit_at == 0)
+        generator->revisit_at = world->now + generator->settings.time_ns / REVISIT_PART;
+    if (world->now >= generator->revisit_at) {
+        generator->unvisited |= generator->silent;
+        generator->silent = 0;
+    }
+    generator->unvisited &= roles_in_service(world);
+    const octo_node_id id = generator->unvisited != 0 ? nodes_nth(generator->unvisited, 0) : 0;
+    generator->unvisited &= ~(1u << id);
+    return id;
+}
+
+static struct generated_op visit_of(struct generator *generator, octo_node_id id)
+{
+    struct generated_op op = generator_probes_write(generator)
+                                 ? write_of(generator, ++generator->last_value)
+                                 : generated_op_of(reading[generator->settings.kind], 0, 0);
+
+    op.node = id;
+    return op;
+}
+
 struct generated_op generator_next(struct generator *generator, struct octo_world *world,
                                    uint32_t number, bool holds)
 {
@@ -231,6 +290,9 @@ struct generated_op generator_next(struct generator *generator, struct octo_worl
 
     client->sequence++;
     client->began = world->now;
+    const octo_node_id visited = holds ? 0 : visit_choose(generator, world);
+    if (visited != 0)
+        return visit_of(generator, visited);
     uint64_t bits = client_decide(generator, world, number, CHOICE_OPERATION);
     struct generated_op op =
         holds ? generated_op_of(FUNCTION_RELEASE, 0, 0) : op_choose(generator, client, &bits);
@@ -336,9 +398,15 @@ void generator_ended(struct generator *generator, struct octo_world *world, uint
         client->refusals = ok ? 0 : client->refusals + 1;
         client->moves = ok ? 0 : client->moves;
     }
-    node_choose(generator, world, client, lost, &bits);
+    generator->silent &= ~((uint32_t)ok << op->node);
+    if (lost && world->now >= generator->revisit_at) /* Timeouts must not take the whole run. */
+        generator->unvisited = generator->silent = 0;
+    if (op->node == client->node || op->function == FUNCTION_RELEASE)
+        node_choose(generator, world, client, lost, &bits);
     client->due =
         due_choose(generator, world, client, ok && op->function == FUNCTION_ACQUIRE, &bits);
     if (!ok && generator->settings.impatient)
         client->due = octo_min_u64(client->due, world->now + GENERATOR_RETRY_NS);
+    if (generator->unvisited != 0)
+        client->due = world->now;
 }

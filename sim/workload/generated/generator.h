@@ -54,6 +54,10 @@ struct generator {
     } keys[GENERATOR_KEYS_MAX];
     int64_t last_key, last_value; /* Both count from 1. */
     int64_t probes;
+    /* The load first visits the nodes on which no client begins, to see whether they serve. Those
+     * that are still `silent` at `revisit_at` get one more visit. */
+    uint32_t unvisited, silent;
+    octo_time_ns revisit_at;
     struct generator_client clients[GENERATOR_CLIENTS_MAX];
 };
 
@@ -67,6 +71,14 @@ void generator_redraw(struct generator *generator, struct octo_world *world);
  * operation of generator_next. `attempt` counts the client's probes. */
 struct generated_op generator_probe(struct generator *generator, const struct octo_world *world,
                                     uint32_t client, uint32_t attempt);
+
+/* generator_writes says whether the workload's functions include a write, or an acquire.
+ * generator_probes_write says whether all of its probes are such operations. */
+bool generator_writes(const struct generator *generator);
+bool generator_probes_write(const struct generator *generator);
+/* generator_write returns such an operation for key 0, with a value above all earlier ones. The
+ * caller sets `node`, and `expected` if it is a compare-and-set. */
+struct generated_op generator_write(struct generator *generator);
 
 /* generator_next returns the operation that a client begins now, at or after its `due`. A client
  * that `holds` the lock releases it. */
