@@ -33,7 +33,9 @@ def cases_read() -> dict[str, Case]:
 
 
 def files_of(case: Case) -> dict[str, str]:
-    files = {path.name: path.read_text() for path in sorted((EXAMPLES / case["folder"]).iterdir()) if path.is_file()}
+    """Returns the files of a folder with the case's edits, and without any second scenario."""
+    files = {path.name: path.read_text() for path in sorted((EXAMPLES / case["folder"]).iterdir())
+             if path.is_file() and (path.suffix != ".yaml" or path.stem == case["folder"])}
     if "client" in case:
         files["client.py"] = (HERE / case["client"]).read_text()
     for old, new in case.get("edits", []):
