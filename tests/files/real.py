@@ -51,8 +51,8 @@ def opened(path, flags=os.O_RDONLY):
 
 
 class Disk:
-    def __init__(self, kind, device, top):
-        self.kind, self.device, self.top = kind, device, top
+    def __init__(self, kind, image, device, top):
+        self.kind, self.image, self.device, self.top = kind, image, device, top
 
     @contextlib.contextmanager
     def mounted(self):
@@ -82,7 +82,7 @@ class Disk:
 
 
 @contextlib.contextmanager
-def new_disk(kind):
+def new_disk(kind, shuts_down=True):
     if os.geteuid() != 0 or not shutil.which("losetup") or not shutil.which(f"mkfs.{kind}"):
         raise Unavailable(f"this needs root, losetup and mkfs.{kind}")
     with tempfile.TemporaryDirectory() as folder:
@@ -96,11 +96,12 @@ def new_disk(kind):
         attached = subprocess.run(["losetup", "--find", "--show", image], capture_output=True, text=True)
         if attached.returncode != 0:
             raise Unavailable(attached.stderr.strip())
-        disk = Disk(kind, attached.stdout.strip(), top)
+        disk = Disk(kind, image, attached.stdout.strip(), top)
         try:
             try:
                 with disk.mounted():
-                    disk.power_off()
+                    if shuts_down:
+                        disk.power_off()
             except OSError as error:
                 raise Unavailable(f"the kernel cannot mount it or shut it down: {error}") from error
             yield disk
