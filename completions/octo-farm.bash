@@ -21,7 +21,7 @@ _octo_farm()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W 'report merge --host --scenario --seeds --for --shard --jobs
-        --budget --memory --no-checkpoints --db --mended --ndjson --junit --pairs --html --pictures --baseline --require-complete
+        --budget --memory --fail-on-warning --no-checkpoints --db --mended --ndjson --junit --pairs --html --pictures --baseline --require-complete
         --known --plans --markdown --relative-paths --list-scenarios -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_farm octo-farm

@@ -34,6 +34,6 @@ _octo_sim()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --known --host --scenario --list-scenarios --nodes --ops --faults --io-errors
-        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --near --strict --branch --until --dump --history --keep --sweep --calls --memory-hash --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
+        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --near --strict --branch --until --dump --history --keep --sweep --calls --memory-hash --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

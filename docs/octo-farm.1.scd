@@ -143,6 +143,10 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Replay commands name the program and the scenario files as they were given, and not
 	by absolute paths. They then work in another checkout.
 
+*--fail-on-warning*
+	Exit with status 1 instead of 0 if a run has a warning. In JUnit, the test _warning_
+	then fails instead of being skipped.
+
 *--require-complete*
 	Exit with status 3 instead of 0 if planned runs or shards are missing, or if a
 	scenario had no run.

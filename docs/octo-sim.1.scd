@@ -228,6 +228,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--calls*
 	For programs: add a line to the trace for each system call.
 
+*--fail-on-warning*
+	Exit with status 1 instead of 0 if a run has a warning, such as a node that served no
+	operation. The verdicts stay as they are, and a range runs to its end.
+
 *--no-checkpoints*
 	For programs: begin every run of a range or a sweep at the start, not at a copy of an
 	earlier run. No result changes.

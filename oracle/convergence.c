@@ -98,6 +98,8 @@ void oracle_convergence(struct octo_oracles *oracles, const struct octo_node *co
         const struct octo_node *node = nodes[id - 1];
         if (node == NULL)
             continue;
+        oracles->cases[OCTO_PROPERTY_CONVERGENCE]++;
+        oracles->cases[OCTO_PROPERTY_LOG_TIME] += oracles->time != 0;
         if (!position_converges(oracles, id, node) || !log_converges(oracles, id, node) ||
             !time_converges(oracles, id, node))
             return;

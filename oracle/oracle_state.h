@@ -292,7 +292,8 @@ struct octo_oracles {
     uint32_t saved_count;
     uint32_t saved_capacity;
     struct oracle_chains *chains;
-    struct oracle_outcomes *outcomes; /* NULL: the clients talk to bare kernels */
+    struct oracle_outcomes *outcomes;    /* NULL: the clients talk to bare kernels */
+    uint64_t cases[OCTO_PROPERTY_COUNT]; /* that have been judged */
     struct oracle_scratch scratch;
     struct oracle_node nodes[OCTO_NODES_MAX + 1]; /* [0] unused */
 };

@@ -16,6 +16,11 @@ octo_index octo_oracles_committed(const struct octo_oracles *oracles)
     return oracles->committed_count;
 }
 
+uint64_t octo_oracles_cases(const struct octo_oracles *oracles, enum octo_property property)
+{
+    return oracles->cases[property];
+}
+
 octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node)
 {
     for (uint32_t i = oracles->terms.count; i-- > 0;) {
@@ -198,6 +203,8 @@ static struct findings effects_look(struct oracle_step *step)
 static void trace_look_closer(struct octo_oracles *oracles, const struct oracle_step *step,
                               const struct octo_trace *trace)
 {
+    oracles->cases[OCTO_PROPERTY_STATE_MACHINE_SAFETY] += trace->kind == OCTO_TRACE_APPLY;
+    oracles->cases[OCTO_PROPERTY_DURABLE_ACK] += trace->kind == OCTO_TRACE_DURABLE;
     if (trace->kind == OCTO_TRACE_APPLY)
         oracle_apply(oracles, step, trace);
     else if (trace->kind == OCTO_TRACE_DURABLE)
@@ -213,6 +220,7 @@ static void trace_look_closer(struct octo_oracles *oracles, const struct oracle_
 static void reply_look(struct octo_oracles *oracles, const struct oracle_step *step,
                        const struct octo_effect *effect)
 {
+    oracles->cases[OCTO_PROPERTY_REPLIES]++;
     if (effect->reply.status == OCTO_ERR_OK)
         oracle_reply(oracles, step, effect->reply.client, effect->reply.sequence);
     if (!oracles->stopped)
@@ -312,6 +320,8 @@ static void log_follow(struct octo_oracles *oracles, const struct oracle_step *s
     if (from == 0)
         return;
     from = octo_max_u64(octo_min_u64(from, node->log.last + 1), node->log.base.index + 1);
+    oracles->cases[OCTO_PROPERTY_LEADER_APPEND_ONLY] += node->leading;
+    oracles->cases[OCTO_PROPERTY_LOG_MATCHING]++;
     oracle_log_changes(oracles, step, from);
     if (oracles->stopped)
         return;
@@ -333,6 +343,8 @@ static void role_follow(struct octo_oracles *oracles, const struct oracle_step *
     }
     if (leads && (!node->leading || node->term != step->view.term)) {
         node->led = step->view.term;
+        oracles->cases[OCTO_PROPERTY_ELECTION_SAFETY]++;
+        oracles->cases[OCTO_PROPERTY_LEADER_COMPLETENESS]++;
         oracle_elected(oracles, step);
         if (!oracles->stopped)
             oracle_leader_complete(oracles, step);
@@ -516,6 +528,12 @@ bool octo_oracles_finish(struct octo_oracles *oracles, uint64_t event,
     if (oracles->stopped)
         return holds(oracles);
     const bool replayed = oracle_replay(oracles, *oracles->arena, &digest);
+    oracles->cases[OCTO_PROPERTY_CONFIG_SAFETY] = oracles->members.count;
+    if (replayed && !oracles->stopped && !oracles->verdict.undecided) {
+        oracles->cases[OCTO_PROPERTY_NO_LOST_WRITE] = oracles->operation_count;
+        oracles->cases[OCTO_PROPERTY_EXACTLY_ONCE] = oracles->operation_count;
+        oracles->cases[OCTO_PROPERTY_LINEARIZABLE] = oracles->operation_count;
+    }
     if (!oracles->stopped)
         oracle_convergence(oracles, nodes, replayed ? &digest : NULL);
     return holds(oracles);

@@ -39,6 +39,7 @@ static void snapshot_judge(struct octo_oracles *oracles, const struct oracle_nod
     const struct oracle_snapshot *snapshot = &node->image.snapshot;
     const octo_index index = snapshot->at.index;
 
+    oracles->cases[OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX]++;
     if (index == 0 || !oracle_committed_is(oracles, index, snapshot->at.chain) ||
         oracle_committed_at(oracles, index)->term != snapshot->at.term ||
         snapshot->in_force != oracle_version_at(oracles, index)) {

@@ -87,6 +87,7 @@ sim_sources = files(
   'main/report/pairs.c',
   'main/run/own_process.c',
   'main/run/replay.c',
+  'main/report/properties.c',
   'main/report/report.c',
   'main/run_flags.c',
   'main/report/scenario_list.c',

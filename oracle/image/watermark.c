@@ -232,6 +232,7 @@ void oracle_predicted(struct octo_oracles *oracles, const struct oracle_step *st
     node->started = true;
     if (!before.valid)
         return;
+    oracles->cases[OCTO_PROPERTY_RECOVERY_IDEMPOTENT]++;
     if (last != before.last.index || !oracle_log_has(&node->log, last, before.last.chain)) {
         oracle_break(oracles, OCTO_PROPERTY_RECOVERY_IDEMPOTENT,
                      SAY_NODE " starts with a log up to index " SAY_ENTRY

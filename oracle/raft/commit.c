@@ -318,6 +318,7 @@ void oracle_commit(struct octo_oracles *oracles, const struct oracle_step *step,
     }
     if (commit == node->commit)
         return;
+    oracles->cases[OCTO_PROPERTY_COMMIT_MONOTONE]++;
     if (commit < node->commit) {
         oracle_break(oracles, OCTO_PROPERTY_COMMIT_MONOTONE,
                      SAY_NODE "'s commit index goes back from " SAY_ENTRY " to " SAY_ENTRY,

@@ -52,6 +52,7 @@ void oracle_voted(struct octo_oracles *oracles, octo_node_id voter, octo_node_id
     const octo_node_id before = item->votes[voter];
     if (before == candidate)
         return;
+    oracles->cases[OCTO_PROPERTY_VOTE_ONCE]++;
     if (before != 0) {
         oracle_break(oracles, OCTO_PROPERTY_VOTE_ONCE,
                      SAY_NODE " votes for " SAY_NODE " in term %" PRIu64

@@ -13,6 +13,9 @@ struct octo_lease_cases {
     uint32_t handed_over; /* These votes were allowed because the leader had handed over. */
 };
 
+/* octo_oracles_cases returns how many cases of a property the oracles have judged. */
+uint64_t octo_oracles_cases(const struct octo_oracles *oracles, enum octo_property property);
+
 /* octo_oracles_lease_cases returns the cases since the previous call. */
 struct octo_lease_cases octo_oracles_lease_cases(struct octo_oracles *oracles);
 

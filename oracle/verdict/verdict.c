@@ -153,6 +153,35 @@ static void signature_make(enum octo_property property, const char *reason,
 
 /* ---- Verdicts -------------------------------------------------------------------------------- */
 
+/* Returns the size of a UTF-8 sequence that is no control, not even as an overlong form, or 0. */
+static size_t sequence_size(const unsigned char *at)
+{
+    const size_t size = 2u + (at[0] >= 0xe0) + (at[0] >= 0xf0);
+    uint32_t code = at[0] & (0x7fu >> size);
+
+    if (at[0] < 0xc2 || at[0] > 0xf4)
+        return 0;
+    for (size_t i = 1; i < size; i++) {
+        if ((at[i] & 0xc0) != 0x80)
+            return 0;
+        code = code << 6 | (at[i] & 0x3fu);
+    }
+    return code >= 0xa0 ? size : 0;
+}
+
+void verdict_text_clean(char *text)
+{
+    for (unsigned char *at = (unsigned char *)text; *at != '\0'; at++) {
+        if ((*at >= ' ' && *at < 0x7f) || *at == '\t' || *at == '\n')
+            continue;
+        const size_t size = sequence_size(at);
+        if (size > 0)
+            at += size - 1;
+        else if (*at < 0xa0 || *at == 0xc2)
+            *at = ' ';
+    }
+}
+
 static void unquote(char *text)
 {
     for (; *text != '\0'; text++) {
@@ -168,9 +197,11 @@ static void verdict_store(struct octo_verdict *verdict, enum octo_property prope
 
     verdict->property = property;
     memcpy(verdict->why, texts->of[SENTENCE], sizeof verdict->why);
+    verdict_text_clean(verdict->why);
     stored.seal = seal_of(verdict);
     signature_make(property, texts->of[SIGNATURE], stored.finding.signature);
     signature_make(property, texts->of[FORMER], stored.finding.former);
+    verdict_text_clean(stored.finding.signature);
     verdict->undecided_why[STORED_AT - 1] = '\0';
     memcpy(verdict->undecided_why + STORED_AT, &stored, sizeof stored);
 }

@@ -115,6 +115,10 @@ void verdict_undecided(struct octo_verdict *verdict, const char *why);
  * subject, and its sentence counts as plain text. */
 struct verdict_finding verdict_finding(const struct octo_verdict *verdict);
 
+/* verdict_text_clean makes a user's text safe for a terminal. It puts spaces in place of the
+ * control characters but tab and newline: C0, DEL, and C1 both in UTF-8 and as single bytes. */
+void verdict_text_clean(char *text);
+
 /* verdict_is_about says whether a subject has a topic, which is one of the ABOUT_ macros. */
 static inline bool verdict_is_about(const struct verdict_subject *subject, const char *topic)
 {

@@ -7,11 +7,21 @@
 
 #define PROMISE_SALT 2u /* This keeps the keys of promises apart from those of agreements. */
 
+void user_judged(struct octo_world *world, enum engine_check check, uint64_t cases)
+{
+#define CHECK_PROPERTY(name, text, how, property) OCTO_PROPERTY_##property,
+    static const enum octo_property properties[] = {ENGINE_CHECKS(CHECK_PROPERTY)};
+#undef CHECK_PROPERTY
+
+    user_of(world)->checks |= 1u << check;
+    property_judged(world, properties[check], cases);
+}
+
 static struct user_engine *check_used(struct octo_at *at, enum engine_check check,
                                       const char *function)
 {
     octo_at_check(at, function);
-    user_of(at->world)->checks |= 1u << check;
+    user_judged(at->world, check, 1);
     return user_of(at->world);
 }
 
@@ -91,7 +101,7 @@ void octo_recovered(struct octo_at *at, const char *what, uint64_t position)
     if ((at->world->options.tuning.unjudged >> OCTO_PROPERTY_DURABLE_ACK & 1) != 0)
         return;
     if (fact[1] != 0)
-        user_of(at->world)->checks |= 1u << CHECK_PROMISES;
+        user_judged(at->world, CHECK_PROMISES, 1);
     if (position < fact[0])
         octo_at_break(at, OCTO_PROPERTY_DURABLE_ACK,
                       SAY_NODE " recovers %s up to %" PRIu64 ", but had promised %" PRIu64

@@ -137,7 +137,7 @@ bool user_heap_check_leaks(struct octo_at *at)
     const struct heap_block *oldest = NULL;
     uint32_t count = 0;
 
-    user_of(at->world)->checks |= 1u << CHECK_LEAKS;
+    user_judged(at->world, CHECK_LEAKS, 1);
     if (!blocks_intact(at))
         return false;
     for (const struct heap_block *block = at->heap.newest; block != NULL;

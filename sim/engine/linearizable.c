@@ -324,7 +324,6 @@ bool user_history_check(struct octo_world *world)
 
     if (usual.model->apply == NULL || !user_call_begin(world, "'apply'"))
         return !world->over;
-    user->checks |= 1u << CHECK_LINEARIZABLE | (usual.model->audit != NULL ? 1u << CHECK_AUDIT : 0);
     usual.work = octo_arena_alloc(&usual.scratch, usual.stride + FAR_BYTES);
     struct search search = usual;
     if (usual.work != NULL) {
@@ -335,6 +334,9 @@ bool user_history_check(struct octo_world *world)
     if (answer == NOT_LINEARIZABLE && usual.model->part != NULL)
         parts_check(user->history, usual);
     trap_call_end();
+    user_judged(world, CHECK_LINEARIZABLE, answer != UNDECIDED ? user->history->count : 0);
+    if (usual.model->audit != NULL)
+        user_judged(world, CHECK_AUDIT, answer != UNDECIDED ? user->history->audited : 0);
     if (mistake != NULL)
         world_break(world, OCTO_PROPERTY_ASSERT, "%s", mistake);
     else if (answer == NOT_LINEARIZABLE)

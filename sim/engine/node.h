@@ -8,6 +8,7 @@
 #define OCTO_SIM_ENGINE_NODE_H
 
 #include "sim/engine/registry.h"
+#include "sim/faults/exempt.h"
 #include "sim/world/heap.h"
 
 /* ---- Parts ----------------------------------------------------------------------------------- */
@@ -229,6 +230,9 @@ bool user_heap_check_leaks(struct octo_at *at);
 /* stall.c */
 void user_stall_explain(struct octo_world *world, struct stall_cause *cause);
 enum stall_load user_item_load(const struct octo_item *item, octo_node_id *id);
+
+/* checks.c. user_judged turns a check on, and adds to the cases of its property. */
+void user_judged(struct octo_world *world, enum engine_check check, uint64_t cases);
 
 /* notices.c */
 void user_notice(struct octo_world *world, enum engine_notice notice);

@@ -34,6 +34,11 @@ const char *user_real_calls_text(uint32_t checks, char text[NOTICE_TEXT_BYTES])
     return names_of(checks, NOTICE_OPEN, NOTICE_END, text) ? text : NULL;
 }
 
+bool user_notices_warn(uint32_t checks)
+{
+    return checks >> NOTICE_WRITTEN_BACK != 0;
+}
+
 void user_notices_print(uint32_t checks, FILE *out)
 {
     char text[NOTICE_TEXT_BYTES];

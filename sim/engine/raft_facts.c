@@ -62,11 +62,6 @@ static bool judged(const struct octo_at *at, enum octo_property property)
     return (at->world->options.tuning.unjudged >> property & 1) == 0;
 }
 
-static void used(struct octo_at *at, enum engine_check check)
-{
-    user_of(at->world)->checks |= 1u << check;
-}
-
 static struct raft_link *ancestor(const struct raft_link *link, uint64_t index)
 {
     while (link->index > index)
@@ -104,7 +99,7 @@ void user_raft_append(struct octo_at *at, uint64_t index, uint64_t term, uint64_
     struct raft_link *const parent =
         ancestor(node->end != NULL ? node->end : &facts_of(at)->root, index - 1);
 
-    used(at, CHECK_RAFT_LOGS);
+    user_judged(at->world, CHECK_RAFT_LOGS, 1);
     if (parent->index != index - 1)
         octo_at_break(at, OCTO_PROPERTY_LOG_MATCHING,
                       SAY_NODE " appends entry " SAY_ENTRY " to a log that ends at %" PRIu64,
@@ -178,7 +173,7 @@ void octo_raft_voted(struct octo_at *at, uint64_t term, uint32_t candidate)
         at->world->now;
     if (!judged(at, OCTO_PROPERTY_VOTE_ONCE))
         return;
-    used(at, CHECK_RAFT_VOTES);
+    user_judged(at->world, CHECK_RAFT_VOTES, 1);
     if (*vote != 0 && *vote != candidate)
         octo_at_break(at, OCTO_PROPERTY_VOTE_ONCE,
                       SAY_NODE " votes for both n%" PRIu64 " and " SAY_NODE " in term %" PRIu64,
@@ -201,6 +196,7 @@ static void leader_check(struct octo_at *at, const struct raft_node *node, uint6
     leader[1] = at->world->events;
     while (needed->index > 0 && needed->committed_in >= term)
         needed = needed->parent;
+    property_judged(at->world, OCTO_PROPERTY_LEADER_COMPLETENESS, node->end != NULL);
     if (node->end != NULL && judged(at, OCTO_PROPERTY_LEADER_COMPLETENESS) &&
         ancestor(node->end, needed->index) != needed)
         octo_at_break(at, OCTO_PROPERTY_LEADER_COMPLETENESS,
@@ -234,7 +230,7 @@ static void disks_check(struct octo_at *at, const struct raft_node *node,
 
     if (!facts->syncs || node->voters == 0 || !judged(at, OCTO_PROPERTY_DURABLE_ACK))
         return;
-    used(at, CHECK_RAFT_DISKS);
+    user_judged(at->world, CHECK_RAFT_DISKS, 1);
     for (octo_node_id id = 1; id <= at->world->options.node_count; id++) {
         if (facts->nodes[id].synced != NULL &&
             ancestor(facts->nodes[id].synced, entry->index) == entry)
@@ -255,6 +251,7 @@ static void commit_check(struct octo_at *at, const struct raft_node *node, uint6
     struct raft_facts *const facts = facts_of(at);
     struct raft_link *const entry = ancestor(node->end, commit);
 
+    property_judged(at->world, OCTO_PROPERTY_COMMIT_MONOTONE, 1);
     if (entry->index != commit)
         octo_at_break(at, OCTO_PROPERTY_COMMIT_MONOTONE,
                       SAY_NODE " commits entry " SAY_ENTRY ", but its log ends at %" PRIu64, at->id,
@@ -263,6 +260,7 @@ static void commit_check(struct octo_at *at, const struct raft_node *node, uint6
         return;
     const uint64_t common = octo_min_u64(commit, facts->committed->index);
     const struct raft_link *const theirs = ancestor(facts->committed, common);
+    property_judged(at->world, OCTO_PROPERTY_STATE_MACHINE_SAFETY, 1);
     if (ancestor(entry, common) != theirs)
         octo_at_break(at, OCTO_PROPERTY_STATE_MACHINE_SAFETY,
                       SAY_NODE " commits entry " SAY_ENTRY " of term %" PRIu64 ", where " SAY_NODE
@@ -284,7 +282,7 @@ void octo_raft_state(struct octo_at *at, uint64_t term, bool leads, uint64_t com
     const bool elected = leads && (!at->leads || at->epoch != term);
     const bool led = leads || at->leads;
 
-    used(at, CHECK_RAFT_LEADERS);
+    user_judged(at->world, CHECK_RAFT_LEADERS, 1);
     octo_role(at, term, leads);
     if (elected)
         leader_check(at, node, term);

@@ -88,6 +88,7 @@ enum engine_notice {
  * user_real_calls_text lists the calls that have reached the real disk, or returns NULL. */
 #define NOTICE_TEXT_BYTES 256u
 void user_notices_print(uint32_t checks, FILE *out);
+bool user_notices_warn(uint32_t checks);
 const char *user_real_calls_text(uint32_t checks, char text[NOTICE_TEXT_BYTES]);
 
 /* octo_sim_result.engine_causes has the bits of enum octo_survives, one for all permanent faults,

@@ -121,6 +121,20 @@ static void describe(const struct octo_world *world, char *text, size_t size)
     }
 }
 
+/* Progress and convergence are judged once, when the audit ends. */
+static void cases(const struct octo_world *world, struct case_counts *counts)
+{
+    const uint32_t ended = user_of(world)->phase == AUDIT_OVER ? user_of(world)->checks : 0;
+
+#define CHECK_LIST(name, text, how, property) cases_add(counts, OCTO_PROPERTY_##property, 0);
+    ENGINE_CHECKS(CHECK_LIST)
+#undef CHECK_LIST
+    cases_add(counts, OCTO_PROPERTY_LIVENESS, ended >> CHECK_PROGRESS & 1);
+    cases_add(counts, OCTO_PROPERTY_CONVERGENCE, ended >> CHECK_CONVERGENCE & 1);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        cases_add(counts, OCTO_PROPERTY_CRASH, world->hosts[id].incarnation);
+}
+
 static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
     const struct user_engine *const user = user_of(world);
@@ -161,7 +175,7 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
 #define USER_CHECKS                                                                           \
     .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
     .healing_began = user_audit_begin, .progress = progress, .describe = describe,            \
-    .explain = user_stall_explain, .result = result
+    .explain = user_stall_explain, .result = result, .cases = cases
 
 static const struct octo_engine_checks checks = {USER_CHECKS};
 static const struct octo_engine_checks claim_checks = {

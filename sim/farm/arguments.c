@@ -203,6 +203,8 @@ static const struct command_flag flags[] = {
     {"require-complete", 0, "",
      "exit with 3 if runs or shards are missing, or a scenario had no run", COMMAND_SWITCH,
      INTO(require_complete)},
+    {"fail-on-warning", 0, "", "exit with 1 if a run has a warning", COMMAND_SWITCH,
+     INTO(fail_on_warning)},
     {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
     {"quiet", 'q', "", "no progress, no summary unless something failed", COMMAND_SWITCH,
      INTO(quiet)},
@@ -356,10 +358,11 @@ static bool finish(struct farm_arguments *arguments)
         return false;
     }
     if (arguments->command == FARM_MERGE &&
-        (arguments->require_complete || arguments->baseline_count != 0 ||
-         arguments->known_path != NULL || arguments->plans != NULL)) {
-        farm_complain("merge does not judge results: use --baseline, --known, --plans and "
-                      "--require-complete with report");
+        (arguments->require_complete || arguments->fail_on_warning ||
+         arguments->baseline_count != 0 || arguments->known_path != NULL ||
+         arguments->plans != NULL)) {
+        farm_complain("merge does not judge results: use --baseline, --known, --plans, "
+                      "--fail-on-warning and --require-complete with report");
         return false;
     }
     if (arguments->command == FARM_REPORT && files > 1 && arguments->files[1][0] == '-') {

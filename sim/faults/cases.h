@@ -69,6 +69,15 @@ struct case_counts {
     uint64_t properties, of_property[OCTO_PROPERTY_COUNT];
 };
 
+/* cases_add adds to the cases of a property, and makes reports list it. */
+static inline void cases_add(struct case_counts *counts, enum octo_property property,
+                             uint64_t cases)
+{
+    _Static_assert(OCTO_PROPERTY_COUNT <= 64, "a set of properties is one word");
+    counts->properties |= 1ull << property;
+    counts->of_property[property] += cases;
+}
+
 /* counted_check_text returns the text of a check from the table, as a static string. */
 const char *counted_check_text(size_t check);
 

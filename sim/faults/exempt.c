@@ -218,9 +218,22 @@ void check_relied_on(struct octo_world *world, enum counted_check check)
 
 void property_judged(struct octo_world *world, enum octo_property property, uint64_t cases)
 {
-    _Static_assert(OCTO_PROPERTY_COUNT <= 64, "a set of properties is one word");
-    cases_of(world)->properties |= 1ull << property;
-    cases_of(world)->of_property[property] += cases;
+    cases_add(cases_of(world), property, cases);
+}
+
+struct case_counts cases_so_far(const struct octo_world *world)
+{
+    struct case_counts counts = *cases_of(world);
+
+    if (world->engine->checks->cases != NULL)
+        world->engine->checks->cases(world, &counts);
+    cases_add(&counts, OCTO_PROPERTY_AVAILABILITY, world->availability.counts.requests);
+    cases_add(&counts, OCTO_PROPERTY_NON_VACUOUS, 0);
+    for (enum octo_property i = 1; i < OCTO_PROPERTY_COUNT; i++) {
+        if (((uint64_t)world->options.tuning.unjudged >> i & 1) != 0)
+            counts.of_property[i] = 0;
+    }
+    return counts;
 }
 
 struct case_counts *cases_of(const struct octo_world *world)

@@ -96,6 +96,9 @@ void check_relied_on(struct octo_world *world, enum counted_check check);
 void property_judged(struct octo_world *world, enum octo_property property, uint64_t cases);
 
 struct case_counts *cases_of(const struct octo_world *world);
+/* cases_so_far returns those counts with the cases that follow from other counters. A property that
+ * is turned off has none. The world may have been destroyed. */
+struct case_counts cases_so_far(const struct octo_world *world);
 
 /* The range of virtual time in which a node acts if it begins at `since` to wait for `span` on its
  * own clock. If its clock has run away, `earliest` is `since`. If it has been paused, `latest`

@@ -74,6 +74,8 @@ static const struct command_flag flags[] = {
      .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
     {"keep-going", 0, "", "with --seeds: do not stop at the first failure", COMMAND_SWITCH,
      INTO(keep_going)},
+    {"fail-on-warning", 0, "", "exit with 1 if a run has a warning", COMMAND_SWITCH,
+     INTO(fail_on_warning)},
     {"known", 0, "FILE",
      "with --seeds or a folder of plans: failures whose signatures FILE lists are expected",
      COMMAND_TEXT, INTO(known)},
@@ -300,6 +302,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = "--branch is for one run: give --seed or --replay PLAN, without --check-determinism";
     else if (arguments->many && looks)
         text = "--until and --dump are for one run: give --seed, not --seeds";
+    else if (arguments->fail_on_warning && arguments->sweep != NULL)
+        text = "--sweep reports no warnings: use --fail-on-warning with --seed or --seeds";
     else if (arguments->known != NULL && !several && !sim_is_folder(arguments->replay))
         text = "--known is for many runs: give --seeds A..B, or --replay FOLDER";
     else if (arguments->keep_going && !several)

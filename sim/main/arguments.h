@@ -27,7 +27,7 @@ struct sim_arguments {
     octo_time_ns branch_ns;
     uint64_t branch_seed;
     octo_node_id dump; /* 0: none */
-    bool strict, no_checkpoints, check_determinism, counters, json, quiet;
+    bool strict, fail_on_warning, no_checkpoints, check_determinism, counters, json, quiet;
     const char *history, *keep; /* These four are copied to programs_inspection. */
     bool calls, memory_hash;
     bool shown; /* --help or --version has been answered: nothing is left to do. */

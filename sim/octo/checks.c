@@ -1,4 +1,5 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
+#include "oracle/raft/raft.h"
 #include "sim/octo/server/cluster.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/strict/strict.h"
@@ -257,6 +258,26 @@ static bool check_coverage(struct octo_world *world)
     return false;
 }
 
+/* The properties that follow BACKUP belong to other engines. Assertions and limits apply to every
+ * event. */
+static void cases(const struct octo_world *world, struct case_counts *counts)
+{
+    const uint64_t *const judged = counts->judged;
+
+    for (enum octo_property i = 1; i <= OCTO_PROPERTY_BACKUP; i++)
+        cases_add(counts, i, octo_oracles_cases(replicas_of(world)->oracles, i));
+    cases_add(counts, OCTO_PROPERTY_ASSERT, world->events);
+    cases_add(counts, OCTO_PROPERTY_BOUNDED, world->events);
+    cases_add(counts, OCTO_PROPERTY_MACHINE, world->calls);
+    cases_add(counts, OCTO_PROPERTY_LIVENESS, judged[CHECK_RECOVERY]);
+    cases_add(counts, OCTO_PROPERTY_LOG_TIME, judged[CHECK_LOG_TIME]);
+    cases_add(counts, OCTO_PROPERTY_LOCK, judged[CHECK_LOCK]);
+    cases_add(counts, OCTO_PROPERTY_STEADY_LEAD, judged[CHECK_STEADY_LEADER]);
+    cases_add(counts, OCTO_PROPERTY_OUTCOME, judged[CHECK_OUTCOME_TIME]);
+    cases_add(counts, OCTO_PROPERTY_ADMINISTRATION, judged[CHECK_ADMIN_RESULT]);
+    cases_add(counts, OCTO_PROPERTY_BACKUP, judged[CHECK_BACKUP] + judged[CHECK_STRICT_BACKUP]);
+}
+
 const struct octo_engine_checks replicas_checks = {
     .verdict = verdict,
     .violated = violated,
@@ -264,6 +285,7 @@ const struct octo_engine_checks replicas_checks = {
     .check_end = check_end,
     .check_coverage = check_coverage,
     .probes = probes,
+    .cases = cases,
     .describe = describe,
     .explain = explain,
     .healing_began = healing_began,

@@ -25,6 +25,7 @@ static const struct octo_verdict *verdict(const struct octo_world *world)
 static void reason_copy(char to[OCTO_WHY_BYTES], const char *why)
 {
     (void)snprintf(to, OCTO_WHY_BYTES, "%s", why);
+    verdict_text_clean(to);
     for (; *to != '\0'; to++) {
         if (*to == '"' || *to == '\\' || (unsigned char)*to < ' ')
             *to = *to == '"' ? '\'' : ' ';
@@ -119,6 +120,17 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
     out->engine_checks = run_of(world)->checks | (uint32_t)claim_was_judged(world)
                                                      << PROGRAMS_CHECKED_AVAILABILITY;
+}
+
+/* Each start of a node is a case of `crash`. An undecided run may have ended at an exit. */
+static void cases(const struct octo_world *world, struct case_counts *counts)
+{
+#define CHECK_LIST(name, text, how, property) cases_add(counts, OCTO_PROPERTY_##property, 0);
+    PROGRAMS_CHECKS(CHECK_LIST)
+#undef CHECK_LIST
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        cases_add(counts, OCTO_PROPERTY_CRASH,
+                  verdict(world)->undecided ? 0 : world->hosts[id].incarnation);
 }
 
 static const char *evidence(const struct octo_world *world)
@@ -256,7 +268,7 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
 
 #define CHECKS_MEMBERS                                                                        \
     .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
-    .healing_began = healing_began, .result = result
+    .healing_began = healing_began, .result = result, .cases = cases
 
 static const struct octo_engine_checks checks = {CHECKS_MEMBERS};
 static const struct octo_engine_checks claim_checks = {

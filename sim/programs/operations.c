@@ -229,6 +229,7 @@ static void event_count(struct octo_world *world, const struct printed *printed,
     else
         run->history.prompt += run->history.invoked_event == world->events && !generates(world);
     (void)snprintf(name, sizeof name, "%.*s", printed->function_size - 1, printed->function + 1);
+    verdict_text_clean(name);
     kinds_note(name, printed->type == TYPE_OK);
     observations_add(&run->reached, kinds[printed->type], name, printed->type != TYPE_INVOKE);
 }

@@ -108,7 +108,8 @@ static bool text_append(char *out, size_t bytes, struct span text, const char *b
     for (size_t i = 0, size; i < text.size; i += size) {
         const char *const at = text.at + i;
         const bool plain = (size = octo_utf8_size(at)) > 0 && (unsigned char)*at >= ' ' &&
-                           *at != 0x7f && strchr(banned, *at) == NULL;
+                           *at != 0x7f && !(*at == '\xc2' && (unsigned char)at[1] < 0xa0) &&
+                           strchr(banned, *at) == NULL;
         size = plain ? size : 1;
         if (used + size >= bytes)
             return false;

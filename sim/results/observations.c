@@ -1,5 +1,6 @@
 #include "sim/results/observations.h"
 
+#include "oracle/verdict/verdict.h"
 #include "sim/sim.h"
 
 #include <stdio.h>
@@ -42,6 +43,11 @@ const struct observation *observations_of(const struct observations *all,
     return all->items + first;
 }
 
+bool observations_warn(const struct observations *all)
+{
+    return all->count > 0 && all->items[all->count - 1].kind >= OBSERVED_FIRST_WARNING;
+}
+
 /* Returns where an item is or belongs, and in *found which of the two. */
 static uint32_t place_of(const struct observations *all, const struct observation *item,
                          bool *found)
@@ -62,6 +68,7 @@ void observations_add(struct observations *all, enum observation_kind kind, cons
     bool found;
 
     (void)snprintf(item.name, sizeof item.name, "%s", name);
+    verdict_text_clean(item.name);
     uint32_t at = place_of(all, &item, &found);
     (void)observations_of(all, kind, &names);
     if (!found &&

@@ -39,7 +39,8 @@ enum observation_kind {
         OBSERVATION_KIND_COUNT,
 };
 
-/* The kinds before this one count the operations of each function that had that outcome. */
+/* The kinds before this one count the operations of each function that had that outcome. OK lists
+ * every function that was invoked. */
 #define OBSERVED_FIRST_TABLE   OBSERVED_EXCUSE
 /* The kinds before this one count occurrences. The others are warnings, and count runs. */
 #define OBSERVED_FIRST_WARNING OBSERVED_IDLE_CLIENT
@@ -65,6 +66,8 @@ void observations_merge(struct observations *all, const struct observations *mor
 /* observations_of returns the first item of a kind, and in *count how many there are. */
 const struct observation *observations_of(const struct observations *all,
                                           enum observation_kind kind, uint32_t *count);
+/* observations_warn says whether any of them is a warning. */
+bool observations_warn(const struct observations *all);
 
 const char *observation_key(enum observation_kind kind);
 const char *observation_heading(enum observation_kind kind);

@@ -39,6 +39,8 @@ enum stall_load {
     STALL_LOADS
 };
 
+struct case_counts;
+
 /* In all of these tables, a member may be NULL only if a comment calls it optional. */
 
 /* The engine keeps the verdict, and checks its nodes at the world's request. A function that
@@ -61,6 +63,8 @@ struct octo_engine_checks {
     void (*probes)(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT]);
     /* result fills in the members of *result that only this engine knows, such as own_probes. */
     void (*result)(const struct octo_world *world, struct octo_sim_result *result);
+    /* cases adds the properties, and their cases, that property_judged has not been told of. */
+    void (*cases)(const struct octo_world *world, struct case_counts *counts);
     /* describe writes the state of the nodes, for the end of a liveness message. */
     void (*describe)(const struct octo_world *world, char *text, size_t size);
     /* explain fills in the cause of that message. */

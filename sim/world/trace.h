@@ -52,7 +52,7 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
 __attribute__((format(printf, 2, 3))) void text_add(struct text_line *line, const char *format,
                                                     ...);
 void text_add_disk(struct text_line *line, const struct octo_disk_op *op);
-void text_end(const struct octo_world *world, const struct text_line *line);
+void text_end(const struct octo_world *world, struct text_line *line);
 
 /* text_dump writes one line of octo_world_dump, and empties it. */
 void text_dump(const struct octo_world *world, const struct octo_watch *watch,

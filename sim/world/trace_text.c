@@ -61,8 +61,9 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
     text_add(line, " %-8s ", what);
 }
 
-void text_end(const struct octo_world *world, const struct text_line *line)
+void text_end(const struct octo_world *world, struct text_line *line)
 {
+    verdict_text_clean(line->text);
     octo_wrap_suspended = true;
     watcher.line(watcher.context, world->events, line->text);
     octo_wrap_suspended = false;
@@ -243,6 +244,7 @@ void octo_sim_last_lines(const struct octo_sim_result *result, const char *comma
 void text_dump(const struct octo_world *world, const struct octo_watch *watch,
                struct text_line *line)
 {
+    verdict_text_clean(line->text);
     watch->line(watch->context, world->events, line->text);
     line->size = 0;
 }

@@ -1,5 +1,6 @@
 /* This checks that a run did what its swarm configuration, its scenario and its plan ask for. */
 #include "sim/world/vacuous.h"
+#include "sim/faults/exempt.h"
 #include "sim/world/guard.h"
 #include "sim/workload/clients.h"
 
@@ -290,5 +291,6 @@ static bool probes_hit(struct octo_world *world)
 
 bool vacuous_judge(struct octo_world *world)
 {
+    property_judged(world, OCTO_PROPERTY_NON_VACUOUS, 1);
     return probes_hit(world) && (plan_calm(world) || did_something(world));
 }

@@ -36,6 +36,7 @@ static void add_runs(struct farm_summary *summary, struct farm_store *store, uin
     struct farm_run_cases counts;
 
     for (farm_rows_open(&rows, store, FARM_IN_ORDER); farm_rows_next(&rows, &run);) {
+        farm_run_properties(&run, &cases->properties);
         if (!farm_run_cases(&run, &counts))
             continue;
         add_run(cases, &counts, run.signature != NULL);
@@ -141,6 +142,8 @@ void farm_cases_tell_failures(FILE *out, const struct farm_cases *cases,
         if (cases->checks[i].off)
             tell(out, farm_check_text(&cases->checks[i], text));
     }
+    if (cases->warned)
+        tell(out, SIM_WARNINGS_FAIL);
     if (cases->slow)
         tell(out, farm_failover_text(cases, text));
 }

@@ -33,9 +33,11 @@ struct farm_check {
 struct farm_cases {
     uint32_t count;
     struct farm_check checks[FARM_CHECKS_MAX];
+    struct sim_properties properties;
     uint64_t failovers, failover_median_permille;
-    bool off;  /* At least one check is off. */
-    bool slow; /* The median of enough failovers is above the limit. */
+    bool off;    /* At least one check is off. */
+    bool slow;   /* The median of enough failovers is above the limit. */
+    bool warned; /* There are warnings, and --fail-on-warning is given. */
 };
 
 struct farm_summary;

@@ -131,7 +131,7 @@ static void bind_probes(sqlite3_stmt *put, int column, const struct octo_sim_res
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 
-/* farm_run_cases reads this. */
+/* farm_run_cases and farm_run_properties read this. The numbers of properties never change. */
 static void add_cases(char text[COUNTS_BYTES], const struct case_counts *cases)
 {
     add_counts(text, &cases->relied_on, 1);
@@ -141,6 +141,9 @@ static void add_cases(char text[COUNTS_BYTES], const struct case_counts *cases)
         add_counts(text, &cases->exempted[check], 1);
         add_counts(text, &cases->not_judged[check], 1);
     }
+    memcpy(text + strlen(text), " |", 3);
+    add_counts(text, &cases->properties, 1);
+    add_counts(text, cases->of_property, OCTO_PROPERTY_COUNT);
 }
 
 /* The availability and the cases follow the faults, each after a '|', so the table needs no further

@@ -34,13 +34,19 @@ bool farm_observations_merge(struct farm_store *store)
         store, "INSERT OR IGNORE INTO main.observation SELECT * FROM other.observation");
 }
 
-static void scenario_read(struct farm_store *store, const char *scenario, struct observations *all)
+void farm_observations_of(struct farm_store *store, const char *scenario, const uint64_t *seed,
+                          struct observations *all)
 {
-    sqlite3_stmt *const rows =
-        farm_store_prepare(store, "SELECT ifnull(name, ''), total(count) FROM observation"
-                                  " WHERE scenario=?1 AND kind=?2 GROUP BY name ORDER BY name");
-
+#define SUMS "SELECT ifnull(name, ''), total(count) FROM observation WHERE scenario=?1 AND kind=?2"
     all->count = 0;
+    if (!farm_store_has_table(store, "main", "observation"))
+        return;
+    sqlite3_stmt *const rows =
+        farm_store_prepare(store, seed != NULL ? SUMS " AND seed=?3 GROUP BY name ORDER BY name"
+                                               : SUMS " GROUP BY name ORDER BY name");
+#undef SUMS
+    if (rows != NULL && seed != NULL)
+        (void)sqlite3_bind_int64(rows, 3, (sqlite3_int64)*seed);
     for (enum observation_kind kind = 0; rows != NULL && kind < OBSERVATION_KIND_COUNT; kind++) {
         (void)sqlite3_bind_text(rows, 1, scenario, -1, SQLITE_STATIC);
         (void)sqlite3_bind_text(rows, 2, observation_key(kind), -1, SQLITE_STATIC);
@@ -58,12 +64,10 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
     char *const warnings = summary->never.warnings;
 
     farm_assertions_read(store, &summary->observations.assertions);
-    if (!farm_store_has_table(store, "main", "observation"))
-        return;
     FILE *const out = fmemopen(warnings, sizeof summary->never.warnings - 1, "a");
     bool first = warnings[0] == '\0';
     for (uint32_t i = 0; i < summary->scenario_count; i++) {
-        scenario_read(store, summary->scenarios[i].name, &one);
+        farm_observations_of(store, summary->scenarios[i].name, NULL, &one);
         observations_merge(&summary->observations, &one);
         for (enum observation_kind kind = OBSERVED_FIRST_WARNING;
              out != NULL && kind < OBSERVATION_KIND_COUNT; kind++) {

@@ -16,6 +16,11 @@ void farm_observations_put(struct farm_store *store, const char *scenario,
                            const struct farm_result *result);
 bool farm_observations_merge(struct farm_store *store) OCTO_MUST_USE;
 
+/* farm_observations_of reads those of a scenario, without assertions: of one seed, or of all if
+ * `seed` is NULL. */
+void farm_observations_of(struct farm_store *store, const char *scenario, const uint64_t *seed,
+                          struct observations *all);
+
 /* farm_observations_read fills summary->observations, and adds the warnings of each scenario to
  * summary->never. Errors stick in store->failed. */
 void farm_observations_read(struct farm_summary *summary, struct farm_store *store);

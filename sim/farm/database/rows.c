@@ -154,6 +154,21 @@ uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX])
     return count;
 }
 
+void farm_run_properties(const struct farm_run *run, struct sim_properties *all)
+{
+    uint64_t values[FARM_NAMES_MAX] = {0};
+    enum octo_property broken = OCTO_PROPERTY_NONE;
+
+    (void)farm_counts_split(second_part(run->cases), values);
+    struct case_counts counts = {.properties = values[0]};
+    memcpy(counts.of_property, values + 1, sizeof counts.of_property);
+    for (enum octo_property i = 1; i < OCTO_PROPERTY_COUNT && run->property != NULL; i++) {
+        if (strcmp(run->property, octo_property_text(i)) == 0)
+            broken = i;
+    }
+    sim_properties_add(all, &counts, broken);
+}
+
 bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
 {
     uint64_t values[FARM_NAMES_MAX];

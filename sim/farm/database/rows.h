@@ -71,6 +71,9 @@ void farm_rows_close(struct farm_rows *rows);
 /* farm_counts_split parses the text into at most FARM_NAMES_MAX numbers, and returns how many. */
 uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX]);
 
+/* farm_run_properties adds a run to *all. One from an earlier release adds nothing. */
+void farm_run_properties(const struct farm_run *run, struct sim_properties *all);
+
 /* This is the struct case_counts of a run, in the order of the database's names of checks. */
 struct farm_run_cases {
     uint64_t relied_on, failover_permille;

@@ -82,6 +82,8 @@ static void put_verdict_text(const struct farm_page *page)
         fprintf(page->out, "%" PRIu64 " run%s failed", failed, failed == 1 ? "" : "s");
     else if (summary->cases.off)
         fputs("A check judged nothing", page->out);
+    else if (summary->cases.warned)
+        fputs("There are warnings", page->out);
     else if (summary->cases.slow)
         fputs("Failovers took too long", page->out);
     else
@@ -256,6 +258,7 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
     if (store->has_baseline)
         farm_page_former_groups(&page);
     farm_page_scenarios(&page);
+    farm_page_properties(&page);
     if (summary->cases.count != 0)
         farm_page_checks(&page);
     farm_page_rate(&page);

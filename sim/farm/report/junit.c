@@ -8,8 +8,10 @@
 
 #include "sim/farm/report/markup.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
+#include "sim/main/report/observations.h"
 
 /* If a scenario has more runs than this, its passing runs are merged into one test per BLOCK seeds,
  * because CI systems cannot handle files of hundreds of megabytes. */
@@ -23,6 +25,7 @@ struct suite {
     size_t size;
     const struct farm_scenario *scenario;
     struct farm_store *store; /* of a suite that has runs */
+    struct sim_properties properties;
     uint64_t tests, failures, errors, skipped;
     uint64_t block, block_runs, block_ns; /* passing runs that are not yet written */
 };
@@ -231,6 +234,31 @@ static void put_property(FILE *out, const char *name, const char *value)
     fputs("/>\n", out);
 }
 
+/* These are no tests, because the runs that have broken a property already fail. */
+static void put_evidence(FILE *out, const struct suite *suite)
+{
+    static struct observations seen;
+    char name[OBSERVATION_NAME_BYTES + 16], value[96];
+    uint64_t counts[OBSERVED_FIRST_TABLE];
+    const char *function;
+
+    for (enum octo_property i = 1; i < OCTO_PROPERTY_COUNT; i++) {
+        const struct sim_property *const property = &suite->properties.of[i];
+        (void)snprintf(name, sizeof name, "property.%s", octo_property_text(i));
+        (void)snprintf(value, sizeof value, "%s, %" PRIu64 " cases", sim_property_status(property),
+                       property->cases);
+        if (property->listed)
+            put_property(out, name, value);
+    }
+    farm_observations_of(suite->store, suite->scenario->name, NULL, &seen);
+    for (uint32_t i = 0; (function = sim_function_at(&seen, i, counts)) != NULL; i++) {
+        (void)snprintf(name, sizeof name, "operations.%s", function);
+        (void)snprintf(value, sizeof value, "%" PRIu64 " ok, %" PRIu64 " fail, %" PRIu64 " info",
+                       counts[OBSERVED_OK], counts[OBSERVED_FAIL], counts[OBSERVED_INFO]);
+        put_property(out, name, value);
+    }
+}
+
 static void put_totals(FILE *out, const struct suite *suite, uint64_t wall_ns)
 {
     fprintf(out,
@@ -258,6 +286,8 @@ static void put_suite(FILE *out, const struct suite *suite, const struct farm_su
     put_property(out, "machine", summary->machine);
     put_property(out, "runs", summary->progress);
     put_property(out, "seeds", farm_seeds_text(summary, seeds));
+    if (suite->store != NULL)
+        put_evidence(out, suite);
     fputs("    </properties>\n", out);
     (void)fwrite(suite->text, 1, suite->size, out);
     fputs("  </testsuite>\n", out);
@@ -274,6 +304,7 @@ static bool write_suite(FILE *out, struct suite *suite, const struct farm_summar
         return false;
     while (run->scenario != NULL && strcmp(run->scenario, scenario->name) == 0) {
         put_run(suite, run);
+        farm_run_properties(run, &suite->properties);
         if (!farm_rows_next(rows, run))
             run->scenario = NULL;
     }
@@ -328,7 +359,13 @@ static bool write_notices(FILE *out, struct suite *sum, const struct farm_summar
         return false;
     put_notice(&suite, FARM_NEVER_PROBES, summary->never.probes);
     put_notice(&suite, FARM_NEVER_COMMANDS, summary->never.commands);
-    put_notice(&suite, "warning", summary->never.warnings);
+    if (summary->cases.warned) {
+        begin_test(&suite, "warning", 0);
+        suite.failures++;
+        put_trouble(&suite, "failure", "warning", summary->never.warnings, SIM_WARNINGS_FAIL);
+    } else {
+        put_notice(&suite, "warning", summary->never.warnings);
+    }
     const struct assertion_list *const list = assertions_list(&summary->observations.assertions);
     for (uint32_t i = 0; i < list->unheld; i++)
         put_notice(&suite, list->names[i], "this assertion never held");

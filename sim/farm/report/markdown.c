@@ -316,6 +316,8 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
     put_unused(out, summary);
     put_former(out, store);
     put_table(out, "Scenarios", summary, farm_report_scenarios);
+    if (sim_properties_any(&summary->cases.properties))
+        put_table(out, "Properties", summary, farm_report_properties);
     put_variation(out, store, NULL, "### Values of `vary`\n\n");
     put_assertions(out, summary);
     if (farm_report_has(summary, OBSERVED_PROBE))

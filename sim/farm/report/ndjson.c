@@ -3,6 +3,7 @@
 #include "sim/farm/report/formats.h"
 
 #include "common/json/json.h"
+#include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
 #include "sim/main/report/observations.h"
@@ -69,6 +70,21 @@ static void put_run_cases(struct octo_json *object, const struct farm_cases *all
     octo_json_number(object, "failover_permille", cases.failover_permille);
 }
 
+static void put_evidence(struct octo_json *object, struct farm_store *store,
+                         const struct farm_run *run)
+{
+    static struct observations seen;
+    struct sim_properties properties = {0};
+
+    farm_run_properties(run, &properties);
+    sim_properties_json(object, &properties);
+    if (strcmp(run->host, octo_sim_host_text(OCTO_SIM_HOST_PROGRAMS)) != 0 ||
+        !sim_properties_any(&properties))
+        return;
+    farm_observations_of(store, run->scenario, &run->seed, &seen);
+    sim_operations_json(object, &seen);
+}
+
 static void put_run(FILE *out, const struct farm_summary *summary, struct farm_store *store,
                     const struct farm_run *run)
 {
@@ -100,6 +116,7 @@ static void put_run(FILE *out, const struct farm_summary *summary, struct farm_s
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         put_counts(&object, summary, kind, run->counts[kind]);
     put_availability(&object, run->availability);
+    put_evidence(&object, store, run);
     put_run_cases(&object, &summary->cases, run);
     octo_json_line(&object);
 }
@@ -213,6 +230,7 @@ static void put_summary(FILE *out, const struct farm_summary *summary, struct fa
         assertions_list(&summary->observations.assertions)->count > 0)
         sim_observations_json(&object, &summary->observations);
     sim_variation_json(&object, farm_variation_of(store, NULL));
+    sim_properties_json(&object, &summary->cases.properties);
     put_checks(&object, &summary->cases);
     put_failover(&object, &summary->cases);
     put_groups(&object, store);

@@ -17,6 +17,7 @@ extern const char *const farm_page_style[]; /* CSS, in parts, NULL after the las
 
 /* Sections, each with its heading. */
 void farm_page_scenarios(const struct farm_page *page);
+void farm_page_properties(const struct farm_page *page);
 void farm_page_checks(const struct farm_page *page);
 void farm_page_groups(const struct farm_page *page);
 void farm_page_former_groups(const struct farm_page *page);

@@ -6,6 +6,7 @@
 
 #include "sim/farm/database/variation.h"
 #include "sim/farm/report/markup.h"
+#include "sim/main/report/observations.h"
 #include "sim/farm/run/minimize.h"
 
 #define BAR_WIDTH   120u
@@ -124,11 +125,65 @@ void farm_page_scenarios(const struct farm_page *page)
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
-static void put_check(FILE *out, const struct farm_check *check)
+static void table_begin(FILE *out, const char *const *heads, size_t count)
+{
+    fputs("<div class=\"wide\"><table>\n<thead><tr>", out);
+    for (size_t i = 0; i < count; i++)
+        fprintf(out, "<th scope=\"col\">%s</th>", heads[i]);
+    fputs("</tr></thead>\n<tbody>\n", out);
+}
+
+static void row_begin(FILE *out, const char *name)
 {
     fputs("<tr><th scope=\"row\">", out);
-    farm_markup(out, check->name);
+    farm_markup(out, name);
     fputs("</th>", out);
+}
+
+static void put_operations(FILE *out, const struct observations *all)
+{
+    static const char *const heads[] = {"function", "ok", "fail", "info"};
+    uint64_t counts[OBSERVED_FIRST_TABLE];
+    const char *name;
+
+    if (sim_function_at(all, 0, counts) == NULL)
+        return;
+    table_begin(out, heads, sizeof heads / sizeof heads[0]);
+    for (uint32_t i = 0; (name = sim_function_at(all, i, counts)) != NULL; i++) {
+        row_begin(out, name);
+        for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_TABLE; kind++)
+            put_cell(out, counts[kind], "");
+        fputs("</tr>\n", out);
+    }
+    fputs("</tbody>\n</table></div>\n", out);
+}
+
+void farm_page_properties(const struct farm_page *page)
+{
+    static const char *const heads[] = {"property", "status", "cases", "broken runs"};
+    const struct sim_properties *const all = &page->summary->cases.properties;
+
+    if (!sim_properties_any(all))
+        return;
+    farm_page_section(page, "evidence", "Evidence", "A property without a case was not judged.");
+    table_begin(page->out, heads, sizeof heads / sizeof heads[0]);
+    for (enum octo_property i = 1; i < OCTO_PROPERTY_COUNT; i++) {
+        if (!all->of[i].listed)
+            continue;
+        row_begin(page->out, octo_property_text(i));
+        fprintf(page->out, "<td>%s</td>", sim_property_status(&all->of[i]));
+        put_cell(page->out, all->of[i].cases, "");
+        put_cell(page->out, all->of[i].broken_runs, "bad");
+        fputs("</tr>\n", page->out);
+    }
+    fputs("</tbody>\n</table></div>\n", page->out);
+    put_operations(page->out, &page->summary->observations);
+    fputs("</section>\n", page->out);
+}
+
+static void put_check(FILE *out, const struct farm_check *check)
+{
+    row_begin(out, check->name);
     put_cell(out, check->relying_runs, check->off ? "bad" : "");
     put_cell(out, check->cases.judged, "");
     put_cell(out, check->cases.exempted, "");
@@ -147,10 +202,7 @@ void farm_page_checks(const struct farm_page *page)
     farm_page_section(page, "checks", "Checks",
                       "A case is exempted if an injected fault excuses it. It is not judged if the "
                       "host or the size of the cluster does not allow that.");
-    fputs("<div class=\"wide\"><table>\n<thead><tr>", page->out);
-    for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++)
-        fprintf(page->out, "<th scope=\"col\">%s</th>", heads[i]);
-    fputs("</tr></thead>\n<tbody>\n", page->out);
+    table_begin(page->out, heads, sizeof heads / sizeof heads[0]);
     for (uint32_t i = 0; i < cases->count; i++) {
         if (farm_check_shown(&cases->checks[i]))
             put_check(page->out, &cases->checks[i]);

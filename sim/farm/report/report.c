@@ -42,6 +42,13 @@ bool farm_report_has(const struct farm_summary *summary, enum observation_kind k
     return count > 0;
 }
 
+void farm_report_properties(FILE *out, const struct farm_summary *summary)
+{
+    sim_properties_print(out, &summary->cases.properties, 0);
+    sim_operations_print(out, &summary->observations, 0);
+    sim_observations_table(out, &summary->observations, OBSERVED_EXCUSE, 0);
+}
+
 void farm_report_probes(FILE *out, const struct farm_summary *summary)
 {
     sim_observations_table(out, &summary->observations, OBSERVED_PROBE, 0);
@@ -176,7 +183,10 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     /* The failures of a user's own state machine come before the kernel's counters. */
     if (is_own)
         print_all_failures(out, store);
-    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++) {
+    if (sim_properties_any(&summary->cases.properties))
+        fputc('\n', out);
+    farm_report_properties(out, summary);
+    for (enum observation_kind kind = OBSERVED_PROBE; kind < OBSERVED_FIRST_WARNING; kind++) {
         if (!farm_report_has(summary, kind))
             continue;
         fputc('\n', out);
@@ -228,6 +238,9 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         farm_observations_read(&summary, store);
         farm_variation_count(store);
     }
+    summary.cases.warned = arguments->fail_on_warning && summary.never.warnings[0] != '\0';
+    if (summary.cases.warned && summary.status == SIM_EXIT_OK)
+        summary.status = SIM_EXIT_BROKEN;
     if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
         summary.status = SIM_EXIT_HARNESS;
     const enum sim_exit status = summary.status;

@@ -14,6 +14,7 @@ void farm_report_scenarios(FILE *out, const struct farm_summary *summary);
 
 /* These are about the probes that programs have printed, and the calls that they were refused. */
 bool farm_report_has(const struct farm_summary *summary, enum observation_kind kind);
+void farm_report_properties(FILE *out, const struct farm_summary *summary);
 void farm_report_probes(FILE *out, const struct farm_summary *summary);
 void farm_report_refusals(FILE *out, const struct farm_summary *summary);
 

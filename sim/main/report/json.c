@@ -179,6 +179,8 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
     if (outcome->options.host == OCTO_SIM_HOST_PROGRAMS)
         sim_observations_json(&object, &outcome->observations);
     put_availability(&object, &result->availability);
+    const struct sim_properties properties = sim_outcome_properties(outcome);
+    sim_properties_json(&object, &properties);
     put_cases(&object, &outcome->cases);
     octo_json_number(&object, "failover_permille", outcome->cases.failover_permille);
     if (difference != NULL)
@@ -245,6 +247,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
         sim_observations_json(&object, &sums->observations);
     put_variation(&object, &arguments->options, sums, groups);
     put_availability(&object, &sums->availability);
+    sim_properties_json(&object, &sums->properties);
     put_cases(&object, &sums->cases);
     octo_json_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);
     if (arguments->check_determinism)

@@ -1,6 +1,7 @@
 #include "sim/main/report/observations.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 void sim_observations_list(FILE *out, const struct observations *all, enum observation_kind kind,
                            uint64_t runs)
@@ -44,6 +45,59 @@ void sim_observations_table(FILE *out, const struct observations *all, enum obse
                 items[i].count);
 }
 
+/* Each kind has its own limit of names, so an outcome may name a function that is among the others.
+ */
+static const char *function_listed(const struct observations *all, const char *name)
+{
+    for (uint32_t i = 0; i < all->count && all->items[i].kind == OBSERVED_OK; i++) {
+        if (strcmp(all->items[i].name, name) == 0)
+            return name;
+    }
+    return OBSERVED_OTHERS;
+}
+
+const char *sim_function_at(const struct observations *all, uint32_t number,
+                            uint64_t counts[OBSERVED_FIRST_TABLE])
+{
+    if (number >= all->count || all->items[number].kind != OBSERVED_OK)
+        return NULL;
+    memset(counts, 0, OBSERVED_FIRST_TABLE * sizeof *counts);
+    for (uint32_t i = 0; i < all->count && all->items[i].kind < OBSERVED_FIRST_TABLE; i++) {
+        if (strcmp(function_listed(all, all->items[i].name), all->items[number].name) == 0)
+            counts[all->items[i].kind] += all->items[i].count;
+    }
+    return all->items[number].name;
+}
+
+void sim_operations_print(FILE *out, const struct observations *all, int indent)
+{
+    uint64_t counts[OBSERVED_FIRST_TABLE];
+    const char *name;
+
+    for (uint32_t i = 0; (name = sim_function_at(all, i, counts)) != NULL; i++) {
+        if (i == 0)
+            fprintf(out, "%*s%-24s %14s %10s %10s\n", indent, "", "operations by function", "ok",
+                    "fail", "info");
+        fprintf(out, "%*s  %-22s %14" PRIu64 " %10" PRIu64 " %10" PRIu64 "\n", indent, "", name,
+                counts[OBSERVED_OK], counts[OBSERVED_FAIL], counts[OBSERVED_INFO]);
+    }
+}
+
+void sim_operations_json(struct octo_json *object, const struct observations *all)
+{
+    struct octo_json map = octo_json_open(object, "operations");
+    uint64_t counts[OBSERVED_FIRST_TABLE];
+    const char *name;
+
+    for (uint32_t i = 0; (name = sim_function_at(all, i, counts)) != NULL; i++) {
+        struct octo_json member = octo_json_open(&map, name);
+        for (enum observation_kind kind = 0; kind < OBSERVED_FIRST_TABLE; kind++)
+            octo_json_number(&member, observation_key(kind), counts[kind]);
+        octo_json_close(&member);
+    }
+    octo_json_close(&map);
+}
+
 void sim_assertions_print(FILE *out, const struct observations *all, int indent)
 {
     const struct assertion_list *const list = assertions_list(&all->assertions);
@@ -64,6 +118,7 @@ void sim_observations_tables(FILE *out, const struct observations *all, int inde
 
 void sim_observations_json(struct octo_json *object, const struct observations *all)
 {
+    sim_operations_json(object, all);
     for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVATION_KIND_COUNT; kind++) {
         uint32_t count;
         const struct observation *const items = observations_of(all, kind, &count);

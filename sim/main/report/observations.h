@@ -11,10 +11,17 @@ void sim_observations_warn(FILE *out, const struct observations *all, uint64_t r
 /* sim_observations_list prints the text of one such line. */
 void sim_observations_list(FILE *out, const struct observations *all, enum observation_kind kind,
                            uint64_t runs);
-/* These print the counts of probes or of refusals, or both tables. */
+/* These print the counts of one kind that is no warning, or of all those kinds. */
 void sim_observations_table(FILE *out, const struct observations *all, enum observation_kind kind,
                             int indent);
 void sim_observations_tables(FILE *out, const struct observations *all, int indent);
+
+/* sim_function_at returns the name of a function of the clients, and counts its operations by
+ * outcome. It returns NULL after the last. sim_operations_print prints them all as a table. */
+const char *sim_function_at(const struct observations *all, uint32_t number,
+                            uint64_t counts[OBSERVED_FIRST_TABLE]);
+void sim_operations_print(FILE *out, const struct observations *all, int indent);
+void sim_operations_json(struct octo_json *object, const struct observations *all);
 
 /* sim_assertions_print counts the assertions, and lists those that never held, unless there are
  * none at all. */

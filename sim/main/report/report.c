@@ -83,28 +83,35 @@ static void operation_rows(const struct sim_program *program, uint64_t acked, ui
     inner_row(program, "unknown", unknown);
 }
 
-static void check_rows(const struct sim_program *program, uint32_t used)
+struct check_texts {
+    const char *name, *needs;
+    enum octo_property property;
+};
+
+/* A run that fails ends before some checks, so this is only for runs of which one has passed. */
+static void check_rows(const struct sim_program *program, uint32_t used,
+                       const struct sim_properties *properties)
 {
-#define CHECK_TEXTS(name, text, how, property) {(text), (how)},
-    static const char *const of_engines[CHECK_COUNT][2] = {ENGINE_CHECKS(CHECK_TEXTS)};
-    static const char *const of_programs[PROGRAMS_CHECK_COUNT][2] = {PROGRAMS_CHECKS(CHECK_TEXTS)};
+#define CHECK_TEXTS(name, text, how, property) {(text), (how), OCTO_PROPERTY_##property},
+    static const struct check_texts of_engines[] = {ENGINE_CHECKS(CHECK_TEXTS)};
+    static const struct check_texts of_programs[] = {PROGRAMS_CHECKS(CHECK_TEXTS)};
 #undef CHECK_TEXTS
-    const char *const(*const checks)[2] = runs_programs(program) ? of_programs : of_engines;
+    const struct check_texts *const checks = runs_programs(program) ? of_programs : of_engines;
     const uint32_t count = runs_programs(program) ? (uint32_t)PROGRAMS_CHECK_COUNT : CHECK_COUNT;
     const char *before = "  checks that were on: ";
 
     for (uint32_t i = 0; i < count; i++) {
         if ((used >> i & 1) != 0) {
-            fprintf(program->out, "%s%s", before, checks[i][0]);
+            fprintf(program->out, "%s%s", before, checks[i].name);
             before = ", ";
         }
     }
     fputs(used != 0 ? "\n" : "", program->out);
     before = "  checks that stayed off, and what they need\n";
     for (uint32_t i = 0; i < count; i++) {
-        if ((used >> i & 1) == 0) {
-            fprintf(program->out, "%s    %-*s %s\n", before, LABEL_COLUMNS - 2, checks[i][0],
-                    checks[i][1]);
+        if ((used >> i & 1) == 0 && properties->of[checks[i].property].broken_runs == 0) {
+            fprintf(program->out, "%s    %-*s %s\n", before, LABEL_COLUMNS - 2, checks[i].name,
+                    checks[i].needs);
             before = "";
         }
     }
@@ -247,9 +254,13 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         counter_rows(program, outcome);
     else
         sim_summary_print(program->out, outcome);
+    const struct sim_properties properties = sim_outcome_properties(outcome);
+    sim_operations_print(program->out, &outcome->observations, 2);
+    if (counters || !runs_octo(program))
+        sim_properties_print(program->out, &properties, 2);
     sim_observations_tables(program->out, &outcome->observations, 2);
     if (passed && !runs_octo(program))
-        check_rows(program, result->engine_checks);
+        check_rows(program, result->engine_checks, &properties);
     else if (passed && !counters)
         sim_summary_checks(program, outcome);
     if (outcome->compared)
@@ -418,11 +429,13 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     lie_rows(program, sums->impaired, sums->lies_told, sums->lies_ended);
     sum_faults(program, sums);
     operation_rows(program, sums->acked, sums->failed, sums->unknown);
-    if (!runs_octo(program)) {
-        check_rows(program, sums->engine_checks);
-    } else {
+    sim_operations_print(program->out, &sums->observations, 2);
+    sim_properties_print(program->out, &sums->properties, 2);
+    if (runs_octo(program)) {
         sum_excuses(program, sums);
         sum_probes(program, sums);
+    } else if (sums->ok > 0) {
+        check_rows(program, sums->engine_checks, &sums->properties);
     }
     sum_own_probes(program, sums);
     sim_observations_tables(program->out, &sums->observations, 2);

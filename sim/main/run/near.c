@@ -143,5 +143,7 @@ enum sim_exit sim_near(const struct sim_program *program, const struct sim_block
         return SIM_EXIT_BROKEN;
     if (tries.undecided > 0)
         return SIM_EXIT_UNDECIDED;
-    return tries.incomplete > 0 && program->arguments.strict ? SIM_EXIT_STALE : SIM_EXIT_OK;
+    if (tries.incomplete > 0 && program->arguments.strict)
+        return SIM_EXIT_STALE;
+    return sim_exit_warned(program, SIM_EXIT_OK, tries.incomplete > 0);
 }

@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 
+#include "sim/engine/registry.h"
 #include "sim/faults/exempt.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/scenario/programs.h"
@@ -13,13 +14,14 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
     *outcome = (struct sim_outcome){
         .options = *options, .wall_ns = wall_ns, .stopped = !octo_world_over(world)};
     octo_world_result(world, &outcome->result);
-    outcome->cases = *cases_of(world);
+    outcome->cases = cases_so_far(world);
     outcome->memory_hash = programs_inspection.memory_hash;
     if (options->host == OCTO_SIM_HOST_PROGRAMS) {
         programs_support()->observe(world, &outcome->observations);
         (void)snprintf(outcome->evidence, sizeof outcome->evidence, "%s",
                        programs_support()->evidence(world));
     }
+    verdict_text_clean(outcome->evidence);
     memcpy(outcome->excuses, world->excuses, sizeof outcome->excuses);
 }
 
@@ -56,6 +58,29 @@ enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome)
     if (outcome->result.verdict.property != OCTO_PROPERTY_NONE)
         return SIM_EXIT_BROKEN;
     return outcome->result.verdict.undecided ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
+}
+
+struct sim_properties sim_outcome_properties(const struct sim_outcome *outcome)
+{
+    struct sim_properties properties = {0};
+
+    sim_properties_add(&properties, &outcome->cases, outcome->result.verdict.property);
+    return properties;
+}
+
+bool sim_outcome_warns(const struct sim_outcome *outcome)
+{
+    return observations_warn(&outcome->observations) ||
+           user_notices_warn(outcome->result.engine_checks) || outcome->caveat[0] != '\0';
+}
+
+enum sim_exit sim_exit_warned(const struct sim_program *program, enum sim_exit status, bool warned)
+{
+    if (status != SIM_EXIT_OK || !warned || !program->arguments.fail_on_warning)
+        return status;
+    (void)fflush(program->out);
+    sim_complain(program, SIM_WARNINGS_FAIL);
+    return SIM_EXIT_BROKEN;
 }
 
 const char *sim_outcome_text(const struct sim_outcome *outcome)

@@ -7,6 +7,7 @@
 #include "sim/main/run/world_memory.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/report/pairs.h"
+#include "sim/main/report/properties.h"
 #include "sim/scenario/programs.h"
 #include "sim/results/observations.h"
 
@@ -58,6 +59,13 @@ bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block
                       const struct octo_machine *machine) OCTO_MUST_USE;
 
 enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome);
+
+struct sim_properties sim_outcome_properties(const struct sim_outcome *outcome);
+bool sim_outcome_warns(const struct sim_outcome *outcome);
+
+/* sim_exit_warned returns `status`, unless --fail-on-warning makes a failure of it, and says so. */
+#define SIM_WARNINGS_FAIL "there are warnings, and --fail-on-warning is given"
+enum sim_exit sim_exit_warned(const struct sim_program *program, enum sim_exit status, bool warned);
 
 /* "ok", "broken", "undecided" or "stale" */
 const char *sim_outcome_text(const struct sim_outcome *outcome);

@@ -111,6 +111,7 @@ static enum sim_exit attempt_run(void *context)
     sim_replay_judge(&attempt->program, world, plan, &outcome);
     const struct octo_verdict *const verdict = &outcome.result.verdict;
     const enum sim_exit status = sim_outcome_exit(&outcome);
+    attempt->trial->warns = status == SIM_EXIT_OK && sim_outcome_warns(&outcome);
     memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
     if (status == SIM_EXIT_BROKEN) {
         const struct verdict_finding finding = verdict_finding(verdict);
@@ -307,7 +308,11 @@ enum sim_exit sim_folder(const struct sim_program *program)
     for (size_t i = 0; i < plans.count; i++) {
         struct sim_trial trial;
         sim_plan_try(program->machine, plans.paths[i], &trial);
-        const enum result result = result_of(&trial, &known);
+        enum result result = result_of(&trial, &known);
+        if (trial.warns && arguments->fail_on_warning) {
+            trial_end(&trial, SIM_EXIT_BROKEN, SIM_WARNINGS_FAIL);
+            result = FAILED;
+        }
         counts[result]++;
         trial_print(program, plans.paths[i], &trial, result);
     }

@@ -24,6 +24,7 @@ struct sim_trial {
     char former[OCTO_SIGNATURE_BYTES];
     char why[OCTO_WHY_BYTES];    /* empty if it passed */
     char caveat[OCTO_WHY_BYTES]; /* as in struct sim_outcome */
+    bool warns;
 };
 
 /* sim_plan_try replays a plan in a silent child process, so that no plan affects another. */

@@ -95,6 +95,8 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     add_all(sums->probes, result->marks, OCTO_MARK_COUNT);
     add_all(sums->own_probes, result->own_marks, OCTO_OWN_MARKS_MAX);
     observations_merge(&sums->observations, &outcome->observations);
+    sim_properties_add(&sums->properties, &outcome->cases, result->verdict.property);
+    sums->warned |= sim_outcome_warns(outcome);
     sim_vary_count(&sums->vary_runs, &outcome->options);
     if (status == SIM_EXIT_BROKEN)
         sim_vary_count(&sums->vary_broken, &outcome->options);
@@ -208,7 +210,8 @@ static void sums_report(const struct sim_program *program, struct many *many)
     many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
     if (program->arguments.json)
         sim_json_sums(program, &many->sums, &many->groups);
-    else if (!program->arguments.quiet && many->sums.runs > 0)
+    else if ((!program->arguments.quiet && many->sums.runs > 0) ||
+             (program->arguments.fail_on_warning && many->sums.warned))
         sim_report_sums(program, &many->sums);
     if (!program->arguments.json && sim_groups_wanted(program))
         sim_groups_report(program, &many->groups, &many->sums.vary_runs);
@@ -294,7 +297,7 @@ static enum sim_exit run_and_sum(void *context)
         sim_groups_report_unused(program, &many->groups);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
-    return status_of(&many->sums);
+    return sim_exit_warned(program, status_of(&many->sums), many->sums.warned);
 }
 
 enum sim_exit sim_many(const struct sim_program *program)

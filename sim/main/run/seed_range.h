@@ -26,6 +26,8 @@ struct sim_sums {
     struct sim_vary_tally vary_runs, vary_broken;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
+    struct sim_properties properties;
+    bool warned;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */
     size_t used_bytes;                         /* the most that any run used */
     char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* an unmet requirement on all runs together; "": none */

@@ -33,7 +33,8 @@ static void report(const struct sim_program *program, const struct sim_outcome *
     if (program->arguments.json)
         sim_json_run(program, outcome, NULL);
     else if (!program->arguments.quiet || sim_outcome_exit(outcome) != SIM_EXIT_OK ||
-             outcome->stale[0] != '\0')
+             outcome->stale[0] != '\0' ||
+             (program->arguments.fail_on_warning && sim_outcome_warns(outcome)))
         sim_report_run(program, outcome, !program->arguments.quiet);
 }
 
@@ -194,7 +195,7 @@ static enum sim_exit run(const struct single *single)
     }
     if (!is_expected(plan, &outcome))
         sim_crash_raise(signal);
-    return sim_outcome_exit(&outcome);
+    return sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
 }
 
 static enum sim_exit run_compared(const struct sim_program *program, const struct sim_block *block)
@@ -212,7 +213,9 @@ static enum sim_exit run_compared(const struct sim_program *program, const struc
         report(program, &outcome);
     if (!difference.found)
         sim_crash_raise(signal);
-    return difference.found ? SIM_EXIT_HARNESS : sim_outcome_exit(&outcome);
+    return difference.found
+               ? SIM_EXIT_HARNESS
+               : sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
 }
 
 static enum sim_exit run_supervised(void *context)

@@ -3,6 +3,7 @@
  * Every request and every answer begins with a number that the simulator adds, and that the node's
  * program never sees. It identifies the request that a handler runs for, and the request that an
  * answer belongs to. */
+#include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 #include "sim/octo/kernel/rpc.h"
 #include "sim/machine/guard.h"
@@ -292,6 +293,7 @@ static bool judge_end(struct octo_world *world, octo_node_id id, const struct oc
         if (rpc->askers[id].live[i] == number)
             rpc->askers[id].live[i] = 0;
     }
+    property_judged(world, OCTO_PROPERTY_REQUESTS, 1);
     if (wrong != NULL)
         broken(world, id, number, wrong);
     return wrong == NULL;

@@ -5,6 +5,7 @@
  * has arrived, whatever happens to either node, unless one of them stays down permanently. Some
  * cargoes are cancelled midway. */
 #include "kernel/ship/ship.h"
+#include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 #include "sim/octo/kernel/shipping.h"
 
@@ -182,6 +183,7 @@ static void move(struct octo_world *world, octo_node_id id, struct cargo *cargo,
 
 static void arrived(struct octo_world *world, struct cargo *cargo)
 {
+    property_judged(world, OCTO_PROPERTY_SHIPMENT, 1);
     for (uint32_t i = 0; i < cargo->size; i++) {
         if (cargo->file[i] != byte_of(cargo, i)) {
             wrong(world, cargo, "it arrived as complete, and is not what was sent");
