@@ -59,6 +59,7 @@ void fuzz_seeds(const char *directory)
     SEED_TEXT(directory, "marked", "\xef\xbb\xbfnode-id: 2\r\n");
     SEED_TEXT(directory, "wide", "\xff\xfen\0:\0 \0001\0\n\0");
     SEED_TEXT(directory, "anchor", "a: &b c\n");
+    SEED_TEXT(directory, "merge", "x-a: &a {1: &b c}\nnodes: {<<: [*a, {2: *b}], 1: d}\n");
     SEED_TEXT(directory, "twice", "a:\n  b: 1\n  b: 2\n");
     SEED_TEXT(directory, "control", "x: \"\\x01\"\n");
 }

@@ -1,13 +1,14 @@
 /* YAML events to entries. */
 #include "common/command/entries.h"
+#include "common/command/anchors.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <yaml.h>
 
-#define TAB_COLUMNS ((size_t)8)
+#define JOINED_BYTES 4096u
+#define TAB_COLUMNS  ((size_t)8)
 
 bool entries_refuse(const struct entries *entries, uint32_t line, const char *format, ...)
 {
@@ -36,6 +37,8 @@ struct reader {
     char list_key[ENTRY_KEY_BYTES]; /* of an open list within a section; otherwise "" */
     uint32_t depth;                 /* mappings that are open */
     bool has_key, in_list, done;
+    bool joins; /* The open list becomes this one value. */
+    char joined[JOINED_BYTES];
     bool no_yaml;        /* the error is a YAML syntax error */
     bool bracket_failed; /* a value starts with '[', and may be an address instead of a list */
     yaml_mark_t bracket;
@@ -53,8 +56,6 @@ static bool scalar_copy(const struct reader *reader, const yaml_event_t *event, 
     const size_t size = event->data.scalar.length;
     const uint32_t line = line_of(event);
 
-    if (event->data.scalar.anchor != NULL)
-        return entries_refuse(reader->entries, line, "anchors (&name) are not used here");
     if (event->data.scalar.tag != NULL)
         return entries_refuse(reader->entries, line, "tags (!name) are not used here");
     if (size >= bytes)
@@ -181,8 +182,8 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
 {
     const uint32_t line = line_of(event);
 
-    if (event->data.mapping_start.anchor != NULL || event->data.mapping_start.tag != NULL)
-        return entries_refuse(reader->entries, line, "anchors and tags are not used here");
+    if (event->data.mapping_start.tag != NULL)
+        return entries_refuse(reader->entries, line, "tags (!name) are not used here");
     if (reader->in_list)
         return entries_refuse(reader->entries, line, "a list's item is a text without ': '");
     if (is_in(reader, reader->entries->list_section))
@@ -200,12 +201,70 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
     return true;
 }
 
-/* Handles a list, which is allowed only in place of a section, and in the section of lists. */
+static bool is_list_key(const struct reader *reader)
+{
+    const char *const *key = reader->entries->lists ? reader->entries->list_keys : NULL;
+
+    while (key != NULL && *key != NULL && strcmp(*key, reader->next.key) != 0)
+        key++;
+    return key != NULL && *key != NULL && reader->has_key;
+}
+
+/* Takes an item or the end of the list of such a key. */
+static bool take_joined(struct reader *reader, const yaml_event_t *event)
+{
+    size_t used = strlen(reader->joined);
+    char item[ENTRY_VALUE_BYTES] = "";
+
+    if (event->type == YAML_SEQUENCE_END_EVENT && used > 0) {
+        reader->joins = false;
+        return take_scalar(
+            reader,
+            &(yaml_event_t){.data.scalar = {.value = (yaml_char_t *)reader->joined, .length = used},
+                            .start_mark = event->start_mark});
+    }
+    if (event->type != YAML_SCALAR_EVENT || event->data.scalar.length == 0)
+        return entries_refuse(
+            reader->entries, line_of(event),
+            "'%s' wants a list of one or more texts; one with ': ' in it wants quotes",
+            reader->next.key);
+    if (!scalar_copy(reader, event, item, sizeof item, "list's item"))
+        return false;
+    if (used + 2 * strlen(item) + sizeof ", " > JOINED_BYTES)
+        return entries_refuse(reader->entries, line_of(event), "a list has at most %u bytes",
+                              JOINED_BYTES);
+    if (used > 0) {
+        const bool escapes = reader->joined[used - 1] == '\\';
+        reader->joined[used++] = escapes ? '\n' : ',';
+        reader->joined[used++] = ' ';
+    }
+    for (const char *at = item; *at != '\0'; at++) {
+        if (*at == ',')
+            reader->joined[used++] = '\\';
+        reader->joined[used++] = *at;
+    }
+    reader->joined[used] = '\0';
+    return true;
+}
+
+/* A list is allowed in place of a section, in the section of lists, and for `list_keys`. */
 static bool take_list(struct reader *reader, const yaml_event_t *event)
 {
     const uint32_t line = line_of(event);
     const bool inner = is_in(reader, reader->entries->list_section);
 
+    if (event->data.sequence_start.tag != NULL)
+        return entries_refuse(reader->entries, line, "tags (!name) are not used here");
+    if (!inner && is_list_key(reader)) {
+        reader->joins = true;
+        reader->joined[0] = '\0';
+        return true;
+    }
+    if (reader->entries->lists && reader->depth > 1 && !inner && reader->has_key)
+        return entries_refuse(
+            reader->entries, line,
+            "lists are not used here: '%s' wants one value, in quotes if it begins with '['",
+            reader->next.key);
     if (inner && reader->in_list)
         return entries_refuse(reader->entries, line,
                               "a list's item is a text, not a list; put it in quotes");
@@ -216,8 +275,6 @@ static bool take_list(struct reader *reader, const yaml_event_t *event)
         return entries_refuse(reader->entries, line, "lists are not used here%s",
                               reader->bracket_failed ? ADDRESS_HINT : "");
     }
-    if (event->data.sequence_start.anchor != NULL || event->data.sequence_start.tag != NULL)
-        return entries_refuse(reader->entries, line, "anchors and tags are not used here");
     memcpy(inner ? reader->list_key : reader->section, reader->next.key, ENTRY_KEY_BYTES);
     reader->in_list = true;
     return entry_add(reader, true);
@@ -235,10 +292,15 @@ static bool take_document(const struct reader *reader, const yaml_event_t *event
     return true;
 }
 
-static bool take_event(struct reader *reader, const yaml_event_t *event)
+static bool take_event(void *context, const yaml_event_t *event)
 {
+    struct reader *const reader = context;
+
+    if (reader->joins)
+        return take_joined(reader, event);
     switch (event->type) {
     case YAML_NO_EVENT:
+    case YAML_ALIAS_EVENT:
     case YAML_STREAM_START_EVENT:
     case YAML_STREAM_END_EVENT:
         return true;
@@ -247,8 +309,6 @@ static bool take_event(struct reader *reader, const yaml_event_t *event)
     case YAML_DOCUMENT_END_EVENT:
         reader->done = true;
         return true;
-    case YAML_ALIAS_EVENT:
-        return entries_refuse(reader->entries, line_of(event), "aliases (*name) are not used here");
     case YAML_SCALAR_EVENT:
         return take_scalar(reader, event);
     case YAML_SEQUENCE_START_EVENT:
@@ -297,21 +357,6 @@ static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)
         : alias   ? " (a value that begins with '*' wants quotes)"
         : address ? ADDRESS_HINT
                   : "");
-}
-
-static bool parse(struct reader *reader, yaml_parser_t *parser)
-{
-    for (bool more = true; more;) {
-        yaml_event_t event;
-        if (yaml_parser_parse(parser, &event) == 0)
-            return refuse_syntax(reader, parser);
-        more = event.type != YAML_STREAM_END_EVENT;
-        const bool good = take_event(reader, &event);
-        yaml_event_delete(&event);
-        if (!good)
-            return false;
-    }
-    return true;
 }
 
 /* Returns the number of bytes that indent a line, up to the column `most`, and sets *column. */
@@ -433,7 +478,8 @@ static bool text_parse(struct reader *reader, const char *text, size_t size)
     if (yaml_parser_initialize(&parser) == 0)
         return entries_refuse(reader->entries, 0, "no memory to read it");
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);
-    const bool good = parse(reader, &parser);
+    const bool good = anchors_expand(reader->entries, &parser, take_event, reader) &&
+                      (parser.error == YAML_NO_ERROR || refuse_syntax(reader, &parser));
     yaml_parser_delete(&parser);
     return good;
 }

@@ -2,10 +2,10 @@
  *
  * The format is a subset of YAML: mappings of scalars, nested at most one level, and optionally
  * lists of scalars in place of the inner mappings. Valid YAML that is usually a mistake is refused:
- * duplicate keys, anchors and aliases, tags, a second document, and multi-line values. Files may be
+ * duplicate keys, tags, a second document, and multi-line values. Files may be
  * UTF-8, or UTF-16 with a byte-order mark. Lines indented with tabs or unevenly still belong to
  * their section, although YAML rejects them. An unquoted IPv6 address, [::1]:7001, is a text value
- * wherever a list is not allowed. */
+ * wherever a list is not allowed. anchors.h describes aliases and merge keys. */
 #ifndef OCTO_COMMON_COMMAND_ENTRIES_H
 #define OCTO_COMMON_COMMAND_ENTRIES_H
 
@@ -56,6 +56,9 @@ struct entries {
     /* Likewise, the values of these sections may be long, or mappings of long values. The key of
      * such a group has `is_section`, and its entries follow. */
     const char *group_sections[2];
+    /* Likewise, a list for one of these keys becomes one value, with ", " between the items and
+     * "\," for a comma within one. The keys end with NULL. */
+    const char *const *list_keys;
     char texts[ENTRIES_TEXT_BYTES];
     struct entry items[ENTRIES_MAX];
     uint32_t count;

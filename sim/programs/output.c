@@ -1,4 +1,5 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
+#include "common/command/entries.h"
 #include "sim/programs/state.h"
 
 #include <errno.h>
@@ -129,9 +130,14 @@ static void excuse_follow(struct octo_world *world, uint32_t computer, const cha
 
     if (words == NULL || state->command != PROGRAMS_NODE || state->late_exits == LATE_EXITS_MAX)
         return;
-    for (size_t size; *(words += strspn(words, ", \t\n")) != '\0'; words += size) {
-        size = strcspn(words, ",\n");
-        state->gives_up |= memmem(text, strlen(text), words, size) != NULL;
+    while (*(words += strspn(words, ", \t\n")) != '\0') {
+        char wanted[ENTRIES_TEXT_BYTES];
+        size_t size = 0;
+        for (; strchr(",\n", *words) == NULL; words++) {
+            words += words[0] == '\\' && words[1] == ',';
+            wanted[size++] = *words;
+        }
+        state->gives_up |= memmem(text, strlen(text), wanted, size) != NULL;
     }
 }
 

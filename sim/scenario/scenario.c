@@ -35,6 +35,21 @@ uint32_t octo_scenario_distance(const char *a, const char *b)
     return row[width];
 }
 
+/* The values of these keys have commas between their parts. */
+static const char *const list_keys[] = {"survives",
+                                        "functions",
+                                        "excused-exits",
+                                        "excused-signals",
+                                        "rot-files",
+                                        "rot-kinds",
+                                        "target",
+                                        "crash-target",
+                                        "partition-target",
+                                        "pause-target",
+                                        "disk-target",
+                                        "fault-target",
+                                        NULL};
+
 static bool text_load(const char *file, const char *text, size_t size, bool keeps,
                       struct octo_scenario *scenario, char *error)
 {
@@ -52,6 +67,7 @@ static bool text_load(const char *file, const char *text, size_t size, bool keep
     entries->group_sections[0] = "roles";
     entries->group_sections[1] = "actions";
     entries->list_section = "vary";
+    entries->list_keys = list_keys;
     entries->name_section = "require";
     const bool good = entries_read(entries, text, size) && entries_apply(entries, scenario);
     if (good && keeps)
