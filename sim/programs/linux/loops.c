@@ -3,8 +3,9 @@
  * stretch, and from there on a breakpoint in the loop counts its turns. So real time does not
  * choose where it stops.
  *
- * A computation that is only long would never end at that pace. A run in which it has not ended is
- * undecided, so that no verdict depends on the speed of the host. */
+ * A computation that is only long would never end at that pace. So it runs on, up to a far higher
+ * limit (tracer_run). Beyond that it counts as a loop too, and a run in which it has not ended is
+ * undecided. */
 #include "sim/programs/linux/threads.h"
 
 #define LOOPS_MAX    16u /* Each costs seconds. */
@@ -106,6 +107,13 @@ void loops_begin(struct thread *thread)
     loops_arm(thread, loops);
 }
 
+bool loop_may_wait(const struct thread *thread)
+{
+    const struct process *const process = thread->process;
+
+    return process->threads->next != NULL || process->space->storing_count > 0;
+}
+
 bool loop_reached(struct thread *thread)
 {
     struct loops *const loops = model_of(thread)->loops;
@@ -157,9 +165,10 @@ void loop_report(const struct thread *thread, uint64_t address)
     char place[PLACE_BYTES];
 
     (void)model_undecided(thread,
-                          "computes for %u s without a system call in %s, and nothing ends that; "
+                          "computes without a system call in %s, and nothing ends that; "
+                          "the limit is %u s, so "
                           "give it less work, or let the loop sleep or call sched_yield",
-                          TRACER_ENDLESS_SECONDS, place_name(thread->process, address, place));
+                          place_name(thread->process, address, place), tracer_endless_seconds());
 }
 
 void loops_judge(const struct process *process, bool all)

@@ -156,7 +156,7 @@ static void thread_compute(struct thread *thread)
     preemption_leave(thread);
     for (loops_begin(thread);;) {
         breakpoints_watch(thread);
-        tracer_run(thread->tracee, stop);
+        tracer_run(thread->tracee, loop_may_wait(thread), stop);
         if (stop->kind == STOP_ENDLESS && loop_learn(thread))
             continue;
         struct breakpoint *const breakpoint = breakpoint_reached(thread);

@@ -58,6 +58,8 @@ void loops_end(struct thread *thread);
 /* loop_learn follows STOP_ENDLESS. If it returns true, the thread is back at the start of its
  * stretch, and will stop in its loop. */
 bool loop_learn(struct thread *thread);
+/* loop_may_wait says whether a thread shares its process or a mapped file with another. */
+bool loop_may_wait(const struct thread *thread);
 /* loop_reached says whether the stretch ends at the address of a loop. */
 bool loop_reached(struct thread *thread);
 /* loop_report makes the run undecided because a thread computes at an address. */

@@ -13,12 +13,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define NO_CALL       UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
-#define CALL_BYTES    2u         /* of the instruction `syscall` */
-#define PROBE_MOST_NS 320000000u /* The time between two probes doubles up to this. */
-#define THOROUGH_NS   200000000u /* Until a program has spun, probes are short for this long. */
-#define MEMORY_TICKS  8u         /* of the watchdog, between two looks at a process's size */
-#define PUSH_FLAGS    0x9cu      /* the opcode of pushf */
+#define NO_CALL         UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
+#define CALL_BYTES      2u         /* of the instruction `syscall` */
+#define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
+#define THOROUGH_NS     200000000u /* Until a program has spun, probes are short for this long. */
+#define WAITING_SECONDS 2u         /* of CPU time, after which a loop that only waits is endless */
+#define ENDLESS_SECONDS 30u        /* after which any computation is */
+#define MEMORY_TICKS    8u         /* of the watchdog, between two looks at a process's size */
+#define PUSH_FLAGS      0x9cu      /* the opcode of pushf */
 
 int tracee_wait(pid_t tid)
 {
@@ -330,7 +332,7 @@ static void run_sampled(struct tracee *tracee, struct stop *stop)
         count = loop_sample(tracee, &samples);
     }
     stop->kind = STOP_ENDLESS;
-    stop->loop.address = 0;
+    stop->loop = (struct loop){.address = 0};
     if (count == LOOP_SAMPLES)
         loop_describe(tracee, samples, &stop->loop);
     free(samples);
@@ -340,8 +342,16 @@ static void run_sampled(struct tracee *tracee, struct stop *stop)
  * decides only how soon a loop is found, and never where it stops. */
 static bool has_spun;
 
+uint32_t tracer_endless_seconds(void)
+{
+    const char *const text = getenv("OCTO_COMPUTE_SECONDS");
+    const uint64_t given = text != NULL ? strtoull(text, NULL, 10) : 0;
+
+    return given >= WAITING_SECONDS && given < ENDLESS_SECONDS ? (uint32_t)given : ENDLESS_SECONDS;
+}
+
 /* Returns true if the thread spins, and otherwise describes its stop. */
-static bool run_probed(struct tracee *tracee, struct stop *stop)
+static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
 {
     uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0, peak_bytes = 0;
 
@@ -349,23 +359,29 @@ static bool run_probed(struct tracee *tracee, struct stop *stop)
         computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
         if (spin_probe(tracee, has_spun || computed_ns >= THOROUGH_NS))
             return true;
-        if (computed_ns >= TRACER_ENDLESS_SECONDS * OCTO_SECOND) {
+        const bool endless = computed_ns >= tracer_endless_seconds() * OCTO_SECOND;
+        if (endless || (may_wait && computed_ns >= WAITING_SECONDS * OCTO_SECOND)) {
             run_sampled(tracee, stop);
-            break;
+            if (endless || stop->kind != STOP_ENDLESS || stop->loop.only_waits)
+                break;
+            may_wait = false;
         }
         limit_ns *= limit_ns < PROBE_MOST_NS ? 2 : 1;
     }
     return false;
 }
 
-void tracer_run(struct tracee *tracee, struct stop *stop)
+void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop)
 {
     octo_assert(tracee->length == 0);
     watches_arm(tracee);
-    tracee->spins = (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, stop);
+    tracee->spins =
+        (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, may_wait, stop);
     if (tracee->spins) {
         stop->kind = STOP_SPIN;
         has_spun = true;
+    } else if (stop->kind == STOP_ENDLESS) { /* That time is undone, or ends the run. */
+        tracee->process->marked_cpu_ns = process_cpu_ns(tracee->process->pid);
     }
     stop->address = tracee->registers.rip;
 }

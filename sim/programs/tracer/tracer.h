@@ -15,15 +15,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TRACER_ENDLESS_SECONDS 2u    /* of CPU time without a system call */
-#define TRACER_SLOW_SECONDS    60u   /* of a process's CPU time, in one second of its clock */
-#define TRACER_MEMORY_MIB      4096u /* that one process may keep resident */
-#define TRACER_STACK_BYTES     (8u << 20)
-#define TRACER_STACK_END       0x7ffffffff000ull
-#define TRACER_AREA            0x7ffff8000000ull /* the vDSO and the clocks, below the stack */
-#define TRACER_AREA_BYTES      0x100000u
-#define TRACER_USER            1000u /* Programs see this user and group ID. */
-#define TRACER_READING_NS      20u   /* Each reading of a clock advances it by this much. */
+#define TRACER_SLOW_SECONDS 60u   /* of a process's CPU time, in one second of its clock */
+#define TRACER_MEMORY_MIB   4096u /* that one process may keep resident */
+#define TRACER_STACK_BYTES  (8u << 20)
+#define TRACER_STACK_END    0x7ffffffff000ull
+#define TRACER_AREA         0x7ffff8000000ull /* the vDSO and the clocks, below the stack */
+#define TRACER_AREA_BYTES   0x100000u
+#define TRACER_USER         1000u /* Programs see this user and group ID. */
+#define TRACER_READING_NS   20u   /* Each reading of a clock advances it by this much. */
 
 struct tracer;
 struct tracee; /* a thread, which is stopped except during tracer_run */
@@ -61,7 +60,7 @@ enum stop_kind {
     STOP_COUNTER,   /* It reads the time-stamp counter; answer with tracer_counter. */
     STOP_FAULT,     /* signal */
     STOP_SPIN,      /* It is in a loop that only another thread can end. */
-    STOP_ENDLESS,   /* loop; it has computed for TRACER_ENDLESS_SECONDS. */
+    STOP_ENDLESS,   /* loop; it has computed for too long; see tracer_run. */
     STOP_SLOW,      /* Its process has exceeded TRACER_SLOW_SECONDS. */
     STOP_PREEMPTED, /* Only the model gives a stop this kind. */
     STOP_MEMORY,    /* Its process exceeds TRACER_MEMORY_MIB. */
@@ -87,8 +86,11 @@ struct stop {
     struct loop loop;
 };
 
-/* tracer_run lets a thread run until its next stop. */
-void tracer_run(struct tracee *tracee, struct stop *stop);
+/* tracer_run lets a thread run until its next stop. That is STOP_ENDLESS after
+ * tracer_endless_seconds of CPU time. It comes far sooner if the loop only waits, and `may_wait`
+ * says that something else can change the thread's memory. */
+void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop);
+uint32_t tracer_endless_seconds(void);
 /* After STOP_CALL, tracer_return sets the result, and tracer_repeat has the thread make the call
  * with this number again. */
 void tracer_return(struct tracee *tracee, int64_t result);
