@@ -4,6 +4,7 @@
 
 #include "kernel/kernel.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,10 +13,13 @@
 
 static _Thread_local jmp_buf *armed;
 static _Thread_local char text[PANIC_BYTES];
+static _Thread_local bool lacked_memory;
 
 void panic_arm(jmp_buf *jump)
 {
     armed = jump;
+    if (jump != NULL)
+        errno = 0;
 }
 
 const char *panic_text(void)
@@ -23,14 +27,21 @@ const char *panic_text(void)
     return text;
 }
 
+bool panic_lacked_memory(void)
+{
+    return lacked_memory;
+}
+
 _Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
 {
+    lacked_memory = errno == ENOMEM;
     snprintf(text, sizeof text, "%s (%s:%d)", expression, file, line);
     if (armed != NULL) {
         jmp_buf *const jump = armed;
         armed = NULL; /* a second failed assertion ends the program */
         longjmp(*jump, 1);
     }
-    fprintf(stderr, "octo: assertion failed: %s\n", text);
+    fprintf(stderr, "octo: assertion failed: %s%s\n", text,
+            lacked_memory ? "; the host lacks memory" : "");
     exit(EXIT_HARNESS);
 }

@@ -3,10 +3,13 @@
 #define OCTO_SIM_BASE_PANIC_H
 
 #include <setjmp.h>
+#include <stdbool.h>
 
 /* After panic_arm, a failed assertion jumps to `jump`, and panic_text returns its expression and
  * place. NULL disarms it. */
 void panic_arm(jmp_buf *jump);
 const char *panic_text(void);
+/* panic_lacked_memory says whether the last call that failed before it had found no memory. */
+bool panic_lacked_memory(void);
 
 #endif

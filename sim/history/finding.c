@@ -96,6 +96,24 @@ static void keys_check(const struct history *history, const struct octo_ops_opti
     finding->excused = excused;
 }
 
+bool history_scratch_map(struct octo_arena *scratch, size_t bytes)
+{
+    for (size_t size = bytes; size >= SCRATCH_BYTES_MIN; size -= size / 8) {
+        void *const memory = mmap(NULL, size, PROT_READ | PROT_WRITE,
+                                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        if (memory != MAP_FAILED) {
+            octo_arena_init(scratch, memory, size);
+            return true;
+        }
+    }
+    return false;
+}
+
+void history_scratch_unmap(const struct octo_arena *scratch)
+{
+    (void)munmap(scratch->base, scratch->size);
+}
+
 void history_find(const struct history *history, const struct octo_ops_options *options,
                   size_t memory_bytes, struct octo_ops_finding *finding)
 {
@@ -105,20 +123,14 @@ void history_find(const struct history *history, const struct octo_ops_options *
     octo_assert(history_has_ops(history));
     if (settled.isolation == 0)
         settled.isolation = OCTO_STRICT_SERIALIZABLE;
-    /* A page becomes resident only when it is used. The address space may be limited too. */
-    for (size_t size = memory_bytes; size >= SCRATCH_BYTES_MIN; size -= size / 8) {
-        void *const memory = mmap(NULL, size, PROT_READ | PROT_WRITE,
-                                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        if (memory == MAP_FAILED)
-            continue;
-        *finding = (struct octo_ops_finding){.verdict = OCTO_OPS_VALID};
-        octo_arena_init(&scratch, memory, size);
-        keys_check(history, &settled, scratch, finding);
-        (void)munmap(memory, size);
+    if (!history_scratch_map(&scratch, memory_bytes)) {
+        *finding = (struct octo_ops_finding){.verdict = OCTO_OPS_UNDECIDED,
+                                             .why = "the checker ran out of memory"};
         return;
     }
-    *finding = (struct octo_ops_finding){.verdict = OCTO_OPS_UNDECIDED,
-                                         .why = "the checker ran out of memory"};
+    *finding = (struct octo_ops_finding){.verdict = OCTO_OPS_VALID};
+    keys_check(history, &settled, scratch, finding);
+    history_scratch_unmap(&scratch);
 }
 
 void history_finding_free(struct octo_ops_finding *finding)

@@ -17,6 +17,11 @@ static inline bool history_has_ops(const struct history *history)
     return history->model >= HISTORY_MODEL_SET;
 }
 
+/* history_scratch_map reserves `bytes` for a checker, or less if the address space is limited. A
+ * page becomes resident only when it is used. False: there is hardly any memory. */
+bool history_scratch_map(struct octo_arena *scratch, size_t bytes) OCTO_MUST_USE;
+void history_scratch_unmap(const struct octo_arena *scratch);
+
 /* history_find runs the checker of the history's model. An isolation of 0 means strict
  * serializability. It takes up to `memory_bytes` of memory while it runs; if that is not
  * enough, the verdict is undecided. The `op` of a citation is an index into history->ops and

@@ -37,6 +37,13 @@ static void violated(struct octo_world *world, enum octo_property property, cons
 {
     struct octo_verdict *const first = &run_of(world)->verdict;
 
+    /* No code of a user runs in this process, so that allocation was the simulator's own. */
+    if (property == OCTO_PROPERTY_ASSERT && panic_lacked_memory()) {
+        char text[OCTO_WHY_BYTES];
+        (void)snprintf(text, sizeof text, "the simulator lacks memory: %s", why);
+        world->engine->checks->undecided(world, text);
+        return;
+    }
     if (run_of(world)->model != NULL && run_of(world)->stall[0] == '\0')
         linux_loops_judge(run_of(world)->model, property == OCTO_PROPERTY_LIVENESS);
     world->over = true;

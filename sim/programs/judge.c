@@ -145,13 +145,11 @@ static void history_search(struct octo_world *world, const struct history *histo
     struct programs_run *const run = run_of(world);
     struct history_judgement judgement;
     struct octo_arena scratch;
-    void *const memory = aligned_alloc(4096, SEARCH_BYTES);
+    const bool mapped = history_scratch_map(&scratch, SEARCH_BYTES);
 
-    octo_assert(memory != NULL);
-    octo_arena_init(&scratch, memory, SEARCH_BYTES);
+    octo_assert(mapped);
     history_judge(history, scratch, SEARCH_STEPS, &judgement);
-    octo_memory_unpoison(memory, SEARCH_BYTES);
-    free(memory);
+    history_scratch_unmap(&scratch);
     if (judgement.verdict == OCTO_LINEARIZABLE)
         check_judged(world, PROGRAMS_CHECKED_LINEARIZABLE,
                      has_evidence(history) ? history->count : 0);

@@ -1,5 +1,6 @@
 #include "sim/farm/run/pool.h"
 
+#include "oracle/verdict/verdict.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/isolation/isolate.h"
 #include "sim/main/run/checkpoints.h"
@@ -71,6 +72,16 @@ static enum farm_ending ending_of(const struct sim_outcome *outcome)
     return status == SIM_EXIT_UNDECIDED ? FARM_UNDECIDED : FARM_BROKEN;
 }
 
+/* Programs have their own processes, so all that a worker of theirs uses is the simulator's. */
+static void memory_excuse(struct farm_result *result)
+{
+    if (result->ending != FARM_MEMORY || programs_of(&result->outcome.options) == NULL)
+        return;
+    result->ending = FARM_UNDECIDED;
+    verdict_undecided(&result->outcome.result.verdict,
+                      "the simulator needs more memory than --memory allows");
+}
+
 /* Gives a run that exceeded its memory limit the same result whether it finished or was killed
  * first, which depends on when the farm checked. The pages are released, so that they do not count
  * against the next run. */
@@ -79,6 +90,7 @@ static void too_large(struct farm_result *result, const struct sim_block *block)
     result->ending = FARM_MEMORY;
     result->outcome = (struct sim_outcome){.options = result->outcome.options,
                                            .wall_ns = result->outcome.wall_ns};
+    memory_excuse(result);
     (void)madvise(block->base, block->size, MADV_DONTNEED);
 }
 
@@ -226,6 +238,7 @@ static void blame(struct pool *pool, const struct worker *worker, struct octo_ve
     octo_sim_options_seed(&result->outcome.options, result->task.seed);
     result->outcome.wall_ns = worker->death.wall_ns;
     result->outcome.result.verdict = verdict;
+    memory_excuse(result);
     pool->owner->result(pool->owner->context, result);
 }
 
