@@ -267,8 +267,9 @@ void simfs_files_lose(struct fs_volume *volume)
     struct octo_key key = {.purpose = OCTO_DECIDE_FILE_KEPT,
                            .actor = (uint8_t)volume->host->id,
                            .incarnation = volume->host->incarnation};
-    struct judge judge = judge_draw(volume, &key);
 
+    simfs_advance(&volume->fs, volume->world->now);
+    struct judge judge = judge_draw(volume, &key);
     key.detail = FS_DETAIL_OTHERS;
     judge.keeps_others = volume->fs.all.count > 0 && listed(volume->world, &key, true);
     simfs_power_loss(&volume->fs, &(struct fs_judge){&judge, ask, report});

@@ -152,7 +152,7 @@ int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked
 
     if (watched)
         simfs_describe(asked, &line);
-    fs->now = world->now;
+    simfs_advance(fs, world->now);
     if (!simfs_inject(volume, &operation, &result))
         result = simfs_apply(fs, &operation, horizon);
     if (result == -ENOMEM)

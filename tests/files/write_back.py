@@ -19,7 +19,7 @@ import time
 
 import real
 
-BOUND_SECONDS = 90  # FS_WRITE_BACK_NS
+BOUND_SECONDS = {"ext4": 45, "xfs": 75, "btrfs": 75}  # as in vfs/files/profiles.c
 BLOCK, STEPS = 4096, 80
 DATA = b"x" * BLOCK
 
@@ -112,7 +112,7 @@ def main():
     print(f"Linux {os.uname().release}, where dirty data expires after {expiry} s; the oldest lost changes:")
     for kind, ages in oldest.items():
         print(f"{kind}: " + (", ".join(f"{change} {age:.0f} s" for change, age in sorted(ages.items())) or "none"))
-    return int(any(age >= BOUND_SECONDS + extra for ages in oldest.values() for age in ages.values()))
+    return int(any(age >= BOUND_SECONDS[kind] + extra for kind, ages in oldest.items() for age in ages.values()))
 
 
 if __name__ == "__main__":

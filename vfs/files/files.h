@@ -1,5 +1,5 @@
 /* This is the model of a file system behind sim/files.h. It is not installed. It knows nothing of
- * worlds, time or faults; sim/files/volume.h adds those.
+ * worlds or faults; sim/files/volume.h adds those.
  *
  * Every file and every name has two states: the cached one, which calls see, and the durable one.
  * A list holds the changes that lie between the two, oldest first. A sync applies some of them to
@@ -38,6 +38,7 @@ struct fs_rules {
     bool sized_replacement; /* A file that replaces another by a rename has its size. */
     bool splits_moves;      /* A sync of the directory that a file moved to leaves its old name. */
     bool copy_on_write;     /* An overwrite needs space, and checksums make rot unreadable. */
+    uint32_t write_back_seconds; /* A change of this age is durable. 0: no age makes it so. */
 };
 
 /* simfs_rules returns the rules of any profile but OCTO_FS_DEFAULT and OCTO_FS_ANY. */
@@ -155,6 +156,8 @@ struct fs_change {
     uint64_t made; /* This was fs.now. The other two are for the host, and are 0 at first. */
     uint64_t acknowledged_at;
     uint8_t acknowledged;
+    /* Its age counts from this long before `made`; see simfs_backdate. */
+    uint32_t backdated_ms;
 };
 
 struct fs_descriptor {
@@ -185,7 +188,7 @@ struct fs {
     struct fs_group moves; /* These move a directory to another one. */
     uint64_t sequence;     /* The next change gets this number. They start at 1. */
     uint64_t pass, inodes_made;
-    uint64_t now; /* The host may keep its time here. */
+    uint64_t now; /* the time of simfs_advance, in nanoseconds */
     /* If the changes take more memory than the limit, some become durable, as by a kernel's
      * writeback. That can hide a missing sync, so the host must report a count above 0. */
     uint64_t unsynced_bytes, unsynced_bytes_max, written_back;
@@ -348,6 +351,13 @@ void simfs_evict(struct fs *fs, struct fs_inode *inode);
 
 /* simfs_write_back enforces fs->unsynced_bytes_max. */
 void simfs_write_back(struct fs *fs);
+
+/* simfs_advance sets the time, which never falls, and makes the changes durable that have reached
+ * the profile's age. It frees no inode. */
+void simfs_advance(struct fs *fs, uint64_t now);
+/* simfs_backdate lets the age of every later change count from `time`, because the newest ones may
+ * have been made that early. */
+void simfs_backdate(struct fs *fs, uint64_t time);
 
 /* ---- Power losses (landing.c) ---------------------------------------------------------------- */
 

@@ -3,6 +3,10 @@
  * - ALICE: Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014.
  * - Ferrite: the model of ext4 that belongs to Bornholt et al., ASPLOS 2016.
  * - seen: the program of this name in tests/files/litmus.txt, on a real image.
+ *
+ * Dirty data expires after 30 s, and the flusher looks every 5 s. The commit that makes it
+ * reachable follows within 5 s on ext4, and within 30 s on XFS and btrfs. `write_back_seconds` is
+ * that sum with a margin, and tests/files/write_back.py measures it.
  */
 #include "vfs/files/files.h"
 
@@ -23,6 +27,7 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .safe_file = true,         /* ALICE, table 3 (d) */
             .lean_datasync = true,     /* fsync(2); seen: rename-then-datasync */
             .sized_replacement = true, /* ext4(5), auto_da_alloc; seen: replace-then-dirsync */
+            .write_back_seconds = 45,
         },
     [OCTO_FS_XFS] =
         {
@@ -32,6 +37,7 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .size_follows_data = true, /* ALICE, 2.2.1; seen: prefix-append, write-then-extend */
             .journal = true,           /* ALICE, 2.2.2 */
             .safe_file = true,         /* ALICE, 4.4.3; seen: safe-new-file */
+            .write_back_seconds = 75,
         },
     /* ALICE also has a safe rename, which Linux 3.17 has given up; seen: replace-then-dirsync. */
     [OCTO_FS_BTRFS] =
@@ -43,6 +49,7 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .safe_file = true,     /* ALICE, table 3 (d) */
             .splits_moves = true,  /* seen: move */
             .copy_on_write = true, /* btrfs(5), datacow and datasum */
+            .write_back_seconds = 75,
         },
     /* This is ALICE's model of ext3 with data=journal, 3.2.2, in sectors instead of blocks. */
     [OCTO_FS_PREFIX] = {.atomic_bytes = OCTO_FS_SECTOR_BYTES, .in_order = true, .safe_file = true},

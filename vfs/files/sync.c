@@ -336,3 +336,26 @@ void simfs_write_back(struct fs *fs)
     }
     fs->written_back += count - fs->all.count;
 }
+
+static uint64_t dirty_since(const struct fs_change *change)
+{
+    return change->made - change->backdated_ms * OCTO_MS;
+}
+
+void simfs_advance(struct fs *fs, uint64_t now)
+{
+    const uint64_t age = fs->rules.write_back_seconds * OCTO_SECOND;
+
+    fs->now = now;
+    while (age != 0 && fs->oldest != NULL && dirty_since(fs->oldest) + age <= now) {
+        simfs_persist(fs, fs->oldest);
+        simfs_remove(fs, fs->oldest);
+    }
+}
+
+void simfs_backdate(struct fs *fs, uint64_t time)
+{
+    for (struct fs_change *change = fs->newest;
+         change != NULL && dirty_since(change) >= time + OCTO_MS; change = change->older)
+        change->backdated_ms = (uint32_t)octo_min_u64((change->made - time) / OCTO_MS, UINT32_MAX);
+}

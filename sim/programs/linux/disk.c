@@ -3,7 +3,9 @@
  *
  * The handle of an inode is the page cache, which programs read and map. A change of contents is
  * made there after the file system has taken it. Stores to a shared map go the other way, and pass
- * unseen: they become writes when the file is synced, loses a name, or the power fails. */
+ * unseen: they become writes when the file is synced, loses a name, or the power fails. With a
+ * profile that writes back, that also happens at the end of each period, and their age counts from
+ * its start. */
 #include "sim/faults/claim.h"
 #include "sim/files/volume.h"
 #include "sim/programs/linux/files.h"
@@ -11,12 +13,14 @@
 #include "sim/world/disk.h"
 
 #define SLOW_TIMES 20u
+#define PERIODS    3u /* in the age at which a change is written back */
 
 struct disk {
     struct fs_volume volume;
     struct computer *computer;
     uint64_t failed_syncs;
-    bool rotten; /* Some sector may be unreadable. */
+    octo_time_ns period_began; /* No unseen store is older. */
+    bool rotten;               /* Some sector may be unreadable. */
 };
 
 void disk_create(struct computer *computer)
@@ -183,7 +187,7 @@ void disk_store(struct inode *inode)
     octo_assert(inode->handle != NO_HANDLE);
     struct fs_descriptor descriptor = {.inode = inode->node};
     inode->mapped = inode->storing_maps > 0;
-    disk->volume.fs.now = disk->volume.world->now;
+    simfs_advance(&disk->volume.fs, disk->volume.world->now);
     for (uint64_t at = 0; (at = storage_data(inode->handle, at)) < inode->size; at += FS_BLOCK) {
         size_t from;
         const size_t size = page_compare(inode, at, seen, &from);
@@ -192,8 +196,10 @@ void disk_store(struct inode *inode)
                                                        .size = size,
                                                        .offset = at + from},
                                            .descriptor = &descriptor};
-        if (size > 0)
-            (void)limits_check(disk, simfs_apply(&disk->volume.fs, &write, 0));
+        if (size == 0)
+            continue;
+        (void)limits_check(disk, simfs_apply(&disk->volume.fs, &write, 0));
+        simfs_backdate(&disk->volume.fs, disk->period_began);
     }
 }
 
@@ -215,6 +221,19 @@ static void stores_take(struct inode *inode, uint64_t horizon)
 {
     (void)horizon;
     disk_store(inode);
+}
+
+void disk_advance(struct disk *disk)
+{
+    if (disk == NULL)
+        return;
+    const octo_time_ns now = disk->volume.world->now;
+    const uint64_t period = disk->volume.fs.rules.write_back_seconds * OCTO_SECOND / PERIODS;
+    if (period != 0 && now >= disk->period_began + period) {
+        inodes_visit(disk, stores_take, 0);
+        disk->period_began = now;
+    }
+    simfs_advance(&disk->volume.fs, now);
 }
 
 /* Fills the page cache from the file system. */

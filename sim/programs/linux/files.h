@@ -490,6 +490,8 @@ int disk_name(struct inode *inode, enum octo_fs_op op, const struct fs_name *fro
 int64_t disk_change(struct inode *inode, struct octo_fs_request request);
 /* disk_store turns the stores through shared maps into unsynced writes. */
 void disk_store(struct inode *inode);
+/* disk_advance writes back what is old enough, before a thread runs. The disk may be NULL. */
+void disk_advance(struct disk *disk);
 /* disk_evict drops the pages that a sync has failed to write from the cache of an open file. */
 void disk_evict(struct inode *inode);
 /* disk_readable returns how many of `size` bytes at `at` precede the first unreadable sector. */
