@@ -93,7 +93,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--memory* _MIB_
 	A run that needs more memory than this has the verdict _memory_, whatever its other
 	results. 64 to 65536. Default: 1024. The checkpoints of a worker keep at most half of it.
-	What simulated programs allocate counts for checkpoints, but not for that verdict.
+	What simulated programs allocate counts for checkpoints, but not for that limit, so a run
+	of programs that exceeds it is undecided instead.
 
 *--no-checkpoints*
 	For programs: begin every run at the start, not at a copy of an earlier run. No result
@@ -183,6 +184,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	baselines, and _seeds_new_ those of the farm alone. _never_hit_ and _never_succeeded_ are
 	texts that list probes and kinds of command, and _warnings_ is the text of the warnings about an
 	engine or programs. Programs also have _probes_ and the other objects that *octo-sim*(1) lists.
+	_properties_ and _operations_ are the sums of those of the runs.
 	_checks_ maps each check to its cases, _exempted_percent_, _relying_runs_ and _failed_.
 	_failover_ has _runs_, _median_permille_, _limit_permille_ and _failed_.
 
@@ -191,6 +193,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	failure whose type is the property and whose text contains the replay command. A
 	vacuous run is a failure of type _non-vacuous_. The verdicts _crash_, _hang_ and
 	_memory_ are errors, and an undecided run or a known failure is skipped.
+
+	The properties of a suite include _property.NAME_, as in "held, 812 cases", and for
+	programs _operations.FUNCTION_, as in "40 ok, 2 fail, 1 info".
 
 	Each suite ends with tests of the whole scenario: that all runs were made (an error if
 	the farm was stopped, skipped in a shard), that each of its two ceilings held, and

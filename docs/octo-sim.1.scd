@@ -343,6 +343,15 @@ _faults_, _marks_, _excuses_
 	liveness exemptions. If the state machine defines its own coverage probes, they
 	appear in _own_marks_.
 
+_properties_
+	An object that maps each property to its _status_ (_held_, _broken_ or _not judged_),
+	its number of _cases_, and its _broken_runs_. For a single run of Octo's own nodes,
+	the text has this table only with *--counters*.
+
+_operations_, _excused_cases_
+	Only for programs: objects that map each function to its counts of _ok_, _fail_ and
+	_info_, and each excuse to its cases. Functions after the 32nd count as _(others)_.
+
 _probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _missed_faults_, _failed_actions_, _cpuid_leaks_
 	Only for programs: objects that map each probe and each refused call to its count, and the subject of each
 	warning to its runs (@manual@/docs/programs.md).
@@ -402,6 +411,10 @@ exceptions.
 *OCTO_CALLBACK_LIMIT*
 	The CPU time that one callback of a user's state machine may take: 20ms to 24h,
 	or *off*. The default is 3s, and more with a sanitizer or under Valgrind.
+
+*OCTO_COMPUTE_SECONDS*
+	The CPU time for which a simulated program may compute without a system call: 2 to
+	30, which is the default (@manual@/docs/threads.md).
 
 *OCTO_ISOLATE*
 	If this is *off*, a user's callbacks run in the simulator's own process, and a

@@ -339,6 +339,8 @@ test('programs-checkpoints', python, args: [runner, files('programs/test_checkpo
   depends: [guests, octo_sim, octo_min, octo_farm, octo_view], suite: 'cli', kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
+test('programs-model', python, args: [runner, files('programs/test_model.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_farm, octo_check], suite: ['cli', 'unsanitized'], kwargs: usual)
 test('programs-proc', python, args: [runner, files('programs/test_proc.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-sanitizers', python, args: [runner, files('programs/test_sanitizers.py'), meson.project_build_root(),

@@ -6,13 +6,14 @@ from scenario import BUILD, Case, execute
 
 LOOPS = BUILD / "tests/thread-loops"
 SOON = {"OCTO_PROBE_MICROSECONDS": "300"}
+IMPATIENT = {"OCTO_COMPUTE_SECONDS": "2"}
 
 
 class Loops(Case):
-    def ends(self, check, seed=1):
+    def ends(self, check, seed=1, limit=IMPATIENT):
         """The command passes, and real time has no influence on the run."""
         self.scenario(check=check, time="100ms", recovery="10s")
-        runs = [self.run_seed("--memory-hash", seed=seed, env=env) for env in ({}, SOON)]
+        runs = [self.run_seed("--memory-hash", seed=seed, env=env) for env in (limit, {**SOON, **IMPATIENT})]
         self.assertEqual(runs[0]["verdict"], "ok", runs[0]["why"])
         for key in ("hash", "memory_hash"):
             self.assertEqual(runs[0][key], runs[1][key])
@@ -27,6 +28,25 @@ class Short(Loops):
 
     def test_a_long_computation_is_not_interrupted(self):
         self.ends(f"{LOOPS} computing")
+
+    def computes(self, before=""):
+        """The sum takes this host about 3.5 s."""
+        timed = execute("/usr/bin/python3", "-Sc", "from time import process_time as t; a = t(); sum(range(10**7)); print(t() - a)")
+        count = int(3.5e7 / float(timed.stdout))
+        self.scenario(check=f"/usr/bin/python3 -S -c '{before}print(sum(range({count})))'", time="100ms", recovery="1s")
+        self.assertEqual(int(self.output()), count * (count - 1) // 2)
+
+    def test_seconds_of_computing_pass(self):
+        self.computes()
+
+    def test_seconds_of_computing_pass_beside_another_thread(self):
+        self.computes("import _thread, time; _thread.start_new_thread(time.sleep, (99,)); ")
+
+    def test_the_limit_is_undecided(self):
+        self.scenario(node="i=0; while :; do i=$((i + 1)); done", check="true", time="100ms")
+        run = self.run_seed(env=IMPATIENT)
+        self.assertEqual(run["verdict"], "undecided")
+        self.assertRegex(run["why"], "without a system call .* the limit is 2 s")
 
     def test_a_counting_loop_ends(self):
         self.scenario(check=f"{LOOPS} counting", time="100ms")
@@ -43,13 +63,13 @@ class Long(Loops):
     def test_c(self):
         for way in ("counting", "irregular", "lengthy"):
             with self.subTest(way):
-                self.ends(f"{LOOPS} {way}")
+                self.ends(f"{LOOPS} {way}", limit={})
 
     def test_ranges_and_replays_agree(self):
         self.scenario(check=f"{LOOPS} counting; {LOOPS} irregular", time="100ms")
-        alone = self.run_seed("--check-determinism", seed=2)
+        alone = self.run_seed("--check-determinism", seed=2, env=IMPATIENT)
         self.assertEqual(alone["verdict"], "ok", alone["why"])
-        lines = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--json", status=0).stdout
+        lines = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--json", status=0, env=IMPATIENT).stdout
         self.assertIn(alone["hash"], [json.loads(line).get("hash") for line in lines.splitlines()])
 
     def test_checkpoints_change_nothing(self):

@@ -118,7 +118,6 @@ class Limits(Runs):
                 self.python("option", "import socket; socket.socket().setsockopt(1, 42, 1)"): "SO_PEEK_OFF",
                 self.python("output", "while True: print('x' * 60000)"): "256 MiB of output",
                 self.python("family", "import socket; socket.socket(socket.AF_VSOCK)"): "AF_VSOCK",
-                "i=0; while :; do i=$((i + 1)); done": "without a system call",
                 "while :; do sleep 99 & done": "256 processes"}.items():
             with self.subTest(node):
                 self.scenario(node=node, client=WORKS, clients=1)
