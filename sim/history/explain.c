@@ -1,6 +1,7 @@
 /* Explains why a history is not linearizable: the longest valid order, and the operation that
  * cannot follow it. */
 #include "sim/history/explain.h"
+#include "oracle/verdict/verdict.h"
 #include "sim/history/lines.h"
 #include "sim/history/lost_append.h"
 #include "sim/history/reader.h"
@@ -101,6 +102,7 @@ static const char *shown(struct word word, size_t from, char out[TEXT_BYTES])
                    word.at + begin, begin + count < word.size ? "..." : "", quote);
     for (char *at = out; *at != '\0'; at++)
         *at = (char)((uint8_t)*at < ' ' ? ' ' : *at);
+    verdict_text_clean(out);
     return out;
 }
 

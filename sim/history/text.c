@@ -2,6 +2,7 @@
 #include "sim/history/reader.h"
 
 #include "common/text/text.h"
+#include "oracle/verdict/verdict.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -76,6 +77,7 @@ void history_excerpt(const struct history *history, struct history_slice slice, 
     memcpy(out + size, more, sizeof more);
     if (at == end)
         out[size] = '\0';
+    verdict_text_clean(out);
 }
 
 const char *history_shown(const struct history *history, struct history_slice slice,

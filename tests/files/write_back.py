@@ -112,6 +112,9 @@ def main():
     print(f"Linux {os.uname().release}, where dirty data expires after {expiry} s; the oldest lost changes:")
     for kind, ages in oldest.items():
         print(f"{kind}: " + (", ".join(f"{change} {age:.0f} s" for change, age in sorted(ages.items())) or "none"))
+    if not all(oldest.values()):
+        print("skipped: not even a young change was lost, so something else has synced the images")
+        return 77
     return int(any(age >= BOUND_SECONDS[kind] + extra for kind, ages in oldest.items() for age in ages.values()))
 
 

@@ -161,14 +161,14 @@ class Yaml(Model):
 programs: {workload: register, invoke: cat, functions: 'read, write', survives: 'disk-rot, disk-full',
            rot-files: '*.a, b', rot-kinds: 'flip, zero', excused-signals: 'SIGSEGV, SIGFPE'}
 roles:
-  db: {node: cat, count: 3}
-  app: {count: 1, node: cat, setup: ls}
+  db: {node: cat, serves: on, count: 3}
+  app: {count: 1, node: cat, serves: on, setup: ls}
 actions: {tidy: {run: ls, target: 'db, app'}}
 schedule: {crash-target: 'db, app', pause-target: db}
 """)
         self.assertIn("|   functions: read, write", plain)
         self.assertEqual(plain, self.written("""
-x-common: &common {node: &cat cat, count: 2}
+x-common: &common {node: &cat cat, serves: on, count: 2}
 programs:
   workload: register
   invoke: *cat
