@@ -164,10 +164,10 @@ class Usage(unittest.TestCase):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
             "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--no-checkpoints", "--counters",
-            "--seed", "--seeds", "--keep-going", "--known", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
+            "--seed", "--seeds", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--pack", "--near",
-            "--known", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
+            "--known", "--fail-on-warning", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):
         done = sim("--version")
