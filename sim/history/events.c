@@ -429,9 +429,7 @@ static bool registers_settle(struct history *history, const struct events *event
     struct pairing pairing = {.history = history, .events = events};
 
     shape_see(&pairing);
-    bool good = textual_see(&pairing) && initial_set(&pairing, options->initial) &&
-                (options->model != HISTORY_MODEL_SEEN ||
-                 workload_check(&pairing, options->initial != NULL));
+    bool good = textual_see(&pairing) && initial_set(&pairing, options->initial);
     pairing.nil_read = nil_read_of(history, options->nil_read);
     pairing.refuses =
         options->refusal == HISTORY_REFUSAL_DIFFERENT ||
@@ -442,6 +440,8 @@ static bool registers_settle(struct history *history, const struct events *event
                                            : answer(&pairing, event, i + 1);
         good = good && values_check(&pairing, event->at);
     }
+    if (good && options->model == HISTORY_MODEL_SEEN)
+        good = workload_check(&pairing, options->initial != NULL);
     finish(&pairing);
     edn_values_free(&pairing.values);
     table_free(&pairing.textual);
