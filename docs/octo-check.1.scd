@@ -28,8 +28,11 @@ value.
 
 For transactions, sets, logs, queues and locks, it prints the name of an anomaly
 and the operations that show it. For a dependency cycle, it gives the reason for
-each edge. Histories of banks and of read-write register transactions are
-refused.
+each edge. Histories of other workloads, such as banks, long-fork and read-write
+register transactions, are refused.
+
+A history of *octo-sim*(1) has the settings of its scenario, which replace the
+defaults of the flags.
 
 # FLAGS
 
@@ -128,6 +131,10 @@ _operation_, _client_, _called\_line_, _answered\_line_, _needs_
 _level_, _checked_, _stale\_reads_
 	For transactions, sets, logs, queues and locks: the guarantee that was checked,
 	the number of operations that were evidence, and the stale reads of a set.
+
+_excused_
+	The missing elements of a queue, compacted records of a log, or holds of a lock
+	with an unknown end, if there are any.
 
 _anomaly_, _why_, _cycle_, _citations_
 	For those models, unless the history is valid: the anomaly's name, a sentence
