@@ -1,5 +1,5 @@
-/* A program's ELF file, as the tracer reads its functions, their names, its atomic instructions and
- * its call frame information. What is found lies in the file. */
+/* A program's ELF file, as sim/elf/ and the tracer read its functions, their names, its atomic
+ * instructions and its call frame information. What is found lies in the file. */
 #include "fuzz/replay.h"
 #include "sim/programs/tracer/code.h"
 
@@ -11,6 +11,17 @@ static void offsets_check(struct offsets offsets, size_t size)
     for (size_t i = 0; i < offsets.count; i++)
         octo_assert(offsets.items[i] < size && (i == 0 || offsets.items[i - 1] < offsets.items[i]));
     free(offsets.items);
+}
+
+static void symbol_check(const uint8_t *file, size_t size, uint64_t address)
+{
+    struct code_function function;
+    size_t offset;
+
+    if (!elf_symbol_at(file, size, address, &function, &offset))
+        return;
+    octo_assert(function.from <= offset && offset < function.to && function.to <= size);
+    octo_assert(strlen(function.name) < NAME_BYTES_MAX);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -26,12 +37,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         memcpy(copy, data, size);
     offsets_check(pauses_find(copy, size), size);
     offsets_check(atomics_find(copy, size, &is_go), size);
-    const struct symbols symbols = symbols_list(copy, size);
-    for (size_t offset = 0; offset < size; offset += 1 + size / 256) {
-        (void)frame_rule_find(copy, size, offset, &rule);
-        if (offset % 128 == 40 && function_name(copy, &symbols, offset, name, sizeof name))
+    const struct symbols symbols = elf_symbols_list(copy, size);
+    for (size_t offset = 0; offset < size; offset += 1 + size / 256)
+        (void)elf_frame_rule_find(copy, size, offset, &rule);
+    for (size_t i = 0; i < symbols.count && i < 8; i++) {
+        symbol_check(copy, size, symbols.items[i].from);
+        if (elf_function_name(copy, &symbols, symbols.items[i].from, name, sizeof name))
             octo_assert(strlen(name) < sizeof name && strchr(name, '\n') == NULL);
     }
+    if (size >= sizeof(Elf64_Ehdr))
+        octo_assert(elf_program_table((const void *)copy) <= 65536);
     free(symbols.items);
     free(copy);
     return 0;

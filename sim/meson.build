@@ -1,4 +1,5 @@
-sim_sources = files(
+elf_sources = files('elf/file.c', 'elf/functions.c', 'elf/rust_names.c', 'elf/symbols.c', 'elf/unwind.c')
+sim_sources = elf_sources + files(
   'base/child.c',
   'base/clock.c',
   'base/crash_site.c',
@@ -10,7 +11,6 @@ sim_sources = files(
   'decisions/decide.c',
   'decisions/past.c',
   'decisions/table.c',
-  'elf/rust_names.c',
   'engine/audit.c',
   'engine/availability.c',
   'engine/blocking.c',

@@ -153,8 +153,7 @@ endif
 
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
-    '../sim/programs/tracer/functions.c', '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c',
-    '../sim/programs/tracer/symbols.c', '../sim/elf/rust_names.c'))]}
+    '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c') + elf_sources)]}
 endif
 
 if has_quic and shim_sources.length() > 0

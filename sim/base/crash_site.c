@@ -1,5 +1,6 @@
 #include "sim/base/crash_site.h"
 
+#include "sim/elf/elf.h"
 #include "sim/elf/rust_names.h"
 
 #include <fcntl.h>
@@ -102,60 +103,13 @@ static int file_find(struct dl_phdr_info *info, size_t size, void *context)
     return 0;
 }
 
-static bool within(size_t size, uint64_t offset, uint64_t bytes)
-{
-    return offset <= size && bytes <= size - offset;
-}
-
-/* Searches one symbol table. */
-static bool table_search(const char *file, size_t size, const ElfW(Shdr) * table,
-                         const ElfW(Shdr) * names, struct location *location)
-{
-    if (!within(size, table->sh_offset, table->sh_size) ||
-        !within(size, names->sh_offset, names->sh_size))
-        return false;
-    for (size_t i = 0; i < table->sh_size / sizeof(ElfW(Sym)); i++) {
-        ElfW(Sym) symbol;
-        memcpy(&symbol, file + table->sh_offset + i * sizeof symbol, sizeof symbol);
-        if (ELF64_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_name >= names->sh_size ||
-            location->address - symbol.st_value >= symbol.st_size)
-            continue;
-        const size_t most = names->sh_size - symbol.st_name;
-        const char *const name = file + names->sh_offset + symbol.st_name;
-        memcpy(location->function, name, strnlen(name, most < NAME_BYTES ? most : NAME_BYTES - 1));
-        location->offset = location->address - symbol.st_value;
-        location->last = location->offset + 1 == symbol.st_size;
-        return true;
-    }
-    return false;
-}
-
-static void symbols_search(const char *file, size_t size, struct location *location)
-{
-    ElfW(Ehdr) header;
-    ElfW(Shdr) table, names;
-
-    if (size < sizeof header)
-        return;
-    memcpy(&header, file, sizeof header);
-    if (!within(size, header.e_shoff, header.e_shnum * sizeof table))
-        return;
-    for (size_t i = 0; i < header.e_shnum; i++) {
-        memcpy(&table, file + header.e_shoff + i * sizeof table, sizeof table);
-        if ((table.sh_type != SHT_SYMTAB && table.sh_type != SHT_DYNSYM) ||
-            table.sh_link >= header.e_shnum)
-            continue;
-        memcpy(&names, file + header.e_shoff + table.sh_link * sizeof names, sizeof names);
-        if (table_search(file, size, &table, &names, location))
-            return;
-    }
-}
-
 /* dladdr would know exported functions only, and callbacks are usually static. */
 static void function_find(struct location *location)
 {
     const int descriptor = open(location->path, O_RDONLY | O_CLOEXEC);
     struct stat status;
+    struct code_function function;
+    size_t offset;
 
     if (descriptor < 0)
         return;
@@ -164,7 +118,11 @@ static void function_find(struct location *location)
     (void)close(descriptor);
     if (file == MAP_FAILED)
         return;
-    symbols_search(file, size, location);
+    if (elf_symbol_at(file, size, location->address, &function, &offset)) {
+        (void)snprintf(location->function, sizeof location->function, "%s", function.name);
+        location->offset = offset - function.from;
+        location->last = offset + 1 == function.to;
+    }
     (void)munmap(file, size);
 }
 

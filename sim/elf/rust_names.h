@@ -1,4 +1,4 @@
-/* Demangles Rust symbols, in both mangling schemes. Private to sim/main/. */
+/* Demangles Rust symbols, in both mangling schemes. Private to sim/. */
 #ifndef OCTO_SIM_ELF_RUST_NAMES_H
 #define OCTO_SIM_ELF_RUST_NAMES_H
 

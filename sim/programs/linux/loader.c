@@ -6,8 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define TABLE_BYTES_MAX 65536u            /* of the program headers */
-#define PROGRAM_BASE    0x555555554000ull /* Linux has it without randomization. */
+#define PROGRAM_BASE 0x555555554000ull /* Linux has it without randomization. */
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
@@ -39,10 +38,8 @@ static bool headers_read(struct linux_model *model, struct elf_file *file)
 
     if (!bytes_read(file, 0, &file->header, sizeof file->header))
         return false;
-    const size_t size = header->e_phnum * sizeof *file->segments;
-    if (memcmp(header->e_ident, ELFMAG, SELFMAG) != 0 || header->e_machine != EM_X86_64 ||
-        (header->e_type != ET_EXEC && header->e_type != ET_DYN) ||
-        header->e_phentsize != sizeof *file->segments || size == 0 || size > TABLE_BYTES_MAX)
+    const size_t size = elf_program_table(header);
+    if (size == 0)
         return false;
     file->segments = model_alloc(model, size);
     return bytes_read(file, header->e_phoff, file->segments, size);

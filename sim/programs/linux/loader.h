@@ -3,9 +3,8 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_LOADER_H
 #define OCTO_SIM_PROGRAMS_LINUX_LOADER_H
 
+#include "sim/elf/elf.h"
 #include "sim/programs/linux/files.h"
-
-#include <elf.h>
 
 struct elf_file {
     struct inode *inode; /* It is open. NULL: there is no such file. */

@@ -67,7 +67,7 @@ static bool is_pause(struct scan *scan, const struct code_function *function, si
 
 struct offsets pauses_find(const uint8_t *file, size_t size)
 {
-    struct scan scan = {.file = file, .functions = functions_list(file, size)};
+    struct scan scan = {.file = file, .functions = elf_functions_list(file, size)};
 
     for (size_t i = 0; i < scan.functions.count; i++) {
         const struct code_function *const function = &scan.functions.items[i];
@@ -208,7 +208,7 @@ static bool is_site(struct scan *scan, const struct code_function *function, siz
 
 struct offsets atomics_find(const uint8_t *file, size_t size, bool *is_go)
 {
-    struct scan scan = {.file = file, .size = size, .functions = functions_list(file, size)};
+    struct scan scan = {.file = file, .size = size, .functions = elf_functions_list(file, size)};
 
     go_operations_find(&scan);
     *is_go = scan.go_start != 0;

@@ -154,12 +154,12 @@ bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
     const struct symbols *known = memo_find(key);
     const struct file_view view = view_open(handle);
     if (known == NULL) {
-        struct symbols symbols = symbols_list(view.bytes, view.size);
+        struct symbols symbols = elf_symbols_list(view.bytes, view.size);
         symbols.items = memo_move(symbols.items, symbols.count * sizeof *symbols.items);
         known = memo_keep(key, &symbols, sizeof symbols);
     }
     const bool named = view.size == (size_t)facts.st_size &&
-                       function_name(view.bytes, known, offset, name, capacity);
+                       elf_function_name(view.bytes, known, offset, name, capacity);
     view_close(view);
     return named;
 }

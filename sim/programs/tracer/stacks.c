@@ -18,7 +18,8 @@ bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
     const struct file_view file = view_open(handle);
     struct frame_rule rule;
 
-    if (!frame_rule_find(file.bytes, file.size, offset, &rule)) /* It may have a frame pointer. */
+    if (!elf_frame_rule_find(file.bytes, file.size, offset,
+                             &rule)) /* It may have a frame pointer. */
         rule = (struct frame_rule){.from_rbp = true, .offset = 16, .rbp_offset = -(uint64_t)16};
     view_close(file);
     const uint64_t top = (rule.from_rbp ? frame->base : frame->stack) + rule.offset;

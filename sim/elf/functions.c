@@ -1,37 +1,9 @@
 /* This reads where the code and the functions of an ELF file are. */
-#include "sim/programs/tracer/code.h"
+#include "sim/elf/file.h"
 
-#include <elf.h>
-#include <string.h>
-
-#define SEGMENTS_MAX     32u
 #define GO_MODULE_LOWEST 160u
 #define GO_MODULE_START  176u
 #define PC_RELATIVE      0x1bu /* DW_EH_PE_pcrel | DW_EH_PE_sdata4 */
-
-struct elf {
-    const uint8_t *bytes;
-    size_t size;
-    Elf64_Ehdr header;
-    Elf64_Phdr code[SEGMENTS_MAX]; /* the executable segments */
-    uint32_t code_count;
-    range_visitor *visit;
-    void *context;
-};
-
-static bool holds(const struct elf *elf, uint64_t offset, uint64_t size)
-{
-    return offset <= elf->size && size <= elf->size - offset;
-}
-
-/* What lies beyond the file reads as zeros. */
-static void get(const struct elf *elf, uint64_t offset, void *to, size_t size)
-{
-    if (holds(elf, offset, size))
-        memcpy(to, elf->bytes + offset, size);
-    else
-        memset(to, 0, size);
-}
 
 static uint32_t get32(const struct elf *elf, uint64_t offset)
 {
@@ -49,52 +21,6 @@ static uint64_t get64(const struct elf *elf, uint64_t offset)
 static uint64_t get_distance(const struct elf *elf, uint64_t offset)
 {
     return (uint64_t)(int64_t)(int32_t)get32(elf, offset);
-}
-
-static Elf64_Phdr segment_at(const struct elf *elf, uint32_t index)
-{
-    Elf64_Phdr segment;
-
-    get(elf, elf->header.e_phoff + index * sizeof segment, &segment, sizeof segment);
-    return holds(elf, segment.p_offset, segment.p_filesz) ? segment : (Elf64_Phdr){0};
-}
-
-static Elf64_Shdr section_at(const struct elf *elf, uint32_t index)
-{
-    Elf64_Shdr section;
-
-    get(elf, elf->header.e_shoff + index * sizeof section, &section, sizeof section);
-    return section.sh_type != SHT_NOBITS && holds(elf, section.sh_offset, section.sh_size)
-               ? section
-               : (Elf64_Shdr){0};
-}
-
-/* The result has the size 0 if there is no such section. */
-static Elf64_Shdr section_named(const struct elf *elf, const char *name)
-{
-    const uint64_t names = section_at(elf, elf->header.e_shstrndx).sh_offset;
-
-    for (uint32_t i = 0; i < elf->header.e_shnum; i++) {
-        const Elf64_Shdr section = section_at(elf, i);
-        if (holds(elf, names + section.sh_name, strlen(name) + 1) &&
-            memcmp(elf->bytes + names + section.sh_name, name, strlen(name) + 1) == 0)
-            return section;
-    }
-    return (Elf64_Shdr){0};
-}
-
-static bool elf_open(struct elf *elf)
-{
-    get(elf, 0, &elf->header, sizeof elf->header);
-    if (memcmp(elf->header.e_ident, ELFMAG, SELFMAG) != 0 ||
-        elf->header.e_ident[EI_CLASS] != ELFCLASS64 || elf->header.e_machine != EM_X86_64)
-        return false;
-    for (uint32_t i = 0; i < elf->header.e_phnum && elf->code_count < SEGMENTS_MAX; i++) {
-        const Elf64_Phdr segment = segment_at(elf, i);
-        if (segment.p_type == PT_LOAD && (segment.p_flags & PF_X) != 0)
-            elf->code[elf->code_count++] = segment;
-    }
-    return true;
 }
 
 /* Returns the string at an offset, or NULL if it is empty or has no end. */
@@ -129,10 +55,10 @@ bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *cont
     struct elf elf = {.bytes = file, .size = size, .visit = visit, .context = context};
     uint64_t end = 0; /* No byte is visited twice, whatever the headers say. */
 
-    if (!elf_open(&elf))
+    if (!elf_open(&elf) || elf.header.e_machine != EM_X86_64)
         return false;
     for (uint32_t i = 0; i < elf.header.e_shnum; i++) {
-        const Elf64_Shdr section = section_at(&elf, i);
+        const Elf64_Shdr section = elf_section_at(&elf, i);
         if ((section.sh_flags & SHF_EXECINSTR) != 0 && section.sh_addr >= end &&
             range_visit(&elf, section.sh_addr, section.sh_size, 0))
             end = section.sh_addr + section.sh_size;
@@ -147,10 +73,10 @@ bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *cont
 /* Without sections, the header for unwinders points at the table. */
 static Elf64_Shdr unwind_table(const struct elf *elf)
 {
-    const Elf64_Shdr section = section_named(elf, ".eh_frame");
+    const Elf64_Shdr section = elf_section_named(elf, ".eh_frame");
 
     for (uint32_t i = 0; section.sh_size == 0 && i < elf->header.e_phnum; i++) {
-        const Elf64_Phdr segment = segment_at(elf, i);
+        const Elf64_Phdr segment = elf_segment_at(elf, i);
         const uint64_t distance = 4 + get_distance(elf, segment.p_offset + 4);
         if (segment.p_type == PT_GNU_EH_FRAME &&
             (get32(elf, segment.p_offset) & 0xffff) == (PC_RELATIVE << 8 | 1) &&
@@ -192,8 +118,8 @@ static void unwind_table_visit(const struct elf *elf)
 
 static void symbols_visit(const struct elf *elf, const char *name)
 {
-    const Elf64_Shdr table = section_named(elf, name);
-    const uint64_t names = section_at(elf, table.sh_link).sh_offset;
+    const Elf64_Shdr table = elf_section_named(elf, name);
+    const uint64_t names = elf_section_at(elf, table.sh_link).sh_offset;
 
     for (uint64_t at = 0; at + sizeof(Elf64_Sym) <= table.sh_size; at += sizeof(Elf64_Sym)) {
         Elf64_Sym symbol;
@@ -207,7 +133,7 @@ static void symbols_visit(const struct elf *elf, const char *name)
  * the start of the code. */
 static uint64_t go_start(const struct elf *elf)
 {
-    const Elf64_Shdr module = section_named(elf, ".go.module");
+    const Elf64_Shdr module = elf_section_named(elf, ".go.module");
     const uint64_t start = get64(elf, module.sh_offset + GO_MODULE_START);
 
     return module.sh_size > 0 && start == get64(elf, module.sh_offset + GO_MODULE_LOWEST) ? start
@@ -228,7 +154,7 @@ static uint64_t go_start(const struct elf *elf)
 static void go_table_visit(const struct elf *elf, const char *name)
 {
     static const uint8_t magic[] = {0xff, 0xff, 0xff, 0, 0, 1, 8};
-    const Elf64_Shdr section = section_named(elf, name);
+    const Elf64_Shdr section = elf_section_named(elf, name);
     const uint8_t *const found =
         memmem(elf->bytes + section.sh_offset, section.sh_size, magic, sizeof magic);
 
@@ -251,14 +177,52 @@ void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void 
 {
     struct elf elf = {.bytes = file, .size = size, .visit = visit, .context = context};
 
-    if (!elf_open(&elf))
+    if (!elf_open(&elf) || elf.header.e_machine != EM_X86_64)
         return;
     unwind_table_visit(&elf);
     symbols_visit(&elf, ".symtab");
     symbols_visit(&elf, ".dynsym");
-    if (section_named(&elf, ".go.buildinfo").sh_size == 0)
+    if (elf_section_named(&elf, ".go.buildinfo").sh_size == 0)
         return;
     go_table_visit(&elf, ".gopclntab");
     go_table_visit(&elf, ".data.rel.ro.gopclntab");
     go_table_visit(&elf, ".data.rel.ro");
+}
+
+/* ---- One address ----------------------------------------------------------------------------- */
+
+struct search {
+    size_t offset;
+    struct code_function found;
+};
+
+static void offset_take(void *context, const struct code_function *byte)
+{
+    *(size_t *)context = byte->from;
+}
+
+static void symbol_take(void *context, const struct code_function *function)
+{
+    struct search *const search = context;
+
+    if (search->found.name == NULL && function->from <= search->offset &&
+        search->offset < function->to)
+        search->found = *function;
+}
+
+bool elf_symbol_at(const uint8_t *file, size_t size, uint64_t address,
+                   struct code_function *function, size_t *offset)
+{
+    struct search search = {.offset = 0};
+    struct elf elf = {.bytes = file, .size = size, .visit = offset_take, .context = &search.offset};
+
+    if (!elf_open(&elf) || !range_visit(&elf, address, 1, 0))
+        return false;
+    elf.visit = symbol_take;
+    elf.context = &search;
+    symbols_visit(&elf, ".dynsym");
+    symbols_visit(&elf, ".symtab");
+    *function = search.found;
+    *offset = search.offset;
+    return function->name != NULL;
 }

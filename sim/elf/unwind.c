@@ -1,10 +1,7 @@
 /* This finds where a function keeps its return address, from the call frame information of an ELF
  * file (DWARF 4, section 6.4; the Linux Standard Base for .eh_frame). It follows only rsp and rbp,
  * which is enough for compiled code. */
-#include "sim/programs/tracer/code.h"
-
-#include <elf.h>
-#include <string.h>
+#include "sim/elf/file.h"
 
 #define REGISTER_RBP    6u
 #define REGISTER_RSP    7u
@@ -172,16 +169,12 @@ static bool description_run(struct reader file, uint64_t at, uint64_t wanted,
 /* Finds the header of the table, and the address of an offset of the file. */
 static bool segments_read(struct reader file, uint64_t offset, Elf64_Phdr *table, uint64_t *address)
 {
-    Elf64_Ehdr header;
+    struct elf elf = {.bytes = file.bytes, .size = file.end};
 
-    if (file.end < sizeof header)
+    if (!elf_open(&elf))
         return false;
-    memcpy(&header, file.bytes, sizeof header);
-    if (header.e_phoff > file.end || header.e_phnum * sizeof *table > file.end - header.e_phoff)
-        return false;
-    for (uint32_t i = 0; i < header.e_phnum; i++) {
-        Elf64_Phdr segment;
-        memcpy(&segment, file.bytes + header.e_phoff + i * sizeof segment, sizeof segment);
+    for (uint32_t i = 0; i < elf.header.e_phnum; i++) {
+        const Elf64_Phdr segment = elf_segment_at(&elf, i);
         if (segment.p_type == PT_GNU_EH_FRAME)
             *table = segment;
         else if (segment.p_type == PT_LOAD && offset - segment.p_offset < segment.p_filesz)
@@ -190,7 +183,7 @@ static bool segments_read(struct reader file, uint64_t offset, Elf64_Phdr *table
     return table->p_type == PT_GNU_EH_FRAME;
 }
 
-bool frame_rule_find(const uint8_t *bytes, size_t size, size_t offset, struct frame_rule *rule)
+bool elf_frame_rule_find(const uint8_t *bytes, size_t size, size_t offset, struct frame_rule *rule)
 {
     struct reader file = {bytes, 0, size};
     Elf64_Phdr table = {.p_type = PT_NULL};

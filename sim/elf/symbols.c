@@ -1,19 +1,10 @@
 /* This lists the functions of an ELF file by their place, and makes their names readable. */
-#include "kernel/kernel.h"
+#include "sim/elf/elf.h"
 #include "sim/elf/rust_names.h"
-#include "sim/programs/tracer/code.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-void *array_grown(void *items, size_t count, size_t item_bytes)
-{
-    if ((count & (count - 1)) == 0)
-        items = realloc(items, (count == 0 ? 1 : 2 * count) * item_bytes);
-    octo_assert(items != NULL);
-    return items;
-}
 
 static void function_add(void *context, const struct code_function *function)
 {
@@ -35,7 +26,7 @@ static int by_start(const void *left, const void *right)
     return (a->to > b->to) - (a->to < b->to);
 }
 
-struct functions functions_list(const uint8_t *file, size_t size)
+struct functions elf_functions_list(const uint8_t *file, size_t size)
 {
     struct functions all = {NULL, 0};
     size_t kept = 0;
@@ -92,7 +83,7 @@ static void symbol_add(void *context, const struct code_function *function)
         (struct symbol){function->from, function->to, (size_t)(function->name - listing->file)};
 }
 
-struct symbols symbols_list(const uint8_t *file, size_t size)
+struct symbols elf_symbols_list(const uint8_t *file, size_t size)
 {
     struct listing listing = {.file = (const char *)file};
 
@@ -100,8 +91,8 @@ struct symbols symbols_list(const uint8_t *file, size_t size)
     return listing.symbols;
 }
 
-bool function_name(const uint8_t *file, const struct symbols *symbols, size_t offset, char *name,
-                   size_t capacity)
+bool elf_function_name(const uint8_t *file, const struct symbols *symbols, size_t offset,
+                       char *name, size_t capacity)
 {
     const char *found = NULL;
 

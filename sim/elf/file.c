@@ -1,0 +1,59 @@
+#include "sim/elf/file.h"
+
+#define TABLE_BYTES_MAX 65536u /* of the program headers, as in Linux */
+
+Elf64_Phdr elf_segment_at(const struct elf *elf, uint32_t index)
+{
+    Elf64_Phdr segment;
+
+    get(elf, elf->header.e_phoff + index * sizeof segment, &segment, sizeof segment);
+    return holds(elf, segment.p_offset, segment.p_filesz) ? segment : (Elf64_Phdr){0};
+}
+
+Elf64_Shdr elf_section_at(const struct elf *elf, uint32_t index)
+{
+    Elf64_Shdr section;
+
+    get(elf, elf->header.e_shoff + index * sizeof section, &section, sizeof section);
+    return section.sh_type != SHT_NOBITS && holds(elf, section.sh_offset, section.sh_size)
+               ? section
+               : (Elf64_Shdr){0};
+}
+
+Elf64_Shdr elf_section_named(const struct elf *elf, const char *name)
+{
+    const uint64_t names = elf_section_at(elf, elf->header.e_shstrndx).sh_offset;
+
+    for (uint32_t i = 0; i < elf->header.e_shnum; i++) {
+        const Elf64_Shdr section = elf_section_at(elf, i);
+        if (holds(elf, names + section.sh_name, strlen(name) + 1) &&
+            memcmp(elf->bytes + names + section.sh_name, name, strlen(name) + 1) == 0)
+            return section;
+    }
+    return (Elf64_Shdr){0};
+}
+
+bool elf_open(struct elf *elf)
+{
+    get(elf, 0, &elf->header, sizeof elf->header);
+    if (memcmp(elf->header.e_ident, ELFMAG, SELFMAG) != 0 ||
+        elf->header.e_ident[EI_CLASS] != ELFCLASS64)
+        return false;
+    for (uint32_t i = 0; i < elf->header.e_phnum && elf->code_count < SEGMENTS_MAX; i++) {
+        const Elf64_Phdr segment = elf_segment_at(elf, i);
+        if (segment.p_type == PT_LOAD && (segment.p_flags & PF_X) != 0)
+            elf->code[elf->code_count++] = segment;
+    }
+    return true;
+}
+
+size_t elf_program_table(const Elf64_Ehdr *header)
+{
+    const size_t size = header->e_phnum * sizeof(Elf64_Phdr);
+
+    if (memcmp(header->e_ident, ELFMAG, SELFMAG) != 0 || header->e_machine != EM_X86_64 ||
+        (header->e_type != ET_EXEC && header->e_type != ET_DYN) ||
+        header->e_phentsize != sizeof(Elf64_Phdr) || size > TABLE_BYTES_MAX)
+        return 0;
+    return size;
+}
