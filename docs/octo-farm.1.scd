@@ -43,7 +43,8 @@ _PROGRAM_ *farm*.
 *merge* combines the databases of shards into the new database _OUT_, even if some shards
 were killed or are still running. It prints how many runs it has, and which shards are
 present, stopped and missing. It skips an input that is empty or damaged with a warning.
-It also skips an input that does not exist, but then exits with status 2.
+It also skips an input that does not exist, but then exits with status 2. It refuses shards
+of different builds, flags or tested programs.
 
 A database uses a rollback journal. It may be on a network file system that supports file
 locks, but only one farm may write to it at a time.
@@ -104,8 +105,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Store the results in this database. Without it, they are discarded after the report.
 
 *--mended*
-	Accept a database that an earlier build of the program wrote. The farm discards its
-	results, and uses them as a baseline.
+	Accept a database of an earlier build, or whose tested programs have changed. The
+	farm discards its results, and uses them as a baseline.
 
 *--baseline* _DB_
 	An earlier database, which may be of any build of the same state machine. May be
@@ -120,7 +121,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--known* _FILE_
 	Failures whose signatures are in _FILE_ are marked _known_, and do not change the exit
 	status. Each line is a signature, a shell pattern, or a comment that begins with #.
-	Every report names the entries that matched no failure.
+	An entry may end with the limits *; scenario* _NAMES_ and *; faults* _KINDS_, and reports
+	offer it so. They name the entries that matched no failure, and warn of known failures
+	that are far more frequent than in the baseline.
 
 *--plans* _FOLDER_
 	Minimize each failure group that is not known, and write its plan into this folder,
@@ -178,7 +181,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	_complete_, _progress_ (a sentence) and _digest_. Its field _skipped_ counts the
 	scenarios without a run, and _scenario_runs_ maps each scenario to its number of runs.
 	Its field _groups_ maps each signature to _runs_, _replay_, _status_ (with a baseline),
-	_plan_ and _picture_ (with *--pictures*), and _regression_test_ (with *--plans*).
+	_known_entry_, _plan_ and _picture_ (with *--pictures*), and _regression_test_ (with *--plans*).
 	_known_ counts the runs that *--known* lists, and _unused_known_ maps line numbers to the
 	entries that matched none. _seeds_covered_ counts the distinct seeds of the farm and its
 	baselines, and _seeds_new_ those of the farm alone. _never_hit_ and _never_succeeded_ are
@@ -241,7 +244,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *3*
 	The farm itself failed, an output could not be written, or the farm was interrupted
-	before any run had failed. With *--require-complete*, runs are missing.
+	before any run had failed. With *--require-complete*, runs are missing. It is also the
+	status if a tested program changed while the farm ran.
 
 *4*
 	More checks were undecided than the scenario allows.

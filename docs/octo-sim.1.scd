@@ -72,7 +72,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--known* _FILE_
 	With *--seeds*, *--sweep* or a folder of plans, expect the failures whose signatures are in _FILE_: they neither stop the runs nor change the exit
-	status. Each line is a signature or a shell pattern. The report of *--seeds* ends with the failures grouped by
+	status. Each line is a signature or a shell pattern, which may end with the limits *; scenario* _NAMES_ and
+	*; faults* _KINDS_. The report of *--seeds* ends with the failures grouped by
 	signature, and with the entries that matched none.
 
 *--scenario* _NAME|FILE_
@@ -218,7 +219,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--keep* _FOLDER_
 	For programs: save the output and the working directory of each computer in this
-	new folder. With *--dump*, also save a core file of each process of that node.
+	new folder, and a core file of each process that a signal such as SIGSEGV ends.
+	With *--dump*, also save a core file of each process of that node.
 
 *--sweep* _FOLDER_
 	For programs: cut the power at each file operation in turn, and write a plan for

@@ -8,6 +8,7 @@ fuzzers = {
   'dns': files('fuzz_dns.c', 'replay.c', '../sim/programs/linux/dns_message.c'),
   'history': files('fuzz_history.c', 'replay.c'),
   'frames': files('fuzz_frames.c', 'replay.c'),
+  'logs': files('fuzz_logs.c', 'replay.c') + fatal_line_sources,
   'message': files('fuzz_message.c'),
   'plan': files('fuzz_plan.c', 'replay.c'),
   'resp': files('fuzz_resp.c', 'replay.c'),

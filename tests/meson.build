@@ -155,6 +155,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
     '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c') + elf_sources)]}
 endif
+unit_tests += {'fatal_line': [hook, kernel, declare_dependency(sources: fatal_line_sources)]}
 
 if has_quic and shim_sources.length() > 0
   unit_tests += {'quic': [hook, quic_network], 'quic_service': [sim, shim]}
@@ -320,6 +321,8 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 endforeach
+guests += executable('programs-crashes', 'programs/crashes.c', c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0'],
+  dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-network', python, args: [runner, files('programs/test_network.py'), meson.project_build_root(),
@@ -340,6 +343,10 @@ test('programs-reports', python, args: [runner, files('programs/test_reports.py'
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
 test('programs-model', python, args: [runner, files('programs/test_model.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check], suite: ['cli', 'unsanitized'], kwargs: usual)
+test('programs-signatures', python, args: [runner, files('programs/test_signatures.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-inputs', python, args: [runner, files('programs/test_inputs.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-proc', python, args: [runner, files('programs/test_proc.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-sanitizers', python, args: [runner, files('programs/test_sanitizers.py'), meson.project_build_root(),

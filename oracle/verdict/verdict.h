@@ -57,13 +57,15 @@
  *     SAY_DETAIL   yes                    yes                what varies between runs of one bug
  *     SAY_CAUSE    yes        yes                            what tells bugs of one check apart
  *     SAY_NOTE     yes
+ *     SAY_SIGNATURE           yes                            a cause that the sentence quotes whole
  *     SAY_FORMER                          yes                the wording of earlier releases
  */
-#define SAY_DATA(format)   "\0372#\037)" SAY_DETAIL(format)
-#define SAY_DETAIL(format) "\0375" format "\037)"
-#define SAY_CAUSE(format)  "\0373" format "\037)"
-#define SAY_NOTE(format)   "\0371" format "\037)"
-#define SAY_FORMER(format) "\0374" format "\037)"
+#define SAY_DATA(format)      "\0372#\037)" SAY_DETAIL(format)
+#define SAY_DETAIL(format)    "\0375" format "\037)"
+#define SAY_CAUSE(format)     "\0373" format "\037)"
+#define SAY_NOTE(format)      "\0371" format "\037)"
+#define SAY_SIGNATURE(format) "\0372" format "\037)"
+#define SAY_FORMER(format)    "\0374" format "\037)"
 
 /* This puts new words into the sentence, while both signatures keep the released ones.
  * Neither part may contain a conversion. */

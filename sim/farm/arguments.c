@@ -1,7 +1,7 @@
 #include "sim/farm/arguments.h"
 
 #include "sim/farm/run/cpus.h"
-#include "sim/farm/database/store.h"
+#include "sim/farm/database/inputs.h"
 #include "sim/main/run_flags.h"
 
 #include <limits.h>

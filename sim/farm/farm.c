@@ -2,6 +2,7 @@
 #include "sim/farm/farm.h"
 
 #include "sim/farm/database/baseline.h"
+#include "sim/farm/database/inputs.h"
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
 #include "sim/main/run/checkpoints.h"
@@ -83,7 +84,7 @@ static enum farm_request request(void *context)
         farm_store_try_commit(&farm->store);
         farm->committed_ns = sim_clock_ns();
     }
-    return interrupted || farm->store.failed ? FARM_STOP : FARM_GO_ON;
+    return interrupted || farm->store.failed || farm->store.outdated ? FARM_STOP : FARM_GO_ON;
 }
 
 static void take(void *context, const struct farm_result *result)
@@ -122,15 +123,19 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     (void)sigaction(SIGTERM, &action, NULL);
     struct timespec began;
     (void)clock_gettime(CLOCK_REALTIME, &began);
-    const bool good = farm_pool_run(arguments, machine, &owner);
+    const bool good = farm_inputs_watch(arguments) && farm_pool_run(arguments, machine, &owner) &&
+                      !farm.store.outdated;
+    input_log_close();
     if (good && !interrupted)
         farm_store_end(&farm.store);
     farm_store_commit(&farm.store);
     if (farm.shows_progress)
         fputs("\r\033[K", stderr);
-    farm_signatures_confirm(&farm.store, arguments, began.tv_sec * 1000 + began.tv_nsec / 1000000,
-                            &interrupted);
-    farm_pictures_make(&farm.store, arguments, &interrupted);
+    if (!farm.store.outdated) {
+        farm_signatures_confirm(&farm.store, arguments,
+                                began.tv_sec * 1000 + began.tv_nsec / 1000000, &interrupted);
+        farm_pictures_make(&farm.store, arguments, &interrupted);
+    }
     enum sim_exit status = farm_report(&farm.store, arguments);
     if (interrupted)
         farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,

@@ -6,6 +6,7 @@
 #include "sim/main/run/pack.h"
 #include "sim/min/program.h"
 #include "sim/plan/bundle.h"
+#include "sim/plan/folder.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -82,8 +83,12 @@ static bool plan_load(const struct arguments *arguments, const struct octo_machi
                       struct octo_plan *plan)
 {
     char error[OCTO_PLAN_ERROR_BYTES];
-    if (octo_plan_load(plan, arguments->plan, error) && octo_plan_fits(plan, machine, error))
+    if (octo_plan_load(plan, arguments->plan, error) && octo_plan_fits(plan, machine, error)) {
+        const char *const note = plan_folder_note(plan);
+        if (note != NULL)
+            min_complain("note: %s", note);
         return true;
+    }
     min_complain("%s", error);
     return false;
 }

@@ -1,5 +1,6 @@
 /* The headers of a plan for programs: the number of clients, the values of `vary`, and the inputs
  * that the run depends on. */
+#include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 #include "sim/scenario/programs.h"
 
@@ -77,19 +78,6 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     }
 }
 
-void plan_programs_locate(const struct octo_plan *plan, const char *folder)
-{
-    struct programs *const programs = programs_of(&plan->options);
-    const char *const slash = strrchr(plan->scenario, '/');
-    const char *const names[] = {plan->scenario, slash != NULL ? slash + 1 : plan->scenario};
-    char path[PATH_MAX];
-
-    for (size_t i = 0; programs != NULL && i < 2; i++) {
-        if ((size_t)snprintf(path, sizeof path, "%s%s", folder, names[i]) < sizeof path)
-            programs_locate(programs, path);
-    }
-}
-
 static bool input_compare(struct programs *programs, const char *value)
 {
     char digits[17], note[NOTE_BYTES];
@@ -99,6 +87,7 @@ static bool input_compare(struct programs *programs, const char *value)
     if (strlen(value) < 18 || value[16] != ' ' || value[17] != '/' ||
         !plan_number(digits, 16, UINT64_MAX, &recorded))
         return false;
+    plan_folder_input(programs, value + 17);
     const bool exists = programs_support()->digest(programs, value + 17, &digest);
     (void)snprintf(note, sizeof note, "%.*s %s", PATH_MAX, value + 17,
                    exists ? "has changed" : "is missing");
@@ -114,7 +103,6 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     const char *const value = strchr(text, ' ') != NULL ? strchr(text, ' ') + 1 : "";
     uint64_t *const clients = &plan->options.tuning.engine_values[PROGRAMS_CLIENTS];
     const char *wants = NULL;
-    char path[PATH_MAX];
     uint64_t processor;
 
     if (programs == NULL)
@@ -129,8 +117,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         if (!start_read(&plan->options, value))
             wants = "start wants own, shared or faulty";
     } else if (strncmp(text, "folder ", 7) == 0) {
-        if ((size_t)snprintf(path, sizeof path, "%s/.", value) < sizeof path)
-            programs_locate(programs, path);
+        plan_folder_recorded(plan, value);
     } else if (strncmp(text, "processor ", 10) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &processor))
             wants = "processor wants a hexadecimal digest";
@@ -152,13 +139,9 @@ const char *plan_programs_lost(const struct octo_plan *plan)
 
     if (programs == NULL || programs->bundle != NULL)
         return NULL;
-    uint32_t at = 0;
-    for (const char *text;
-         programs->folder == NULL && (text = programs_command(programs, &at)) != NULL;) {
-        if (strstr(text, "OCTO_FILES") != NULL || strstr(text, "/octo/files") != NULL)
-            return "the programs need the folder of their scenario: put the plan there, or correct "
-                   "its line 'folder'";
-    }
+    if (programs->folder == NULL && plan_folder_is_named(programs))
+        return "the programs need the folder of their scenario: put the plan there, or correct "
+               "its line 'folder'";
     for (octo_node_id id = 0; id <= plan->options.node_count; id++) {
         const char *const root = programs_root(programs, id);
         if (root != NULL && !programs_root_exists(programs, root, error))

@@ -71,12 +71,12 @@ static inline bool plan_number(const char *word, int base, uint64_t most, uint64
     return errno == 0 && *end == '\0' && *value <= most;
 }
 
-/* inputs.c. These do nothing unless the plan is for programs. plan_programs_locate looks for their
- * scenario in the plan's folder. plan_programs_header returns 1 if it has consumed the line, 0 if
- * the line is not one of their headers, and -1 for an error. plan_programs_lost returns an error or
- * NULL. */
+/* inputs.c and folder.c. These do nothing unless the plan is for programs. plan_programs_locate
+ * looks for their scenario in the plan's folder. plan_programs_header returns 1 if it has consumed
+ * the line, 0 if the line is not one of their headers, and -1 for an error. plan_programs_lost
+ * returns an error or NULL. */
 void plan_programs_write(const struct octo_sim_options *options, FILE *file);
-void plan_programs_locate(const struct octo_plan *plan, const char *folder);
+void plan_programs_locate(const struct octo_plan *plan, const char *folder, bool embedded);
 int plan_programs_header(const char *text, struct octo_plan *plan,
                          char error[OCTO_PLAN_ERROR_BYTES]);
 const char *plan_programs_lost(const struct octo_plan *plan);

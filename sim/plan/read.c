@@ -1,6 +1,7 @@
 /* Reads plans from text: docs/failures.md. */
 #include "common/text/text.h"
 #include "sim/plan/bundle.h"
+#include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 
 #include <unistd.h>
@@ -89,6 +90,13 @@ static bool named_load(const struct named *named, const char *name, struct octo_
     return false;
 }
 
+static _Thread_local char scenario_name[OCTO_SCENARIO_NAME_BYTES];
+
+const char *plan_scenario_name(void)
+{
+    return scenario_name;
+}
+
 /* Applies the scenario's options. The headers that follow override them. */
 static bool named_take(struct named *named, struct octo_plan *plan,
                        char error[OCTO_PLAN_ERROR_BYTES])
@@ -104,7 +112,8 @@ static bool named_take(struct named *named, struct octo_plan *plan,
         return false;
     }
     plan->options = scenario.options;
-    plan_programs_locate(plan, named->folder);
+    plan_programs_locate(plan, named->folder, named->text != NULL);
+    memcpy(scenario_name, scenario.name, sizeof scenario_name);
     /* The lines of a plan belong to one host, so the seed must not choose it. */
     if (plan->options.host == OCTO_SIM_HOST_DRAWN)
         plan->options.host = OCTO_SIM_HOST_KERNEL;
@@ -501,6 +510,7 @@ static bool plan_read(struct octo_plan *plan, FILE *file, const char *path, cons
     const bool is_bundle = ungetc(getc(file), file) == (uint8_t)BUNDLE_MAGIC[0];
 
     *plan = (struct octo_plan){.options = octo_sim_options_default()};
+    scenario_name[0] = '\0';
     programs_origin_use(&origin);
     const bool read =
         is_bundle ? plan_unpack(&origin, file, path, error) && packed_read(plan, &origin, error)

@@ -52,7 +52,7 @@ void command_reset(struct octo_world *world, uint32_t computer)
 
     state->incarnation++;
     state->last_line[0] = '\0';
-    state->exception = state->logged_error = (struct exception){.at = 0};
+    state->fatal = (struct fatal_line){.at = 0};
     state->started = world->now;
     state->gives_up = false;
 }

@@ -176,6 +176,7 @@ static bool create(struct octo_world *world)
 
     settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
     settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
+    settings.cores = programs_inspection.keep;
     settings.keeps_output = has(world, PROGRAMS_CHECK_NODE);
     settings.actions = run->programs->cluster.action_count;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
@@ -307,8 +308,8 @@ void programs_use(void)
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
     static const struct programs_support support = {
-        tracer_unsupported, &plain,          &led,     inputs_digest,  tracer_processor,
-        setup_prepare,      service_observe, evidence, &bundle_support};
+        tracer_unsupported, &plain,          &led,     inputs_digest,   tracer_processor,
+        setup_prepare,      service_observe, evidence, &bundle_support, inputs_fact_digest};
 
     programs_support_use(&support);
 }

@@ -1,5 +1,3 @@
-/* This finds the exception, panic or logged error in the output of a program. A stack trace or the
- * steps of a shutdown follow it, so the last line of a program that fails seldom says why. */
 #include "sim/programs/exceptions.h"
 
 #include <stdio.h>
@@ -85,7 +83,7 @@ static bool is_frame(const char *line)
            begins(line, "Node.js v");
 }
 
-void exception_follow(struct exception *exception, const char *line, octo_time_ns now)
+bool exception_follow(struct exception *exception, const char *line, octo_time_ns now)
 {
     const size_t used = strlen(exception->text);
     const char *const panic = line[0] != ' ' ? panic_find(line) : NULL;
@@ -95,14 +93,15 @@ void exception_follow(struct exception *exception, const char *line, octo_time_n
     if (exception->continues) { /* Rust prints the message on the next line. */
         (void)snprintf(exception->text + used, sizeof exception->text - used, " %s", line);
         exception->continues = false;
-        return;
+        return true;
     }
     if (found == NULL)
-        return;
+        return false;
     (void)snprintf(exception->text, sizeof exception->text, "%s", found);
     name_set(exception, (panic != NULL ? panic_name_size : message_size)(exception->text));
     exception->continues = panic != NULL && ends(found, strlen(found), ":");
     exception->at = now;
+    return true;
 }
 
 void logged_error_follow(struct exception *error, const char *line, octo_time_ns now)

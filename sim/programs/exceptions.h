@@ -1,4 +1,7 @@
-/* The latest exception, panic or error that a computer has printed. Private to sim/programs/. */
+/* The latest exception, panic or error that a computer has printed. Private to sim/programs/.
+ *
+ * Release 0.4.0 named exits by these alone, and users have stored those signatures. So the rules
+ * here must not change; fatal_line.h builds on them. */
 #ifndef OCTO_SIM_PROGRAMS_EXCEPTIONS_H
 #define OCTO_SIM_PROGRAMS_EXCEPTIONS_H
 
@@ -14,8 +17,8 @@ struct exception {
 };
 
 /* exception_follow reads a line that has no control characters, and is not empty. Of a chain of
- * causes, the last one stays. */
-void exception_follow(struct exception *exception, const char *line, octo_time_ns now);
+ * causes, the last one stays. It returns true if the line has set or continued the text. */
+bool exception_follow(struct exception *exception, const char *line, octo_time_ns now);
 
 /* logged_error_follow reads such a line for a logger's level, as in "[ERROR] Bad header". Of a
  * quick series of errors, the text of the first stays, and the time of the last. */

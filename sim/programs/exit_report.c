@@ -1,60 +1,15 @@
-/* This reports a command that has ended in a way that is not allowed. */
+/* This names the end of a command that is not allowed: by its signal and the function that got it,
+ * and by the line with which the program has said why. */
 #include "sim/programs/state.h"
 
+#include <ctype.h>
+#include <errno.h>
 #include <signal.h>
 #include <sys/wait.h>
 
 #define STATUS_BYTES 48u
-#define LACKS_BYTES  (2 * LINUX_LACKED_BYTES + 64)
-#define REFUSED_NS   (500 * OCTO_MS)   /* An exit may be due to a refusal this long before it. */
-#define EXCEPTION_NS (5 * OCTO_SECOND) /* The same holds for an exception, */
-#define ERROR_NS     OCTO_SECOND       /* and for a logged error, which is more often harmless. */
-
-/* Returns the exception that a computer has printed just now, or NULL. */
-static const struct exception *exception_of(const struct octo_world *world, uint32_t computer)
-{
-    const struct exception *const exception = &run_of(world)->computers[computer].exception;
-
-    return exception->text[0] != '\0' && world->now <= exception->at + EXCEPTION_NS ? exception
-                                                                                    : NULL;
-}
-
-/* Returns that exception, or else the error that the computer has logged just now, or NULL. */
-static const struct exception *cause_of(const struct octo_world *world, uint32_t computer)
-{
-    const struct exception *const exception = exception_of(world, computer);
-    const struct exception *const error = &run_of(world)->computers[computer].logged_error;
-
-    if (exception != NULL)
-        return exception;
-    return error->text[0] != '\0' && world->now <= error->at + ERROR_NS ? error : NULL;
-}
-
-/* Writes how a command has ended, and why. A check says that in its last line, unless that belongs
- * to a stack trace. The signature of a crash has the first words of its cause. */
-static void exit_explain(const struct octo_world *world, uint32_t computer, bool check,
-                         char text[VERDICT_REPORT_BYTES])
-{
-    const char *const line = run_of(world)->computers[computer].last_line;
-    const struct exception *const exception = cause_of(world, computer);
-
-    if (*line == '\0')
-        (void)snprintf(text, VERDICT_REPORT_BYTES, "; it has printed nothing");
-    else if (exception == NULL || (check && !exception->in_trace))
-        (void)snprintf(text, VERDICT_REPORT_BYTES,
-                       check ? SAY_NOTE("; its last line") ": %s" : "; its last line: %s", line);
-    else if (check)
-        (void)snprintf(text, VERDICT_REPORT_BYTES, SAY_CAUSE(": %s") SAY_FORMER(": %s"),
-                       exception->text, line);
-    else if (strstr(line, exception->text) != NULL)
-        (void)snprintf(text, VERDICT_REPORT_BYTES, SAY_CAUSE(" after %.*s") "; its last line: %s",
-                       exception->name_size, exception->text, line);
-    else
-        (void)snprintf(text, VERDICT_REPORT_BYTES,
-                       SAY_CAUSE(" after %.*s") SAY_NOTE("%s") "; its last line: %s",
-                       exception->name_size, exception->text,
-                       exception->text + exception->name_size, line);
-}
+#define REFUSED_NS   (500 * OCTO_MS) /* An exit may be due to a refusal this long before it. */
+#define ABORT_NS     (100 * OCTO_MS) /* The same holds for an abort and an error. */
 
 static void status_describe(const struct linux_exit *exit, char how[STATUS_BYTES])
 {
@@ -69,69 +24,188 @@ static void status_describe(const struct linux_exit *exit, char how[STATUS_BYTES
                        signalled ? WTERMSIG(exit->status) : WEXITSTATUS(exit->status));
 }
 
+/* Returns the line that explains an exit, or NULL. A crash comes unannounced, so an ordinary line
+ * before it is a matter of chance. */
+static const struct fatal_line *fatal_of(const struct octo_world *world,
+                                         const struct linux_exit *exit)
+{
+    const struct fatal_line *const fatal = &run_of(world)->computers[exit->computer].fatal;
+
+    if (!fatal_line_explains(fatal, world->now))
+        return NULL;
+    if (exit->crash == NULL || fatal->line.level == LEVEL_FATAL)
+        return fatal;
+    return exit->crash->signal == SIGABRT && fatal->line.level == LEVEL_ERROR &&
+                   world->now - fatal->at <= ABORT_NS
+               ? fatal
+               : NULL;
+}
+
 void exit_describe(const struct octo_world *world, const struct linux_exit *exit, const char *who,
                    char *text, size_t size)
 {
-    const struct exception *const exception = exception_of(world, exit->computer);
-    const char *const line =
-        exception != NULL ? exception->text : run_of(world)->computers[exit->computer].last_line;
+    const struct fatal_line *const fatal = fatal_of(world, exit);
+    const char *const line = fatal != NULL && fatal->line.level >= LEVEL_ERROR
+                                 ? fatal->line.text
+                                 : run_of(world)->computers[exit->computer].last_line;
     char how[STATUS_BYTES];
 
     status_describe(exit, how);
     (void)snprintf(text, size, "%s %s%s%s", who, how, *line != '\0' ? ": " : "", line);
 }
 
-/* Writes what a computer has asked for in vain just now. False: that is no likely cause of an exit.
- * Many programs look for files that they do not need, so those alone count only if the exit follows
- * at once. */
-static bool lacks_describe(const struct octo_world *world, uint32_t computer,
-                           char text[LACKS_BYTES])
-{
-    const struct linux_model *const model = run_of(world)->model;
-    const octo_time_ns since = world->now - octo_min_u64(world->now, REFUSED_NS);
-    char calls[LINUX_LACKED_BYTES], files[LINUX_LACKED_BYTES];
-    const bool refused = linux_lacked(model, computer, since, false, calls);
-    const bool missed = linux_lacked(model, computer, since, true, files);
+/* ---- What the model lacks -------------------------------------------------------------------- */
 
-    if (refused)
-        (void)snprintf(text, LACKS_BYTES, "was refused what is not simulated: %s%s%s", calls,
-                       missed ? "; and did not find " : "", files);
-    else
-        (void)snprintf(text, LACKS_BYTES, "did not find what is not simulated: %s", files);
-    return refused || (missed && linux_just_missed(model, computer));
+static bool has_words(const char *line, const char *words)
+{
+    for (const char *at = line; words != NULL && (at = strcasestr(at, words)) != NULL; at++) {
+        if ((at == line || !isalnum((unsigned char)at[-1])) &&
+            !isalnum((unsigned char)at[strlen(words)]))
+            return true;
+    }
+    return false;
 }
 
-/* A program that needs what the model lacks fails at its first start, and that is no violation. */
+/* A library's name for a call may differ in its last part, as with io_uring_queue_init. */
+static bool names_call(const char *line, const char *call)
+{
+    const char *const last = strrchr(call, '_');
+    char family[32];
+
+    if (last == NULL || last == strchr(call, '_') || !islower((unsigned char)call[0]))
+        return has_words(line, call);
+    (void)snprintf(family, sizeof family, "%.*s", (int)(last - call), call);
+    return has_words(line, family);
+}
+
+/* Most programs are refused something, and do without it. So the fatal line must name the call.
+ * In a first start, it may also give the call's error, or the program may end at once in silence.
+ */
+static bool is_to_blame(const struct octo_world *world, const struct linux_exit *exit,
+                        const struct linux_lack *lack, bool first_start)
+{
+    const struct fatal_line *const fatal = &run_of(world)->computers[exit->computer].fatal;
+    const bool speaks = fatal_line_explains(fatal, world->now);
+    const bool grave = speaks && fatal->line.level >= LEVEL_ERROR;
+    const bool recent = world->now - lack->at <= REFUSED_NS;
+    const bool common = lack->error == EINVAL || lack->error == EPERM || lack->error == EACCES;
+    const char *const line = fatal->line.text;
+
+    if (!speaks || fatal->at < lack->at)
+        return first_start && recent && lack->just_now && !grave;
+    if (names_call(line, lack->name))
+        return grave || recent;
+    return first_start && recent && lack->error != 0 && (lack->just_now || !common) &&
+           (has_words(line, strerrordesc_np(lack->error)) ||
+            has_words(line, strerrorname_np(lack->error)));
+}
+
+static bool lack_find(const struct octo_world *world, const struct linux_exit *exit, bool check,
+                      struct linux_lack *lack)
+{
+    const bool restarted =
+        exit->computer <= LINUX_CLIENT && world->hosts[exit->computer].incarnation > 1;
+
+    if (WIFSIGNALED(exit->status) && WTERMSIG(exit->status) != SIGABRT)
+        return false;
+    for (uint32_t age = 0; linux_lacked(run_of(world)->model, exit->computer, age, lack); age++) {
+        if (is_to_blame(world, exit, lack, !restarted && !check))
+            return true;
+    }
+    return false;
+}
+
+/* ---- Reports --------------------------------------------------------------------------------- */
+
+/* Returns the exception or logged error by which release 0.4.0 named an exit, or NULL. */
+static const struct exception *exception_of(const struct fatal_line *fatal, octo_time_ns now)
+{
+    if (fatal->exception.text[0] != '\0' && now <= fatal->exception.at + 5 * OCTO_SECOND)
+        return &fatal->exception;
+    if (fatal->logged_error.text[0] != '\0' && now <= fatal->logged_error.at + OCTO_SECOND)
+        return &fatal->logged_error;
+    return NULL;
+}
+
+/* A check says why it fails in its last line, unless that belongs to a stack trace. */
+static void check_explain(const struct computer_state *state, octo_time_ns now, FILE *out)
+{
+    const struct exception *const exception = exception_of(&state->fatal, now);
+
+    if (exception != NULL && exception->in_trace)
+        fprintf(out, SAY_CAUSE(": %s") SAY_FORMER(": %s"), exception->text, state->last_line);
+    else if (state->last_line[0] != '\0')
+        fprintf(out, SAY_NOTE("; its last line") ": %s", state->last_line);
+}
+
+/* No signature ends with the status, because that is the oldest signature of every exit. */
+static void crash_explain(const struct octo_world *world, const struct linux_exit *exit, FILE *out)
+{
+    const struct computer_state *const state = &run_of(world)->computers[exit->computer];
+    const struct exception *const former = exception_of(&state->fatal, world->now);
+    const struct fatal_line *const fatal = fatal_of(world, exit);
+    char name[FATAL_NAME_BYTES];
+
+    if (former != NULL)
+        fprintf(out, SAY_FORMER(" after %.*s"), former->name_size, former->text);
+    if (exit->crash != NULL && exit->crash->signal != WTERMSIG(exit->status))
+        fprintf(out, SAY_CAUSE(" on SIG%s"), sigabbrev_np(exit->crash->signal));
+    if (exit->crash != NULL && exit->crash->site[0] != '\0')
+        fprintf(out, SAY_CAUSE(" at <%s>"), exit->crash->site);
+    else if (fatal == NULL)
+        fputs(SAY_SIGNATURE(" without a message"), out);
+    if (fatal != NULL) {
+        fatal_line_name(fatal, name);
+        fprintf(out, SAY_SIGNATURE(" after %s"), name);
+        if (!fatal->is_last ||
+            strstr(state->last_line, fatal->line.text + fatal->line.message) == NULL)
+            fprintf(out, SAY_NOTE(" after %.200s"), fatal->line.text);
+    }
+    if (state->last_line[0] != '\0')
+        fprintf(out, "; its last line: %s", state->last_line);
+}
+
+static void crash_keep(struct programs_run *run, const struct linux_crash *crash)
+{
+    const bool kept = crash->core[0] != '\0' && crash->core_error == 0;
+
+    inspection_fail(crash->core, crash->core_error);
+    (void)snprintf(run->evidence, sizeof run->evidence, kept ? "%s  core      %s\n" : "%s",
+                   crash->stack, crash->core);
+}
+
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
                 enum octo_property property, const char *who)
 {
-    const struct programs_run *const run = run_of(world);
-    const char *const line = run->computers[exit->computer].last_line;
-    const char *const signal =
-        WIFSIGNALED(exit->status) ? sigabbrev_np(WTERMSIG(exit->status)) : NULL;
-    char how[STATUS_BYTES], lacked[LACKS_BYTES];
+    struct programs_run *const run = run_of(world);
+    const struct computer_state *const state = &run->computers[exit->computer];
+    const char *const name = linux_name(run->model, exit->computer);
+    const bool check = property == OCTO_PROPERTY_ALWAYS;
+    char how[STATUS_BYTES], why[VERDICT_REPORT_BYTES] = "";
+    struct linux_lack lack;
 
     status_describe(exit, how);
     output_trace(world, exit->computer, "exit", "%s %s", who, how);
     output_trace(world, exit->computer, "cites", "output");
-    const bool restarted =
-        exit->computer <= LINUX_CLIENT && world->hosts[exit->computer].incarnation > 1;
-    const bool lacks = lacks_describe(world, exit->computer, lacked) && !restarted &&
-                       property == OCTO_PROPERTY_CRASH &&
-                       (signal == NULL || WTERMSIG(exit->status) == SIGABRT);
-    const char *const name = linux_name(run->model, exit->computer);
-    const struct exception *const exception = exception_of(world, exit->computer);
-    char why[VERDICT_REPORT_BYTES];
-    if (lacks) {
-        (void)snprintf(why, sizeof why, "%s on %s %s after it %s; %s%s", who, name, how, lacked,
-                       exception != NULL ? "it reports "
-                       : *line != '\0'   ? "its last line: "
-                                         : "it has printed nothing",
-                       exception != NULL ? exception->text : line);
+    if (exit->crash != NULL)
+        crash_keep(run, exit->crash);
+    if (lack_find(world, exit, check, &lack)) {
+        const bool speaks = fatal_line_explains(&state->fatal, world->now);
+        (void)snprintf(why, sizeof why, "%s on %s %s after it %s what is not simulated: %s%s%s",
+                       who, name, how, lack.error != 0 ? "was refused" : "did not find", lack.name,
+                       speaks ? "; it reports " : "", speaks ? state->fatal.line.text : "");
         world->engine->checks->undecided(world, why);
         return;
     }
-    exit_explain(world, exit->computer, property == OCTO_PROPERTY_ALWAYS, why);
+    FILE *const out = fmemopen(why, sizeof why - 1, "w");
+    octo_assert(out != NULL);
+    if (check)
+        check_explain(state, world->now, out);
+    else
+        crash_explain(world, exit, out);
+    if (state->last_line[0] == '\0')
+        fputs("; it has printed nothing", out);
+    (void)fclose(out);
     if (run->stall[0] != '\0' && exit->computer == FIRST_CLIENT)
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s; %s %s%s", run->stall, who, how, why);
     else

@@ -1,9 +1,10 @@
 # The engine for unmodified programs. It is not part of the installed archives.
+fatal_line_sources = files('exceptions.c', 'fatal_line.c', 'log_lines.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  programs_sources = files(
+  programs_sources = fatal_line_sources + files(
     'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'swarm.c',
     'actions.c', 'client_faults.c', 'cluster.c', 'nodes.c', 'phases.c', 'replacements.c',
-    'driver.c', 'exceptions.c', 'exit_report.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
+    'driver.c', 'exit_report.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
     'linux/controls.c', 'linux/groups.c', 'linux/prctl.c', 'linux/refusals.c', 'linux/resources.c',
     'linux/addresses.c', 'linux/attributes.c', 'linux/calls.c', 'linux/clocks.c', 'linux/connections.c',
     'linux/datagrams.c', 'linux/descriptors.c', 'linux/devices.c', 'linux/disk.c', 'linux/exec.c', 'linux/futexes.c',
@@ -21,7 +22,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c',
     'linux/ancillary.c', 'linux/multicast.c', 'linux/netlink.c', 'linux/ports.c', 'linux/unix.c',
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
-    'linux/loader.c',
+    'linux/loader.c', 'linux/crashes.c', 'inputs/facts.c',
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',
     'linux/diagnosis_filter.c', 'linux/proc_process.c', 'linux/proc_system.c',
     'assertions.c', 'damage.c', 'sdk_lines.c', 'linux/sdk_file.c',

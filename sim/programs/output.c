@@ -182,8 +182,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
                    (int)LAST_LINE_BYTES - 1, text);
     run->computers[computer].last_line_at = world->now;
-    exception_follow(&run->computers[computer].exception, text, world->now);
-    logged_error_follow(&run->computers[computer].logged_error, text, world->now);
+    fatal_line_follow(&run->computers[computer].fatal, text, world->now);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
     excuse_follow(world, computer, text);

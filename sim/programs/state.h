@@ -9,7 +9,7 @@
 #include "sim/programs/deliveries.h"
 #include "sim/programs/driver.h"
 #include "sim/programs/recovery.h"
-#include "sim/programs/exceptions.h"
+#include "sim/programs/fatal_line.h"
 #include "sim/programs/sanitizers.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/scenario/programs.h"
@@ -55,7 +55,7 @@ struct computer_state {
     uint32_t late_exits;        /* It has given up so often after the faults. */
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
-    struct exception exception, logged_error;
+    struct fatal_line fatal;
     struct sanitizer_report sanitizer;
     bool operates;        /* It is a client that has been started to make operations. */
     bool served;          /* It has made or answered an operation that succeeded. */
@@ -275,7 +275,7 @@ void commands_stalled(struct octo_world *world, const char *why);
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
                 enum octo_property property, const char *who);
 
-/* exit_describe writes how such a command has ended, and its exception or else its last line. */
+/* exit_describe writes how such a command has ended, and its error or else its last line. */
 void exit_describe(const struct octo_world *world, const struct linux_exit *exit, const char *who,
                    char *text, size_t size);
 

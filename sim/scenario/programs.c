@@ -65,11 +65,12 @@ void programs_origin_use(struct programs_origin *used)
     origin = used;
 }
 
-void programs_locate(struct programs *programs, const char *path)
+/* Takes the folder from a scenario file, if that exists. */
+static void programs_locate(struct programs *programs, const char *path)
 {
     const char *const slash = strrchr(path, '/');
 
-    if (programs->folder != NULL || programs->bundle != NULL || access(path, F_OK) != 0)
+    if (programs->bundle != NULL || access(path, F_OK) != 0)
         return;
     char *const folder = slash == NULL ? strdup(".") : strndup(path, (size_t)(slash - path) + 1);
     programs->folder = folder != NULL ? realpath(folder, NULL) : NULL;

@@ -11,6 +11,7 @@
 #include "sim/scenario/bundles.h"
 #include "sim/scenario/vary.h"
 #include "sim/plan/operation.h"
+#include "sim/results/input_log.h"
 #include "sim/results/observations.h"
 
 #define PROGRAMS_PATTERN_BYTES 160u
@@ -160,12 +161,20 @@ struct programs_cluster {
     struct programs_step steps[OCTO_SIM_STEPS_MAX];
 };
 
+/* This is what sim/plan/folder.c knows of a plan. Each text may be NULL. */
+struct programs_place {
+    char *plan, *recorded; /* the folder that it is in; its header `folder` */
+    char *note;
+    bool embedded; /* It has the text of its scenario. */
+};
+
 /* One exists for each scenario that has been read, until the process ends. */
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
     char *folder;                     /* of the scenario, absolute; NULL: it was not found */
     char *inputs;  /* the paths that runs in this process have depended on, one per line, or NULL */
     char *changes; /* how the host differs from the plan's, one difference per line, or NULL */
+    struct programs_place place;
     struct bundle *bundle; /* All inputs come from it. NULL: they come from the host. */
     char *bundle_path;     /* absolute, or NULL */
     bool packed;           /* The plan is the bundle's own. */
@@ -240,8 +249,6 @@ char *programs_root_path(const struct programs *programs, const char *root);
 bool programs_root_exists(const struct programs *programs, const char *root,
                           char error[OCTO_SCENARIO_ERROR_BYTES]);
 
-/* programs_locate takes the folder from a scenario file, if that exists and there is none yet. */
-void programs_locate(struct programs *programs, const char *path);
 /* programs_add_line adds a line to `inputs` or `changes`, unless it is there already. */
 void programs_add_line(char **lines, const char *line);
 
@@ -298,6 +305,8 @@ struct programs_support {
      * They have less than PROGRAMS_EVIDENCE_BYTES. */
     const char *(*evidence)(const struct octo_world *world);
     const struct bundle_support *bundles;
+    /* This returns the digest that a fact would have now. */
+    uint64_t (*fact_digest)(const struct input_fact *fact);
 };
 
 void programs_support_use(const struct programs_support *support);

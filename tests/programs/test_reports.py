@@ -151,7 +151,7 @@ class Causes(Reports):
                 ("[ERROR] Bad header. Run a repair", "[ERROR] Bad header", "Run a repair"),
                 ("panic: page is free: 7\n\ngoroutine 1 [running]:\nmain.main()\n\t/a/b.go:5 +0x1d", "panic: page is free", ": 7"),
                 ("thread 'main' panicked at src/log.rs:2:5:\ntorn entry\nnote: run with `RUST_BACKTRACE=1`",
-                 "panicked at src/log.rs:#", "torn entry"),
+                 "panicked at src/log.rs:#:#: torn entry", "torn entry"),
                 ("TypeError: x is null\n    at f (/a.js:1:1)\n\nNode.js v18.19.0", "TypeError: x is null", "Node.js")):
             with self.subTest(name):
                 (self.folder / "output").write_text(output + "\n")
@@ -172,7 +172,7 @@ class Causes(Reports):
                 self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--known", "known", status=status)
 
     def test_an_old_error_is_not_blamed(self):
-        for rest, cause in ("sleep 2; echo full", ""), ("sleep 0.2; echo '[ERROR] Full'", " after [ERROR] Full"):
+        for rest, cause in ("sleep 2; echo full", " after full"), ("sleep 0.2; echo '[ERROR] Full'", " after [ERROR] Full"):
             self.scenario(node=f"echo '[ERROR] No peer'; {rest}; exit 1", check="true", time="9s")
             self.assertEqual(self.run_seed()["signature"], f"crash: the command 'node' on # exits with status #{cause}")
 

@@ -6,6 +6,7 @@
 static const char add_runs[] =
     "INSERT INTO temp.baseline SELECT signature, scenario, seed, replay FROM @.run"
     " WHERE signature IS NOT NULL;"
+    "INSERT INTO temp.baseline_count SELECT scenario, signature, count(*) FROM @.run GROUP BY 1, 2;"
     "INSERT INTO temp.ranges SELECT scenario, min(seed), max(seed) FROM (SELECT scenario, seed,"
     " seed - row_number() OVER (PARTITION BY scenario ORDER BY seed) AS span FROM @.run)"
     " GROUP BY scenario, span";
@@ -119,20 +120,15 @@ bool farm_baseline_keep(struct farm_store *store)
            farm_store_execute(store, "COMMIT");
 }
 
-bool farm_baseline_retire(struct farm_store *store, const char *machine)
+bool farm_baseline_retire(struct farm_store *store)
 {
-    char build[256];
-
-    farm_store_says(store, "build", build, sizeof build);
-    if (build[0] == '\0' || strcmp(build, farm_build_text()) == 0)
-        return true;
-    return farm_store_agree(store, "machine", machine) && add(store, "main") &&
-           execute_on(store, "main", remove_repeated) &&
+    return add(store, "main") && execute_on(store, "main", remove_repeated) &&
            farm_store_execute(store,
                               "DELETE FROM run; DELETE FROM scenario; DELETE FROM kind;"
                               "DELETE FROM run_features; DELETE FROM pair; DELETE FROM observation;"
                               "DELETE FROM pending; DELETE FROM warning; DELETE FROM former;"
                               "DELETE FROM assertion; DELETE FROM variable; DELETE FROM vary;"
+                              "DELETE FROM input;"
                               "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
 }
 

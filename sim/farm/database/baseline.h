@@ -7,7 +7,8 @@
  * - `pending`: their failed runs. Those that this farm does not repeat are passed on to the next.
  *
  * The temporary table `baseline` has the failed runs that this invocation repeats, and against
- * which it compares its failure groups. `seen` has the tried seeds as disjoint ranges. */
+ * which it compares its failure groups. `seen` has the tried seeds as disjoint ranges.
+ * `baseline_count` counts their own runs, with a NULL signature for those that did not fail. */
 #ifndef OCTO_SIM_FARM_DATABASE_BASELINE_H
 #define OCTO_SIM_FARM_DATABASE_BASELINE_H
 
@@ -23,6 +24,7 @@
     "CREATE TEMP TABLE baseline(signature TEXT, scenario TEXT, seed INTEGER, replay TEXT,"   \
     " PRIMARY KEY(signature, scenario, seed) ON CONFLICT IGNORE) WITHOUT ROWID;"             \
     "CREATE TEMP TABLE inherited(signature TEXT, scenario TEXT, seed INTEGER, replay TEXT);" \
+    "CREATE TEMP TABLE baseline_count(scenario TEXT, signature TEXT, runs INTEGER);"         \
     "CREATE TEMP TABLE ranges(scenario TEXT, low INTEGER, high INTEGER);"                    \
     "CREATE TEMP TABLE seen(scenario TEXT, low INTEGER, high INTEGER,"                       \
     " PRIMARY KEY(scenario, high)) WITHOUT ROWID;"
@@ -38,9 +40,9 @@ bool farm_baseline_load(struct farm_store *store,
                         const struct farm_arguments *arguments) OCTO_MUST_USE;
 bool farm_baseline_keep(struct farm_store *store) OCTO_MUST_USE;
 
-/* farm_baseline_retire implements --mended. If the database comes from another build, its results
+/* farm_baseline_retire implements --mended: the database's results
  * become the baseline and are deleted. Call it inside a transaction. */
-bool farm_baseline_retire(struct farm_store *store, const char *machine) OCTO_MUST_USE;
+bool farm_baseline_retire(struct farm_store *store) OCTO_MUST_USE;
 
 /* farm_baseline_merge adds what the attached database `other` has stored. */
 bool farm_baseline_merge(struct farm_store *store) OCTO_MUST_USE;

@@ -95,6 +95,7 @@ void farm_never_read(struct farm_summary *summary, const struct farm_coverage *c
         if (coverage->of[summary->scenario_count][FARM_OWN_PROBES].sums[i] == 0)
             name_add(never->probes, sizeof never->probes, ", ", probes->name[i]);
     }
+    name_add(never->warnings, sizeof never->warnings, "", summary->risen);
     if (farm_store_has_table(store, "main", "warning"))
         names_read(store, "SELECT ifnull(text, '') FROM warning ORDER BY text", ". Also, ",
                    never->warnings, sizeof never->warnings);

@@ -5,6 +5,7 @@
 #include "sim/farm/database/assertions.h"
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
 #include "sim/farm/database/signatures.h"
@@ -56,6 +57,8 @@ static bool join(struct farm_store *store, const char *from)
         farm_complain("%s is of another build or of other flags than those before it", from);
         return false;
     }
+    if (!farm_inputs_merge(store, from))
+        return false;
     if (farm_store_count(store, count_other_results) != 0) {
         farm_complain("%s has another result of the same run: the build is not deterministic",
                       from);

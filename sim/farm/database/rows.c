@@ -187,8 +187,9 @@ bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
 /* ---- Failures ---------------------------------------------------------------------------------
  */
 
-/* min(seed) and min(place) are each the only min() in their SELECT, so SQLite takes the other
- * columns from the row that has the minimum. */
+/* Each min() is the only one in its SELECT, so SQLite takes the other
+ * columns from the row that has the minimum. A run that --known does not list stands for its group.
+ */
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
 {
     static const char query[] =
@@ -197,7 +198,8 @@ void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
         " first AS (SELECT signature, min(place) AS place, ended_ms FROM placed"
         " WHERE signature IS NOT NULL GROUP BY signature)"
         "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"
-        " replay, min(seed), first.place, first.ended_ms" NOTES_COLUMNS
+        " replay, seed, first.place, first.ended_ms" NOTES_COLUMNS
+        ", min(printf('%d%020d', " FARM_IS_KNOWN ", seed))"
         " FROM run r JOIN first USING(signature)" NOTES_JOIN "GROUP BY signature"
         " ORDER BY known, earlier, property IS NOT 'machine', count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};

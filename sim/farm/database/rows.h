@@ -88,7 +88,7 @@ bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases) OC
 struct farm_group {
     uint64_t runs, scenarios; /* numbers of runs and of distinct scenarios */
     const char *signature, *property, *verdict;
-    const char *scenario, *why, *replay; /* of the smallest seed */
+    const char *scenario, *why, *replay; /* of the smallest seed, unlisted ones first */
     uint64_t seed;
     uint64_t place;   /* position of its first run among all runs, by end time, from 1 */
     int64_t first_ms; /* when that run ended */

@@ -1,6 +1,7 @@
 #include "sim/farm/database/signatures.h"
 
 #include "oracle/verdict/verdict.h"
+#include "sim/farm/database/known.h"
 #include "sim/farm/database/rows.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/isolate.h"
@@ -9,13 +10,23 @@
  * busy. */
 #define BUDGETS 4u
 
+/* Its arguments are the columns signature, scenario and faults. A former name has no scenario. */
 static void is_known(sqlite3_context *context, int count, sqlite3_value **values)
 {
     const struct farm_store *const store = sqlite3_user_data(context);
-    const char *const signature = (const char *)sqlite3_value_text(values[count - 1]);
+    const char *const signature = (const char *)sqlite3_value_text(values[0]);
+    uint64_t counts[FARM_NAMES_MAX];
 
-    sqlite3_result_int(context, signature != NULL && store->known_of != NULL &&
-                                    sim_known_lists(&store->known_of->known, signature));
+    octo_assert(count == 3);
+    if (signature == NULL || store->known_of == NULL) {
+        sqlite3_result_int(context, false);
+        return;
+    }
+    const unsigned char *const scenario = sqlite3_value_text(values[1]);
+    const struct sim_known_run run =
+        farm_known_run(scenario, sqlite3_value_text(values[2]), counts);
+    sqlite3_result_int(context, sim_known_lists(&store->known_of->known, signature,
+                                                scenario != NULL ? &run : NULL));
 }
 
 static void plain(sqlite3_context *context, int count, sqlite3_value **values)
@@ -32,7 +43,7 @@ static void plain(sqlite3_context *context, int count, sqlite3_value **values)
 int farm_signatures_define(struct farm_store *store)
 {
     const int code =
-        sqlite3_create_function(store->db, "is_known", 1, SQLITE_UTF8, store, is_known, NULL, NULL);
+        sqlite3_create_function(store->db, "is_known", 3, SQLITE_UTF8, store, is_known, NULL, NULL);
 
     return code != SQLITE_OK ? code
                              : sqlite3_create_function(store->db, "plain", 1, SQLITE_UTF8, NULL,
@@ -50,19 +61,26 @@ static void execute(struct farm_store *store, char *statement)
     sqlite3_free(statement);
 }
 
+static void former_put(struct farm_store *store, const char *signature, const char *name)
+{
+    if (strcmp(signature, name) != 0)
+        execute(store,
+                sqlite3_mprintf("INSERT OR IGNORE INTO former VALUES(%Q, %Q)", signature, name));
+}
+
 void farm_signatures_put(struct farm_store *store, const struct farm_result *result)
 {
     struct verdict_finding finding = verdict_finding(&result->outcome.result.verdict);
-    char name[SIM_SIGNAL_BYTES];
+    char name[SIM_SIGNAL_BYTES], oldest[OCTO_SIGNATURE_BYTES];
 
     /* Earlier releases explained only the signals that they caught. */
     if (finding.signature[0] != '\0' && result->signal != 0 &&
         sim_crash_cause_text(SIM_CAUSE_SIGNAL, result->signal) == NULL)
         (void)snprintf(finding.former, sizeof finding.former, "crash: %s",
                        sim_signal_text(result->signal, name));
-    if (strcmp(finding.signature, finding.former) != 0)
-        execute(store, sqlite3_mprintf("INSERT OR IGNORE INTO former VALUES(%Q, %Q)",
-                                       finding.signature, finding.former));
+    sim_signature_oldest(finding.former, oldest);
+    former_put(store, finding.signature, finding.former);
+    former_put(store, finding.signature, oldest);
 }
 
 bool farm_signatures_merge(struct farm_store *store)

@@ -13,14 +13,15 @@
 #define FARM_FORMER_TABLE \
     "former(signature TEXT, name TEXT, PRIMARY KEY(signature, name)) STRICT, WITHOUT ROWID;"
 
-/* SQL fragments. The first lists all names of all groups. The others say whether the group of the
- * row `r` is listed by --known, and whether the baseline has it. Offsets in crash sites are
+/* SQL fragments. The first lists all names of all groups. The others say whether the
+ * row `r` is listed by --known, and whether the baseline has its group. Offsets in crash sites are
  * ignored. */
 #define FARM_ALL_NAMES \
     "SELECT signature AS name FROM run WHERE signature IS NOT NULL UNION SELECT name FROM former"
-#define FARM_IS_KNOWN                                                               \
-    "(is_known(r.signature) OR r.signature IN (SELECT signature FROM former WHERE " \
-    "is_known(name)))"
+#define FARM_IS_KNOWN                                                                        \
+    "(is_known(r.signature, r.scenario, r.faults) OR r.signature IN (SELECT signature FROM " \
+    "former WHERE "                                                                          \
+    "is_known(name, NULL, NULL)))"
 #define FARM_IN_BASELINE                                                                 \
     "(plain(r.signature) IN (SELECT plain(signature) FROM temp.baseline) OR r.signature" \
     " IN (SELECT signature FROM former WHERE plain(name) IN"                             \

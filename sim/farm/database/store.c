@@ -4,6 +4,7 @@
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/counts.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
 #include "sim/farm/database/signatures.h"
@@ -15,7 +16,6 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include <xxhash.h>
 
 #define FORMAT "2"
 
@@ -45,35 +45,13 @@ static const char schema[] =
     " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
     " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;" FARM_PAIRS_SCHEMA
         FARM_BASELINE_SCHEMA FARM_KINDS_SCHEMA FARM_OBSERVATIONS_SCHEMA FARM_ASSERTIONS_SCHEMA
-            FARM_VARIATION_SCHEMA("") "CREATE TABLE IF NOT EXISTS " FARM_FORMER_TABLE;
+            FARM_VARIATION_SCHEMA(
+                "") "CREATE TABLE IF NOT EXISTS " FARM_FORMER_TABLE FARM_INPUTS_SCHEMA;
 
 /* Tables that last for one invocation and are not part of the file. */
 static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA
     "CREATE TEMP TABLE picture(signature TEXT PRIMARY KEY, plan TEXT, page TEXT, reason TEXT,"
     " kept TEXT, text TEXT);";
-
-static uint64_t digest_of(FILE *file)
-{
-    static uint8_t bytes[1 << 16];
-    uint64_t digest = 0;
-    for (size_t size; (size = fread(bytes, 1, sizeof bytes, file)) != 0;)
-        digest = XXH64(bytes, size, digest);
-    return digest;
-}
-
-const char *farm_build_text(void)
-{
-    static char text[128];
-    if (text[0] != '\0')
-        return text;
-    FILE *self = fopen("/proc/self/exe", "rb");
-    if (self == NULL)
-        return sim_build_text();
-    (void)snprintf(text, sizeof text, "%s %016llx", sim_build_text(),
-                   (unsigned long long)digest_of(self));
-    (void)fclose(self);
-    return text;
-}
 
 /* Whether the file is still where the farm opened it. */
 static bool is_there(struct farm_store *store)
@@ -251,18 +229,20 @@ static bool agree_scenario(struct farm_store *store, const struct farm_arguments
     return farm_store_agree(store, key, says);
 }
 
-/* If the build differs, the error message suggests --mended. */
-static bool build_agrees(struct farm_store *store)
+/* Results of another build or of other inputs can only become the baseline. */
+static bool build_agrees(struct farm_store *store, const struct farm_arguments *arguments)
 {
-    char build[256];
+    char change[FARM_CHANGE_BYTES];
+    const bool differs = farm_inputs_differ(store, arguments, change);
 
-    farm_store_says(store, "build", build, sizeof build);
-    if (build[0] == '\0' || strcmp(build, farm_build_text()) == 0)
-        return farm_store_agree(store, "build", farm_build_text());
-    farm_complain("%s is of another build of this program ('%s'): --mended goes on with it, runs "
-                  "first what failed, and the rest anew",
-                  store->path, build);
-    return false;
+    if (differs && !arguments->mended) {
+        farm_complain(
+            "%s is of %s: --mended goes on with it, runs first what failed, and the rest anew",
+            store->path, change);
+        return false;
+    }
+    return (!differs || farm_baseline_retire(store)) &&
+           farm_store_agree(store, "build", farm_build_text());
 }
 
 static bool agree_all(struct farm_store *store, const struct farm_arguments *arguments,
@@ -270,7 +250,7 @@ static bool agree_all(struct farm_store *store, const struct farm_arguments *arg
 {
     static char text[1 << 14];
     bool good = farm_store_agree(store, "format", FORMAT) &&
-                farm_store_agree(store, "machine", machine->name) && build_agrees(store);
+                farm_store_agree(store, "machine", machine->name) && build_agrees(store, arguments);
     size_t used = 0;
     for (uint32_t i = 0; i < arguments->scenario_count; i++)
         used += (size_t)snprintf(text + used, sizeof text - used, "%s%s", i == 0 ? "" : " ",
@@ -338,9 +318,7 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
     if (!open_file(store, arguments->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
         return false;
     if ((is_new(store) || is_readable(store)) && farm_store_execute(store, schema) &&
-        farm_store_execute(store, temporary_schema) &&
-        (!arguments->mended || farm_baseline_retire(store, machine->name)) &&
-        agree_all(store, arguments, machine) &&
+        farm_store_execute(store, temporary_schema) && agree_all(store, arguments, machine) &&
         farm_store_execute(store, "INSERT OR REPLACE INTO meta VALUES('ended', 'no')") &&
         farm_store_execute(store, "COMMIT")) {
         farm_pairs_prepare(store);
@@ -513,9 +491,12 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
                                                            "crash", "hang", "memory"};
     struct timespec now;
     sqlite3_stmt *put = store->put;
-    if (store->failed)
+    if (store->failed || store->outdated)
         return;
     begin_writing(store);
+    store->outdated = !farm_inputs_put(store, arguments);
+    if (store->outdated)
+        return;
     (void)clock_gettime(CLOCK_REALTIME, &now);
     (void)sqlite3_clear_bindings(put);
     bind_text(put, 1, farm_build_text());

@@ -15,17 +15,14 @@ struct farm_store {
     ino_t inode; /* of the file that a farm writes; 0: none */
     bool open;   /* a transaction is open */
     bool failed;
+    bool outdated;                         /* An input has changed, so it takes no more results. */
     bool has_baseline;                     /* see baseline.h */
     const struct farm_arguments *known_of; /* NULL: there is no --known */
 };
 
-/* farm_build_text identifies the build that produces the results: version, compiler and a digest of
- * the program. */
-const char *farm_build_text(void);
-
 /* farm_store_create opens or creates the database for a farm with these arguments. It refuses one
- * from another build, another state machine or other flags. farm_store_read opens an existing
- * database. On failure, both print an error, close the store and return false. */
+ * from another build, other inputs, another state machine or other flags. farm_store_read opens an
+ * existing database. On failure, both print an error, close the store and return false. */
 bool farm_store_create(struct farm_store *store, const struct farm_arguments *arguments,
                        const struct octo_machine *machine) OCTO_MUST_USE;
 bool farm_store_read(struct farm_store *store, const char *path) OCTO_MUST_USE;
@@ -38,7 +35,7 @@ bool farm_store_create_empty(struct farm_store *store, const char *path) OCTO_MU
  * farm has written to, and otherwise a constant text that says what is wrong. */
 const char *farm_store_defect(const char *path);
 
-/* farm_store_know makes the SQL function is_known(signature) follow the arguments' --known. Until
+/* farm_store_know makes the SQL function is_known follow the arguments' --known. Until
  * then it is false. The arguments must outlive the store. */
 void farm_store_know(struct farm_store *store, const struct farm_arguments *arguments);
 

@@ -9,6 +9,7 @@
 
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/counts.h"
+#include "sim/farm/database/known.h"
 #include "sim/farm/database/rows.h"
 
 const enum farm_kind farm_kind_order[FARM_KIND_COUNT] = {FARM_OWN_PROBES, FARM_FAULTS, FARM_PROBES,
@@ -209,18 +210,6 @@ static void read_digest(struct farm_summary *summary, struct farm_store *store)
     (void)sqlite3_finalize(rows);
 }
 
-static void read_known(struct farm_summary *summary, struct farm_store *store)
-{
-    if (store->known_of == NULL)
-        return;
-    summary->known_path = store->known_of->known_path;
-    summary->known = store->known_of->known;
-    sqlite3_stmt *rows = farm_store_prepare(store, FARM_ALL_NAMES);
-    while (farm_store_step(store, rows))
-        (void)sim_known_use(&summary->known, (const char *)sqlite3_column_text(rows, 0));
-    (void)sqlite3_finalize(rows);
-}
-
 const char *farm_seeds_text(const struct farm_summary *summary, char text[FARM_SEEDS_TEXT_BYTES])
 {
     (void)snprintf(text, FARM_SEEDS_TEXT_BYTES,
@@ -248,7 +237,7 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
     farm_progress_judge(summary, store);
     read_times(summary, store);
     read_digest(summary, store);
-    read_known(summary, store);
+    farm_known_read(summary, store);
     farm_baseline_count(store, &summary->seeds_earlier, &summary->seeds_new);
 }
 

@@ -71,6 +71,7 @@ struct farm_summary {
     struct observations observations; /* of all scenarios */
     const char *known_path;           /* NULL: there is no --known */
     struct sim_known known;           /* the entries that these runs matched are marked as used */
+    char risen[2048]; /* a warning about known failures that have become far more frequent, or "" */
     struct farm_names names[FARM_KIND_COUNT];
     struct farm_names features; /* Databases without pairs have none. */
     struct farm_names checks;   /* Those of earlier releases have none. */

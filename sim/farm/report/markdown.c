@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/json/json.h"
+#include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/run/plans.h"
 #include "sim/farm/report/report.h"
@@ -146,6 +147,10 @@ static void put_failure(FILE *out, struct farm_store *store, const struct farm_g
     fputs("Replay the seed with:\n\n", out);
     put_block(out, group->replay);
     put_plan(out, &group->notes, arguments);
+    char *const entry = farm_known_offer(store, group->signature);
+    if (entry != NULL)
+        put_span(out, "Its entry for `--known` is ", entry, ".\n\n");
+    free(entry);
 }
 
 enum section { NEW, OPEN, KNOWN, SECTION_COUNT };

@@ -4,9 +4,12 @@
 
 #include "common/json/json.h"
 #include "sim/farm/database/observations.h"
+#include "sim/farm/database/known.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
 #include "sim/main/report/observations.h"
+
+#include <stdlib.h>
 
 static void put_counts(struct octo_json *object, const struct farm_summary *summary,
                        enum farm_kind kind, const char *text)
@@ -137,6 +140,9 @@ static void put_groups(struct octo_json *object, struct farm_store *store)
         octo_json_text(&member, "plan", group.notes.plan);
         octo_json_text(&member, "picture", group.notes.picture);
         octo_json_text(&member, "regression_test", group.notes.kept);
+        char *const entry = farm_known_offer(store, group.signature);
+        octo_json_text(&member, "known_entry", entry);
+        free(entry);
         sim_variation_json(&member, farm_variation_of(store, group.signature));
         octo_json_close(&member);
     }

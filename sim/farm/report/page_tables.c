@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "sim/farm/database/known.h"
 #include "sim/farm/database/variation.h"
 #include "sim/farm/report/markup.h"
 #include "sim/main/report/observations.h"
@@ -283,6 +284,12 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
         fputs("</dd>\n<dt>regression test</dt><dd>", out);
         farm_markup(out, group->notes.kept);
     }
+    char *const entry = farm_known_offer(page->store, group->signature);
+    if (entry != NULL) {
+        fputs("</dd>\n<dt>entry for --known</dt><dd>", out);
+        farm_markup(out, entry);
+    }
+    free(entry);
     fputs("</dd>\n<dt>look at it</dt><dd>", out);
     if (group->notes.picture != NULL)
         put_link(out, group->notes.picture);

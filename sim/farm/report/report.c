@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "sim/farm/report/formats.h"
+#include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
@@ -120,6 +121,10 @@ static void print_failures(FILE *out, struct farm_store *store)
             fprintf(out, "    not minimized: %s\n", group.notes.no_plan);
         if (group.notes.picture != NULL)
             fprintf(out, "    picture: %s\n", group.notes.picture);
+        char *const entry = farm_known_offer(store, group.signature);
+        if (entry != NULL)
+            fprintf(out, "    entry for --known: %s\n", entry);
+        free(entry);
     }
 }
 
@@ -249,6 +254,8 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
             print_text(writes_to_stdout(arguments) ? stderr : stdout, &summary, coverage, store);
         else if (summary.finished) /* A shard sees only some of the failures. */
             print_unused(stderr, &summary);
+        if (arguments->quiet && status == SIM_EXIT_OK && summary.risen[0] != '\0')
+            farm_complain("warning: %s", summary.risen);
         written = farm_forms_write(arguments, &summary, store);
     }
     free(coverage);

@@ -82,13 +82,17 @@ static bool is_planned(const struct farm_schedule *schedule, const struct farm_t
             (task->seed - arguments->first) / shards < schedule->lanes[task->scenario].seeds);
 }
 
+/* A baseline's failures do not have their faults, so an entry with any kinds, or none, will do. */
+#define EVERY_FAULT "replace(hex(zeroblob(128)), '0', '1 ')"
+
 /* The groups take turns, so that a large one does not delay the others. */
 static void read_retests(struct farm_schedule *schedule)
 {
     static int64_t groups[FARM_RETESTS_MAX];
     sqlite3_stmt *rows = farm_store_prepare(
         schedule->store,
-        "SELECT scenario, seed, dense_rank() OVER (ORDER BY signature), is_known(signature)"
+        "SELECT scenario, seed, dense_rank() OVER (ORDER BY signature),"
+        " is_known(signature, scenario, '') OR is_known(signature, scenario, " EVERY_FAULT ")"
         " FROM temp.baseline ORDER BY row_number() OVER"
         " (PARTITION BY signature ORDER BY seed, scenario), seed, scenario");
     while (schedule->retest_count < FARM_RETESTS_MAX && farm_store_step(schedule->store, rows)) {

@@ -11,6 +11,7 @@
 #include "sim/machine/guard.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/isolate.h"
+#include "sim/main/report/known.h"
 
 #define LOOK_SECONDS  2u
 #define COMMAND_BYTES 64u
@@ -398,11 +399,13 @@ bool sim_crash_needs_trace(void)
     return needs_trace;
 }
 
+/* A site with offsets differs between builds. That of a program has only names. */
 static size_t without_site(const char *signature)
 {
     const char *const site = strstr(signature, " at <");
 
-    return site != NULL ? (size_t)(site - signature) : strlen(signature);
+    return site != NULL && strstr(site, "+0x") != NULL ? (size_t)(site - signature)
+                                                       : strlen(signature);
 }
 
 static bool alike(const char *a, const char *b)
@@ -413,6 +416,9 @@ static bool alike(const char *a, const char *b)
 bool sim_crash_expected(const struct octo_verdict *verdict, const char *expect)
 {
     const struct verdict_finding finding = verdict_finding(verdict);
+    char oldest[OCTO_SIGNATURE_BYTES];
 
-    return alike(finding.signature, expect) || alike(finding.former, expect);
+    sim_signature_oldest(finding.former, oldest);
+    return alike(finding.signature, expect) || alike(finding.former, expect) ||
+           alike(oldest, expect);
 }

@@ -8,6 +8,8 @@ bool sim_groups_read(const struct sim_program *program, struct sim_groups *group
     const char *const path = program->arguments.known;
     char error[SIM_KNOWN_ERROR_BYTES];
 
+    if (program->arguments.scenario_name != NULL)
+        memcpy(groups->scenario, program->arguments.scenario.name, sizeof groups->scenario);
     if (path == NULL || sim_known_read(&groups->known, path, error))
         return true;
     sim_complain(program, "%s", error);
@@ -21,22 +23,27 @@ enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outc
 
     const struct verdict_finding finding = verdict_finding(&outcome->result.verdict);
     memcpy(added.signature, finding.signature, sizeof added.signature);
-    added.known = sim_known_use(&groups->known, finding.signature);
-    added.known |= sim_known_use(&groups->known, finding.former);
+    added.known = sim_known_use(&groups->known, finding.signature, NULL);
+    added.known |= sim_known_use(&groups->known, finding.former, NULL);
+    const struct sim_known_run run = {groups->scenario, outcome->result.faults};
+    added.limited = sim_known_use(&groups->known, finding.signature, &run) && !added.known;
+    added.known |= added.limited;
     for (uint32_t i = 0; i < groups->count; i++) {
         struct sim_group *const group = &groups->groups[i];
-        if (strcmp(group->signature, added.signature) != 0)
+        if (strcmp(group->signature, added.signature) != 0 || group->limited != added.limited)
             continue;
         /* A bug may have had many former signatures, and any of them makes all its runs known. */
         groups->known_runs += added.known && !group->known ? group->runs : 0;
         group->known |= added.known;
         groups->known_runs += group->known;
         group->runs++;
+        sim_offer_add(&group->offer, run.faults);
         sim_vary_count(&group->vary, &outcome->options);
         group->causes &= added.causes;
         return group->known ? SIM_FAILURE_KNOWN : SIM_FAILURE_REPEATED;
     }
     groups->known_runs += added.known;
+    sim_offer_add(&added.offer, run.faults);
     sim_vary_count(&added.vary, &outcome->options);
     if (groups->count < SIM_GROUPS_MAX) /* Further failures are reported one by one. */
         groups->groups[groups->count++] = added;
@@ -48,6 +55,21 @@ bool sim_groups_wanted(const struct sim_program *program)
     return program->arguments.known != NULL ||
            ((user_engine() != NULL || program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS) &&
             program->arguments.keep_going);
+}
+
+static void offers_print(FILE *out, const struct sim_groups *groups)
+{
+    const char *heading = "entries for --known\n";
+
+    for (uint32_t i = 0; i < groups->count; i++) {
+        const struct sim_group *const group = &groups->groups[i];
+        if (group->known)
+            continue;
+        fprintf(out, "%s  ", heading);
+        sim_offer_print(out, &group->offer, group->signature, groups->scenario);
+        fputc('\n', out);
+        heading = "";
+    }
 }
 
 void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups,
@@ -71,6 +93,7 @@ void sim_groups_report(const struct sim_program *program, const struct sim_group
                                 26);
         heading = "";
     }
+    offers_print(program->out, groups);
 }
 
 void sim_groups_report_unused(const struct sim_program *program, const struct sim_groups *groups)

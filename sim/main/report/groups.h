@@ -16,10 +16,13 @@ struct sim_groups {
         uint64_t runs, seed; /* The seed is that of the first run. */
         uint32_t causes;     /* All of its runs had these engine_causes. */
         bool known;
+        bool limited; /* Only an entry with limits lists these runs of the signature. */
+        struct sim_offer offer;
         struct sim_vary_tally vary;
     } groups[SIM_GROUPS_MAX];
     uint32_t count;
     uint64_t known_runs;
+    char scenario[OCTO_SCENARIO_NAME_BYTES]; /* of all runs, or "" */
     struct sim_known known;
 };
 

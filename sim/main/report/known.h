@@ -3,14 +3,20 @@
  *
  * An entry is a line with a signature, or with a shell pattern that matches signatures. Blank lines
  * and those that begin with '#' are comments. Offsets in crash sites differ between builds, and are
- * ignored. */
+ * ignored. No signature has a semicolon, so limits follow after one, and all must hold:
+ *
+ *     consistency: lost; scenario restarts, upgrades; faults kill, crash-*
+ */
 #ifndef OCTO_SIM_MAIN_REPORT_KNOWN_H
 #define OCTO_SIM_MAIN_REPORT_KNOWN_H
 
 #include "sim/sim.h"
 
+#include <stdio.h>
+
 #define SIM_KNOWN_BYTES       65536u
 #define SIM_KNOWN_ERROR_BYTES 512u
+#define SIM_KNOWN_NO_FAULT    "none"
 
 /* This has no pointers, because processes share it. A zeroed one has no entries. */
 struct sim_known {
@@ -29,14 +35,38 @@ struct sim_known_entry {
 bool sim_known_read(struct sim_known *known, const char *path,
                     char error[SIM_KNOWN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* sim_known_lists says whether an entry matches the signature, which may be a former one.
- * sim_known_use does the same, and marks all entries that match as used. */
-bool sim_known_lists(const struct sim_known *known, const char *signature);
-bool sim_known_use(struct sim_known *known, const char *signature);
+/* This is what the limits of an entry ask about. */
+struct sim_known_run {
+    const char *scenario;   /* its name, or "" */
+    const uint64_t *faults; /* OCTO_FAULT_COUNT counts; NULL: they are not known */
+};
+
+/* sim_known_lists says whether an entry matches the signature of a run. If `run` is NULL, only
+ * entries without limits count, and the signature may be a former one. sim_known_use does the same,
+ * and marks all entries that match as used. */
+bool sim_known_lists(const struct sim_known *known, const char *signature,
+                     const struct sim_known_run *run);
+bool sim_known_use(struct sim_known *known, const char *signature, const struct sim_known_run *run);
 
 /* sim_known_next_unused advances *entry, which starts zeroed, to the next entry that was not used.
  * It returns false after the last. */
 bool sim_known_next_unused(const struct sim_known *known, struct sim_known_entry *entry);
+
+/* The faults of the runs of one failure (known_offer.c). A zeroed one has no runs. */
+struct sim_offer {
+    bool kinds[OCTO_FAULT_COUNT], unknown;
+    uint32_t lacking; /* Some run had no fault of these families. */
+};
+
+/* sim_offer_add adds the `faults` of a struct sim_known_run. sim_offer_print writes an entry that
+ * matches all of those runs, without a newline. `scenarios` is a list of names, or "". */
+void sim_offer_add(struct sim_offer *offer, const uint64_t *faults);
+void sim_offer_print(FILE *out, const struct sim_offer *offer, const char *signature,
+                     const char *scenarios);
+
+/* The exit of a program has had two earlier signatures. sim_signature_oldest makes the first from
+ * the former one. It copies any other signature. */
+void sim_signature_oldest(const char *former, char oldest[OCTO_SIGNATURE_BYTES]);
 
 /* sim_signature_plain removes the offsets from the site in a signature. */
 #define SIM_PLAIN_BYTES (2 * OCTO_SIGNATURE_BYTES)

@@ -5,6 +5,7 @@
 #include "sim/main/report/known.h"
 #include "common/json/json.h"
 #include "sim/main/run/replay.h"
+#include "sim/plan/folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -117,6 +118,7 @@ static enum sim_exit attempt_run(void *context)
         const struct verdict_finding finding = verdict_finding(verdict);
         memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);
         memcpy(attempt->trial->former, finding.former, sizeof finding.former);
+        memcpy(attempt->trial->faults, outcome.result.faults, sizeof outcome.result.faults);
     }
     trial_end(attempt->trial, status,
               status == SIM_EXIT_STALE       ? outcome.stale
@@ -148,6 +150,9 @@ static void attempt_make(const struct octo_machine *machine, const char *path,
         trial_end(trial, stale ? SIM_EXIT_STALE : SIM_EXIT_USAGE, error);
     } else {
         attempt.program.arguments.options = plan->options;
+        (void)snprintf(trial->scenario, sizeof trial->scenario, "%s", plan_scenario_name());
+        const char *const note = plan_folder_note(plan);
+        (void)snprintf(trial->note, sizeof trial->note, "%s", note != NULL ? note : "");
         if (sim_crash_supervise(&attempt.program, attempt_run, &attempt) == SIM_EXIT_USAGE)
             trial_end(trial, SIM_EXIT_USAGE, "OCTO_ISOLATE or OCTO_CALLBACK_LIMIT is invalid");
     }
@@ -185,11 +190,14 @@ static const char *const result_texts[RESULT_COUNT] = {"passed", "failed",    "k
 
 static enum result result_of(const struct sim_trial *trial, const struct sim_known *known)
 {
+    const struct sim_known_run run = {trial->scenario, trial->faults};
+
     switch (trial->status) {
     case SIM_EXIT_OK:
         return PASSED;
     case SIM_EXIT_BROKEN:
-        return sim_known_lists(known, trial->signature) || sim_known_lists(known, trial->former)
+        return sim_known_lists(known, trial->signature, &run) ||
+                       sim_known_lists(known, trial->former, NULL)
                    ? KNOWN
                    : FAILED;
     case SIM_EXIT_HARNESS:
@@ -314,6 +322,8 @@ enum sim_exit sim_folder(const struct sim_program *program)
             result = FAILED;
         }
         counts[result]++;
+        if (trial.note[0] != '\0')
+            sim_complain(program, "note: %s: %s", plans.paths[i], trial.note);
         trial_print(program, plans.paths[i], &trial, result);
     }
     counts_print(program, counts, plans.count);

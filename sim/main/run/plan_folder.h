@@ -22,9 +22,12 @@ struct sim_trial {
     enum sim_exit status;
     char signature[OCTO_SIGNATURE_BYTES]; /* with SIM_EXIT_BROKEN */
     char former[OCTO_SIGNATURE_BYTES];
-    char why[OCTO_WHY_BYTES];    /* empty if it passed */
-    char caveat[OCTO_WHY_BYTES]; /* as in struct sim_outcome */
     bool warns;
+    char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" */
+    uint64_t faults[OCTO_FAULT_COUNT];
+    char note[2 * OCTO_WHY_BYTES]; /* of plan_folder_note, or "" */
+    char why[OCTO_WHY_BYTES];      /* empty if it passed */
+    char caveat[OCTO_WHY_BYTES];   /* as in struct sim_outcome */
 };
 
 /* sim_plan_try replays a plan in a silent child process, so that no plan affects another. */

@@ -85,9 +85,13 @@ void sim_replay_notes(const struct sim_program *program, const struct octo_plan 
 {
     const struct programs *const programs = programs_of(&plan->options);
 
-    if (programs == NULL || programs->changes == NULL)
+    if (programs == NULL)
         return;
     (void)fflush(program->out);
+    if (programs->place.note != NULL)
+        sim_complain(program, "note: %s", programs->place.note);
+    if (programs->changes == NULL)
+        return;
     for (const char *line = programs->changes; *line != '\0'; line = strchr(line, '\n') + 1)
         sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
                      line);

@@ -109,6 +109,7 @@ int inputs_open(const struct programs *programs, const char *key)
 
     if (result != INPUTS_UNKNOWN)
         pack_opened(key, result);
+    inputs_note_file(programs, key, result);
     return result;
 }
 

@@ -47,4 +47,20 @@ void inputs_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES
 /* inputs_digest hashes a file, or the names in a directory. False: it cannot be read. */
 bool inputs_digest(const struct programs *programs, const char *key, uint64_t *digest);
 
+/* ---- facts.c: these fill the log of sim/results/input_log.h, if it is open ---- */
+
+struct input_fact;
+struct input_name {
+    uint32_t mode;      /* 0: there is no such name */
+    const char *target; /* of a link, or NULL */
+};
+
+/* A program has looked a name up in the directory with that key, opened a file, or listed one. */
+void inputs_note_name(const struct programs *programs, const char *directory, const char *name,
+                      const struct input_name *found);
+void inputs_note_file(const struct programs *programs, const char *key, int handle);
+void inputs_note_listing(const struct programs *programs, const char *key);
+/* inputs_fact_digest returns the digest that a fact would have now. */
+uint64_t inputs_fact_digest(const struct input_fact *fact);
+
 #endif

@@ -90,15 +90,26 @@ void linux_dump(const struct linux_model *model, uint32_t computer, const struct
     }
 }
 
+int core_save(const struct thread *thread, int signal, const char *prefix,
+              char path[LINUX_PATH_BYTES])
+{
+    if ((size_t)snprintf(path, LINUX_PATH_BYTES, "%s.%s.%d.core", prefix, thread->process->name,
+                         thread->process->id) >= LINUX_PATH_BYTES)
+        return ENAMETOOLONG;
+    for (char *at = path + strlen(prefix); *at != '\0'; at++) { /* A program chooses its name. */
+        if (*at == '/' || *at < ' ' || *at > '~')
+            *at = '_';
+    }
+    return tracer_core(thread->tracee, signal, path) ? 0 : errno;
+}
+
 int linux_save_cores(const struct linux_model *model, uint32_t computer, const char *prefix)
 {
-    char path[PATH_BYTES];
+    char path[LINUX_PATH_BYTES];
+    int error = 0;
 
-    for (const struct process *process = model->computers[computer]->processes; process != NULL;
-         process = process->next) {
-        (void)snprintf(path, sizeof path, "%s.%s.%d.core", prefix, process->name, process->id);
-        if (process->threads != NULL && !tracer_core(process->threads->tracee, path))
-            return errno;
-    }
-    return 0;
+    for (const struct process *process = model->computers[computer]->processes;
+         process != NULL && error == 0; process = process->next)
+        error = process->threads != NULL ? core_save(process->threads, 0, prefix, path) : 0;
+    return error;
 }

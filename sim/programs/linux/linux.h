@@ -36,12 +36,26 @@ struct linux_model;
 #define LINUX_ACTION    (LINUX_CLIENT + LINUX_CLIENTS_MAX)
 #define LINUX_COMPUTERS (LINUX_ACTION + LINUX_ACTIONS_MAX + 1)
 
+#define LINUX_SITE_BYTES  104u
+#define LINUX_STACK_BYTES 4400u
+#define LINUX_PATH_BYTES  4096u
+
+/* A signal such as SIGSEGV has ended a process, or the handler of that signal has. */
+struct linux_crash {
+    int signal;
+    char site[LINUX_SITE_BYTES];   /* the function, for a signature; "": it is not known */
+    char stack[LINUX_STACK_BYTES]; /* indented lines */
+    char core[LINUX_PATH_BYTES];   /* the path of its core file, or "" */
+    int core_error;                /* an errno, if that could not be written */
+};
+
 struct linux_exit {
     uint32_t computer;
-    const char *name; /* of its program */
-    int status;       /* as wait(2) gives it */
-    bool first;       /* linux_start started it. */
-    bool last;        /* No other process of its command is left on the computer. */
+    const char *name;                /* of its program */
+    int status;                      /* as wait(2) gives it */
+    bool first;                      /* linux_start started it. */
+    bool last;                       /* No other process of its command is left on the computer. */
+    const struct linux_crash *crash; /* or NULL; it is valid during the observer's call */
 };
 
 /* These are called in the middle of a system call, so they must not start or end a process. */
@@ -83,6 +97,7 @@ struct linux_settings {
     uint32_t clients, actions;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
+    const char *cores;       /* Each crash leaves a core file in this folder, unless it is NULL. */
     bool preempts;           /* Seeds preempt threads between system calls. */
     bool tests_threads;      /* The scenario has only short tests, so preemption may cost more. */
     bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
@@ -168,15 +183,19 @@ bool linux_rot(struct linux_model *model, const struct octo_plan_line *line);
 
 /* linux_name returns the host name, such as "n2", "db1" or "c1". */
 const char *linux_name(const struct linux_model *model, uint32_t computer);
-/* linux_lacked lists the calls and options that processes of a computer were first refused at
- * `since` or later, the latest first. With `files`, it lists the files of /proc and /sys that they
- * did not find. It returns false if there are none. */
-#define LINUX_LACKED_BYTES 128u
-bool linux_lacked(const struct linux_model *model, uint32_t number, octo_time_ns since, bool files,
-                  char text[LINUX_LACKED_BYTES]);
-/* linux_just_missed says whether a computer has done next to nothing since it missed such a file.
- */
-bool linux_just_missed(const struct linux_model *model, uint32_t number);
+
+/* This is a call or an option that was refused, or a missing file of /proc or /sys. */
+struct linux_lack {
+    const char *name; /* It is valid until a program runs. */
+    int error;        /* the errno of a refusal; 0 for a file */
+    octo_time_ns at;  /* when the process first asked for it */
+    bool just_now;    /* The computer has done next to nothing since. */
+};
+
+/* linux_lacked gives one of the latest lacks of a computer's incarnation, the last one for an `age`
+ * of 0. False: there are no more. */
+bool linux_lacked(const struct linux_model *model, uint32_t number, uint32_t age,
+                  struct linux_lack *lack);
 
 /* ---- Inspection (inspect.c) ------------------------------------------------------------------ */
 

@@ -352,7 +352,6 @@ static void command_run(struct linux_model *model, uint32_t number, const char *
     computer->incarnation++;
     computer->draws = 0;
     computer->lack_count = 0;
-    computer->missed_until_ns = 0;
     computer->disk_failed = false;
     (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);

@@ -82,12 +82,12 @@ enum mount {
     MOUNTS
 };
 
-/* This is a call or an option that was refused, or a missing file of /proc or /sys. */
+/* See struct linux_lack. */
 struct lack {
     char name[LACK_NAME_BYTES];
     octo_time_ns at;
-    int process;
-    bool file;
+    uint64_t cpu_ns; /* of the computer, by then */
+    int process, error;
 };
 
 struct traffic {
@@ -147,7 +147,6 @@ struct computer {
     int64_t credit; /* for breakpoints; see sites.c */
     uint32_t credit_incarnation;
     octo_time_ns stalls_from; /* No long stall is drawn before. */
-    uint64_t missed_until_ns; /* Until cpu_ns reaches this, it has only just missed a file. */
 };
 
 struct descriptor {
@@ -276,6 +275,10 @@ struct thread {
     bool restores_mask; /* The call has replaced saved_mask for its duration. */
     uint64_t awaited;   /* These signals end its wait although they are blocked. */
     struct pending_signal *pending;
+    struct caught_signal {
+        struct stack_frame frame;
+        int signal;
+    } caught[2]; /* the latest fatal signals whose handlers it has entered */
 
     /* The present call */
     struct stop call;
@@ -302,7 +305,8 @@ struct linux_model {
     uint32_t preempts_first_ppm, preempts_least_ppm, yields_in_four; /* See preemptions.c. */
     struct computer *computers[LINUX_COMPUTERS];                     /* NULL: there is none */
     struct thread *threads[THREADS_MAX];
-    uint64_t serial; /* This orders waiters, and identifies items. */
+    const struct thread *stepping; /* the latest to run, which may have been freed */
+    uint64_t serial;               /* This orders waiters, and identifies items. */
     struct tree *tree;
     struct inode *inodes;
     struct inode *root; /* the one that root_create is making; see computer->root */
@@ -471,6 +475,14 @@ void signals_drop(struct computer *computer, struct pending_signal **list);
  * the observer if `reported`. thread_end ends one thread of several. */
 void process_first(struct computer *computer, uint32_t owner, struct tracee *tracee, bool piped);
 void process_exit(struct process *process, int status, bool reported);
+/* These are in crashes.c. crash_caught precedes the entry into a handler. crash_examine precedes
+ * the end of a process, and returns false if that is no crash. */
+void crash_caught(struct thread *thread, int signal);
+bool crash_examine(const struct process *process, int status, struct linux_crash *crash);
+/* core_save (inspect.c) writes PREFIX.PROGRAM.PID.core, in which a debugger first shows this thread
+ * and its signal, which may be 0. It returns 0 or an errno. */
+int core_save(const struct thread *thread, int signal, const char *prefix,
+              char path[LINUX_PATH_BYTES]);
 /* memory_hash_add adds a process that is about to end to the memory hash, if the run has one. */
 void memory_hash_add(const struct process *process);
 void thread_end(struct thread *thread);

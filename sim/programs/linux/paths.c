@@ -17,6 +17,19 @@ static struct inode *shown_find(const struct computer *computer, const char *nam
                : NULL;
 }
 
+/* The model has names of its own among the inputs. */
+static void input_note(const struct thread *thread, const struct place *place)
+{
+    const struct inode *const inode = place->inode;
+
+    if (place->directory->input == NULL ||
+        (inode != NULL && (inode->input == NULL || inode->mount_point)))
+        return;
+    inputs_note_name(model_of(thread)->settings.inputs, place->directory->input, place->name,
+                     &(struct input_name){inode != NULL ? inode->mode : 0,
+                                          inode != NULL ? inode->target : NULL});
+}
+
 /* Looks up place->name in place->directory. */
 static void place_look(const struct thread *thread, struct place *place, bool follow)
 {
@@ -29,6 +42,7 @@ static void place_look(const struct thread *thread, struct place *place, bool fo
         proc_look(thread, place, follow);
     } else {
         place->inode = directory_find(model_of(thread), directory, place->name);
+        input_note(thread, place);
         if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
             place->inode = shown_find(thread->computer, place->name);
     }

@@ -420,9 +420,11 @@ void process_exit(struct process *process, int status, bool reported)
 {
     struct computer *const computer = process->computer;
     struct linux_model *const model = computer->model;
+    struct linux_crash crash;
 
     if (process->threads == NULL)
         return;
+    const bool crashed = reported && crash_examine(process, status, &crash);
     if (WIFEXITED(status))
         loops_judge(process, false);
     (void)futexes_release_all(process);
@@ -448,7 +450,8 @@ void process_exit(struct process *process, int status, bool reported)
     process_release_parent(process);
     children_orphan(process);
     parent_notify(process);
-    struct linux_exit exit = {process->owner, process->name, status, process->first, true};
+    struct linux_exit exit = {process->owner, process->name, status,
+                              process->first, true,          crashed ? &crash : NULL};
     for (const struct process *other = computer->processes; other != NULL; other = other->next)
         exit.last &= other->owner != process->owner;
     if (reported)

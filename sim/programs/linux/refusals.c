@@ -7,11 +7,13 @@
 #define JUST_MISSED_NS (200 * US) /* of CPU time, which is as many system calls */
 
 /* A process that asks for one thing again and again is noted when it first does. */
-static void lack_note(const struct thread *thread, const char *what, bool file)
+static void lack_note(const struct thread *thread, const char *what, int error)
 {
     struct computer *const computer = thread->computer;
-    struct lack lack = {
-        .at = computer->model->world->now, .process = thread->process->id, .file = file};
+    struct lack lack = {.at = computer->model->world->now,
+                        .cpu_ns = computer->cpu_ns,
+                        .process = thread->process->id,
+                        .error = error};
 
     (void)snprintf(lack.name, sizeof lack.name, "%s", what);
     for (uint32_t i = 0; i < octo_min_u64(computer->lack_count, LACKS_KEPT); i++) {
@@ -28,7 +30,7 @@ int64_t model_refuse(const struct thread *thread, int error, const char *what)
 
     octo_assert(error > 0);
     octo_assert(thread->process != NULL);
-    lack_note(thread, what, false);
+    lack_note(thread, what, error);
     model->settings.observer->refused(model->world, what, thread->process->name);
     return -error;
 }
@@ -52,39 +54,18 @@ int64_t model_refuse_number(const struct thread *thread, int error,
 
 void model_misses(const struct thread *thread, const char *path)
 {
-    lack_note(thread, path, true);
-    thread->computer->missed_until_ns = thread->computer->cpu_ns + JUST_MISSED_NS;
+    lack_note(thread, path, 0);
 }
 
-bool linux_just_missed(const struct linux_model *model, uint32_t number)
-{
-    return model->computers[number]->cpu_ns < model->computers[number]->missed_until_ns;
-}
-
-static const struct lack *lack_aged(const struct computer *computer, uint32_t age)
-{
-    return &computer->lacks[(computer->lack_count - 1 - age) % LACKS_KEPT];
-}
-
-bool linux_lacked(const struct linux_model *model, uint32_t number, octo_time_ns since, bool files,
-                  char text[LINUX_LACKED_BYTES])
+bool linux_lacked(const struct linux_model *model, uint32_t number, uint32_t age,
+                  struct linux_lack *lack)
 {
     const struct computer *const computer = model->computers[number];
-    size_t used = 0;
 
-    text[0] = '\0';
-    for (uint32_t age = 0; age < octo_min_u64(computer->lack_count, LACKS_KEPT); age++) {
-        const struct lack *const lack = lack_aged(computer, age);
-        uint32_t newest = 0;
-        while (strcmp(lack_aged(computer, newest)->name, lack->name) != 0)
-            newest++;
-        if (lack->at < since || lack->file != files || newest != age)
-            continue;
-        const bool fits = used + strlen(lack->name) + sizeof ", , ..." <= LINUX_LACKED_BYTES;
-        used += (size_t)snprintf(text + used, LINUX_LACKED_BYTES - used, "%s%s",
-                                 used > 0 ? ", " : "", fits ? lack->name : "...");
-        if (!fits)
-            break;
-    }
-    return used > 0;
+    if (age >= octo_min_u64(computer->lack_count, LACKS_KEPT))
+        return false;
+    const struct lack *const kept = &computer->lacks[(computer->lack_count - 1 - age) % LACKS_KEPT];
+    *lack = (struct linux_lack){kept->name, kept->error, kept->at,
+                                computer->cpu_ns - kept->cpu_ns < JUST_MISSED_NS};
+    return true;
 }

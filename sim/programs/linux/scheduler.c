@@ -304,6 +304,7 @@ static void thread_step(struct thread *thread)
     const bool waited = thread->retry;
 
     octo_assert(!process->stopped);
+    model_of(thread)->stepping = thread;
     if (!waited) {
         if (process->has_cpu_timers)
             timers_cpu_check(process);

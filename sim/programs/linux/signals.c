@@ -216,6 +216,7 @@ static bool handler_enter(struct thread *thread, const siginfo_t *info, bool tra
     model_hash(model_of(thread), &info->si_signo, sizeof info->si_signo);
     if ((action.flags & SA_RESETHAND) != 0)
         stored->handler = DEFAULT;
+    crash_caught(thread, info->si_signo);
     if (!tracer_handle(thread->tracee, info, trapped, &action,
                        thread->restores_mask ? thread->saved_mask : thread->mask))
         return false;

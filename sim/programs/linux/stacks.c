@@ -13,7 +13,9 @@ const char *place_name(const struct process *process, uint64_t address, char tex
 
     if (map == NULL || map->inode == NULL || !inode_path(map->inode, path)) {
         (void)snprintf(text, PLACE_BYTES, "%s at %#" PRIx64,
-                       map != NULL && map->kind == KIND_SIMULATOR ? "the vDSO" : "generated code",
+                       map == NULL                   ? "no code"
+                       : map->kind == KIND_SIMULATOR ? "the vDSO"
+                                                     : "generated code",
                        address);
         return text;
     }
@@ -28,29 +30,44 @@ const char *place_name(const struct process *process, uint64_t address, char tex
 
 /* ---- Stacks ---------------------------------------------------------------------------------- */
 
-/* Returns how many addresses it has written. Those of callers lie within their call instructions.
- */
-static uint32_t stack_read(const struct thread *thread, uint64_t addresses[FRAMES_MAX])
+static bool is_code(const struct map *map)
+{
+    return map != NULL && (map->protection & PROT_EXEC) != 0;
+}
+
+uint32_t stack_read(const struct thread *thread, struct stack_frame *frames, uint32_t most)
 {
     struct stack_frame frame = tracer_frame(thread->tracee);
     uint32_t count = 0;
 
-    while (count < FRAMES_MAX) {
-        const uint64_t address = frame.address - (count > 0 || thread->retry);
-        const struct map *const map = maps_find(thread->process->space, address);
-        if (count > 0 && (map == NULL || (map->protection & PROT_EXEC) == 0))
+    for (bool more = true; more && count < most;) {
+        const bool calls = count > 0 && !tracer_unwind_signal(thread->tracee, &frame);
+        frame.address -= calls || (count == 0 && thread->retry);
+        const struct map *const map = maps_find(thread->process->space, frame.address);
+        if (calls && !is_code(map))
             break;
-        addresses[count++] = address;
-        if (map == NULL ||
-            !tracer_unwind(thread->tracee, map->inode != NULL ? map->inode->handle : NO_HANDLE,
-                           map->offset + (address - map->start), &frame))
-            break;
+        frames[count++] = frame;
+        if (is_code(map)) {
+            more =
+                tracer_unwind(thread->tracee, map->inode != NULL ? map->inode->handle : NO_HANDLE,
+                              map->offset + (frame.address - map->start), &frame);
+        } else { /* A call through a bad pointer has only pushed its return address. */
+            more = tracer_read(thread->tracee, frame.stack, &frame.address, sizeof frame.address);
+            frame.stack += sizeof frame.address;
+        }
     }
     return count;
 }
 
-/* Code in these namespaces is part of a lock or a channel, not of its user. */
-static bool is_library(const char *place)
+void names_clean(char *text)
+{
+    for (; *text != '\0'; text++) {
+        if (*text != '\n' && (*text < ' ' || *text > '~'))
+            *text = '?';
+    }
+}
+
+bool place_is_library(const char *place)
 {
     static const char *const prefixes[] = {"std::",    "core::",    "__gthread", "__gnu_cxx::",
                                            "runtime.", "internal/", "sync.",     "context."};
@@ -65,14 +82,14 @@ static bool is_library(const char *place)
 
 void thread_place(const struct thread *thread, char *text, size_t size)
 {
-    uint64_t addresses[FRAMES_MAX];
-    const uint32_t count = stack_read(thread, addresses);
+    struct stack_frame frames[FRAMES_MAX];
+    const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
     char inner[PLACE_BYTES], outer[PLACE_BYTES];
-    const bool in_library = is_library(place_name(thread->process, addresses[0], inner));
+    const bool in_library = place_is_library(place_name(thread->process, frames[0].address, inner));
 
     (void)snprintf(text, size, "%s", inner);
     for (uint32_t i = 1; in_library && i < count; i++) {
-        if (!is_library(place_name(thread->process, addresses[i], outer))) {
+        if (!place_is_library(place_name(thread->process, frames[i].address, outer))) {
             (void)snprintf(text, size, "%s, called from %s", inner, outer);
             return;
         }
@@ -179,12 +196,15 @@ static void stacks_add(struct byte_string *text, const struct process *process, 
 {
     struct linux_model *const model = process->computer->model;
     uint64_t addresses[FRAMES_MAX], before[FRAMES_MAX] = {0};
+    struct stack_frame frames[FRAMES_MAX];
     char place[PLACE_BYTES];
 
     for (const struct thread *thread = process->threads; thread != NULL && text->size < most;
          thread = thread->next) {
         memset(addresses, 0, sizeof addresses);
-        const uint32_t count = stack_read(thread, addresses);
+        const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
+        for (uint32_t i = 0; i < count; i++)
+            addresses[i] = frames[i].address;
         const bool same = memcmp(addresses, before, sizeof before) == 0;
         string_add(model, text, INDENT "%s thread %d (%s) ", process->computer->name, thread->id,
                    thread->name);
@@ -206,11 +226,7 @@ void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size
     for (const struct process *process = model->computers[computer]->processes; process != NULL;
          process = process->next)
         stacks_add(&all, process, size);
-    for (char *at = all.bytes; *at != '\0';
-         at++) { /* A program chooses the names of its threads. */
-        if (*at != '\n' && (*at < ' ' || *at > '~'))
-            *at = '?';
-    }
+    names_clean(all.bytes);
     (void)snprintf(text, size, "%s", all.bytes);
     if (all.size >= size)
         memcpy(text + size - sizeof cut, cut, sizeof cut);

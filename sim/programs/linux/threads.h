@@ -112,5 +112,12 @@ void preemption_leave(struct thread *thread);
 const char *place_name(const struct process *process, uint64_t address, char text[PLACE_BYTES]);
 /* thread_place does so for a thread. If that is in a library of locks, it adds the caller. */
 void thread_place(const struct thread *thread, char *text, size_t size);
+/* place_is_library says whether such a text names the runtime or standard library of a language. */
+bool place_is_library(const char *place);
+/* stack_read writes at least one frame, the innermost first, and returns how many. The addresses of
+ * callers lie within their call instructions. */
+uint32_t stack_read(const struct thread *thread, struct stack_frame *frames, uint32_t most);
+/* names_clean replaces what is not printable ASCII, because programs choose their names. */
+void names_clean(char *text);
 
 #endif

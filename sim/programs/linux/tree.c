@@ -397,6 +397,8 @@ int directory_complete(struct linux_model *model, struct inode *directory)
                             &(struct completion){model, directory});
     if (error == INPUTS_UNKNOWN)
         return input_lacks(model, "lists", directory->input);
+    if (directory->input != NULL && !directory->listed)
+        inputs_note_listing(model->settings.inputs, directory->input);
     directory->listed = error == 0;
     return error;
 }

@@ -205,21 +205,28 @@ static void note_write(FILE *file, uint32_t type, const void *bytes, size_t size
     (void)fwrite(bytes, size, 1, file);
 }
 
-static void notes_write(const struct tracee *any, FILE *file)
+static void thread_write(const struct tracee *tracee, int signal, FILE *file)
 {
-    for (const struct tracee *tracee = any->process->threads; tracee != NULL;
-         tracee = tracee->next) {
-        struct elf_prstatus status = {.pr_pid = tracee->tid};
-        _Static_assert(sizeof status.pr_reg == sizeof tracee->registers, "they have one layout");
-        memcpy(status.pr_reg, &tracee->registers, sizeof status.pr_reg);
-        note_write(file, NT_PRSTATUS, &status, sizeof status);
+    struct elf_prstatus status = {.pr_pid = tracee->tid, .pr_cursig = (short)signal};
+
+    _Static_assert(sizeof status.pr_reg == sizeof tracee->registers, "they have one layout");
+    memcpy(status.pr_reg, &tracee->registers, sizeof status.pr_reg);
+    note_write(file, NT_PRSTATUS, &status, sizeof status);
+}
+
+static void notes_write(const struct tracee *first, int signal, FILE *file)
+{
+    thread_write(first, signal, file);
+    for (const struct tracee *other = first->process->threads; other != NULL; other = other->next) {
+        if (other != first)
+            thread_write(other, signal, file);
     }
-    note_write(file, NT_AUXV, any->process->auxiliary, sizeof any->process->auxiliary);
+    note_write(file, NT_AUXV, first->process->auxiliary, sizeof first->process->auxiliary);
 }
 
 /* The file has the header, space for the table of segments, the notes, and the memory. Pages of
  * zeros are holes. */
-bool tracer_core(const struct tracee *tracee, const char *path)
+bool tracer_core(const struct tracee *tracee, int signal, const char *path)
 {
     static Elf64_Phdr segments[REGIONS_MAX];
     struct core core = {.file = fopen(path, "wbe")};
@@ -229,7 +236,7 @@ bool tracer_core(const struct tracee *tracee, const char *path)
     if (core.file == NULL)
         return false;
     (void)fseeko(core.file, (off_t)offset, SEEK_SET);
-    notes_write(tracee, core.file);
+    notes_write(tracee, signal, core.file);
     segments[0] = (Elf64_Phdr){.p_type = PT_NOTE,
                                .p_offset = offset,
                                .p_filesz = (uint64_t)ftello(core.file) - offset,

@@ -30,6 +30,21 @@ bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
            (rule.rbp_offset == 0 || tracer_read(tracee, top + rule.rbp_offset, &frame->base, 8));
 }
 
+bool tracer_unwind_signal(const struct tracee *tracee, struct stack_frame *frame)
+{
+    /* mov $SYS_rt_sigreturn, %rax; syscall */
+    static const uint8_t restorer[] = {0x48, 0xc7, 0xc0, 0x0f, 0, 0, 0, 0x0f, 0x05};
+    uint8_t code[sizeof restorer];
+    uint64_t saved[NGREG];
+
+    if (!tracer_read(tracee, frame->address, code, sizeof code) ||
+        memcmp(code, restorer, sizeof code) != 0 ||
+        !tracer_read(tracee, frame->stack + offsetof(ucontext_t, uc_mcontext), saved, sizeof saved))
+        return false;
+    *frame = (struct stack_frame){saved[REG_RIP], saved[REG_RSP], saved[REG_RBP]};
+    return true;
+}
+
 /* ---- Go -------------------------------------------------------------------------------------- */
 
 /* This is the start of runtime.g, which compiled code knows too. Since Go 1.17, r14 points to it.

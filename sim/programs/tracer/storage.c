@@ -64,7 +64,9 @@ static struct storage_facts facts_of(const struct stat *status)
                                   .modified_ns = (uint64_t)status->st_mtim.tv_sec * OCTO_SECOND +
                                                  (uint64_t)status->st_mtim.tv_nsec,
                                   .device = status->st_dev,
-                                  .number = status->st_ino};
+                                  .number = status->st_ino,
+                                  .changed_ns = (uint64_t)status->st_ctim.tv_sec * OCTO_SECOND +
+                                                (uint64_t)status->st_ctim.tv_nsec};
 }
 
 int storage_examine(const char *path, bool follow, struct storage_facts *facts)

@@ -14,6 +14,7 @@ struct storage_facts {
     uint32_t mode; /* with the type, as in st_mode */
     uint64_t size, modified_ns;
     uint64_t device, number; /* These identify it on the host. */
+    uint64_t changed_ns;     /* Unlike modified_ns, nobody can set this back. */
 };
 
 /* ---- The host's files ---- */

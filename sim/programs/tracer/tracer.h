@@ -162,6 +162,9 @@ struct stack_frame {
 struct stack_frame tracer_frame(const struct tracee *tracee);
 bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
                    struct stack_frame *frame);
+/* If a frame is the return from a signal's handler, tracer_unwind_signal replaces it with the frame
+ * that was interrupted. Otherwise it returns false. */
+bool tracer_unwind_signal(const struct tracee *tracee, struct stack_frame *frame);
 /* tracer_goroutine returns the address of the goroutine that a thread runs, or 0. After
  * tracer_goroutine_yield, that goes to the end of the run queue at its next call of a function. */
 uint64_t tracer_goroutine(const struct tracee *tracee);
@@ -289,7 +292,7 @@ bool tracer_leave_handler(struct tracee *tracee, uint64_t *mask);
 
 /* tracer_memory_hash hashes the private writable memory of a thread's process. */
 uint64_t tracer_memory_hash(const struct tracee *tracee);
-/* tracer_core writes a core file of the process. False: errno. */
-bool tracer_core(const struct tracee *tracee, const char *path);
+/* tracer_core writes a core file of the process, with this thread first. False: errno. */
+bool tracer_core(const struct tracee *tracee, int signal, const char *path);
 
 #endif

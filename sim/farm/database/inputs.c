@@ -1,0 +1,192 @@
+#include "sim/farm/database/inputs.h"
+
+#include <errno.h>
+#include <link.h>
+#include <xxhash.h>
+
+/* ---- The simulator --------------------------------------------------------------------------- */
+
+/* A user's state machine or engine may be in a shared library. */
+static int object_digest(struct dl_phdr_info *object, size_t info_size, void *context)
+{
+    static uint8_t bytes[1 << 16];
+    uint64_t *const digest = context;
+    const char *const path = object->dlpi_name[0] != '\0' ? object->dlpi_name : "/proc/self/exe";
+    const bool of_system = strncmp(path, "/lib", 4) == 0 || strncmp(path, "/usr/lib", 8) == 0;
+    FILE *const file = of_system ? NULL : fopen(path, "rbe");
+
+    (void)info_size;
+    if (file == NULL)
+        return 0;
+    for (size_t size; (size = fread(bytes, 1, sizeof bytes, file)) != 0;)
+        *digest = XXH64(bytes, size, *digest);
+    (void)fclose(file);
+    return 0;
+}
+
+const char *farm_build_text(void)
+{
+    static char text[128];
+    uint64_t digest = 0;
+
+    if (text[0] != '\0')
+        return text;
+    (void)dl_iterate_phdr(object_digest, &digest);
+    (void)snprintf(text, sizeof text, "%s %016llx", sim_build_text(), (unsigned long long)digest);
+    return text;
+}
+
+/* ---- Resuming -------------------------------------------------------------------------------- */
+
+/* Only scenarios of programs have no --ops. */
+static bool are_unknown(struct farm_store *store, const char *database)
+{
+    char known[128] = "", query[384];
+
+    if (farm_store_has_table(store, database, "input"))
+        (void)snprintf(known, sizeof known,
+                       "SELECT scenario FROM %s.input GROUP BY 1 HAVING min(aspect)>0", database);
+    (void)snprintf(
+        query, sizeof query,
+        "SELECT count(*) FROM %s.scenario WHERE NOT instr(options, ' --ops ') AND name NOT IN (%s)"
+        " AND name IN (SELECT scenario FROM %s.run WHERE hash IS NOT NULL)",
+        database, known, database);
+    return farm_store_count(store, query) != 0;
+}
+
+static void change_find(struct farm_store *store, const struct octo_scenario *scenario,
+                        char change[FARM_CHANGE_BYTES])
+{
+    struct input_fact fact = {.programs = programs_of(&scenario->options)};
+
+    if (fact.programs == NULL)
+        return;
+    sqlite3_stmt *const rows = farm_store_prepare(
+        store, "SELECT ifnull(path, ''), aspect, digest FROM input WHERE scenario=?1");
+    (void)sqlite3_bind_text(rows, 1, scenario->name, -1, SQLITE_STATIC);
+    while (change[0] == '\0' && farm_store_step(store, rows)) {
+        fact.key = (const char *)sqlite3_column_text(rows, 0);
+        fact.aspect = sqlite3_column_int(rows, 1) == INPUT_NAME ? INPUT_NAME : INPUT_CONTENTS;
+        fact.digest = (uint64_t)sqlite3_column_int64(rows, 2);
+        const uint64_t digest = programs_support()->fact_digest(&fact);
+        if (digest != fact.digest)
+            (void)snprintf(change, FARM_CHANGE_BYTES, "other inputs (%.400s %s)", fact.key,
+                           digest == 0        ? "is missing"
+                           : fact.digest == 0 ? "is new"
+                                              : "has changed");
+    }
+    (void)sqlite3_finalize(rows);
+}
+
+bool farm_inputs_differ(struct farm_store *store, const struct farm_arguments *arguments,
+                        char change[FARM_CHANGE_BYTES])
+{
+    char build[256];
+
+    change[0] = '\0';
+    farm_store_says(store, "build", build, sizeof build);
+    if (build[0] != '\0' && strcmp(build, farm_build_text()) != 0)
+        (void)snprintf(change, FARM_CHANGE_BYTES, "another build of this program ('%s')", build);
+    else if (are_unknown(store, "main"))
+        (void)snprintf(change, FARM_CHANGE_BYTES, "unknown inputs");
+    for (uint32_t i = 0; i < arguments->scenario_count && change[0] == '\0'; i++)
+        change_find(store, &arguments->scenarios[i], change);
+    return change[0] != '\0';
+}
+
+/* ---- Running --------------------------------------------------------------------------------- */
+
+bool farm_inputs_watch(const struct farm_arguments *arguments)
+{
+    bool wanted = false;
+
+    for (uint32_t i = 0; i < arguments->scenario_count; i++)
+        wanted |= programs_of(&arguments->scenarios[i].options) != NULL;
+    if (!wanted || input_log_open())
+        return true;
+    farm_complain("cannot map shared memory: %s", strerror(errno));
+    return false;
+}
+
+struct intake {
+    struct farm_store *store;
+    const struct farm_arguments *arguments;
+    sqlite3_stmt *put;
+    bool changed;
+};
+
+static void fact_put(void *context, const struct input_fact *fact)
+{
+    struct intake *const intake = context;
+    const struct octo_scenario *scenario = intake->arguments->scenarios;
+
+    if (intake->changed || intake->store->failed)
+        return;
+    while (programs_of(&scenario->options) != fact->programs) {
+        scenario++;
+        octo_assert(scenario < intake->arguments->scenarios + intake->arguments->scenario_count);
+    }
+    if (intake->put == NULL)
+        intake->put = farm_store_prepare(
+            intake->store, "INSERT INTO input VALUES(?1, ?2, ?3, ?4)"
+                           " ON CONFLICT DO UPDATE SET digest=digest RETURNING digest<>?4");
+    (void)sqlite3_bind_text(intake->put, 1, scenario->name, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_text(intake->put, 2, fact->key, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_int(intake->put, 3, (int)fact->aspect);
+    (void)sqlite3_bind_int64(intake->put, 4, (sqlite3_int64)fact->digest);
+    intake->changed =
+        farm_store_step(intake->store, intake->put) && sqlite3_column_int(intake->put, 0) != 0;
+    (void)sqlite3_reset(intake->put);
+    if (intake->changed)
+        farm_complain(
+            "stopped, because %s has changed; the results so far are of its earlier state",
+            fact->key);
+}
+
+bool farm_inputs_put(struct farm_store *store, const struct farm_arguments *arguments)
+{
+    struct intake intake = {.store = store, .arguments = arguments};
+
+    if (input_log_is_open() && !input_log_take(fact_put, &intake)) {
+        farm_complain("warning: the programs use more than %u names and files, so these results "
+                      "cannot be resumed or merged",
+                      INPUT_LOG_FACTS_MAX);
+        (void)farm_store_execute(store,
+                                 "INSERT OR IGNORE INTO input SELECT name, '', 0, 0 FROM scenario");
+        input_log_close();
+    }
+    (void)sqlite3_finalize(intake.put);
+    return !intake.changed && !store->failed;
+}
+
+/* ---- Merging --------------------------------------------------------------------------------- */
+
+/* Shards of an earlier release can still be merged with each other. They keep their build. */
+bool farm_inputs_merge(struct farm_store *store, const char *from)
+{
+    const bool has_table = farm_store_has_table(store, "other", "input");
+    char build[256];
+
+    farm_store_says(store, "build", build, sizeof build);
+    if (are_unknown(store, "other")) {
+        const bool refused =
+            strcmp(build, farm_build_text()) == 0 ||
+            (has_table && farm_store_count(store, "SELECT count(*) FROM other.input") != 0);
+        farm_complain(refused ? "%s is of unknown inputs, so it can only be a baseline"
+                              : "warning: %s does not say which programs gave its results",
+                      from);
+        return !refused && !store->failed;
+    }
+    if (!has_table)
+        return !store->failed;
+    sqlite3_stmt *const row =
+        farm_store_prepare(store, "SELECT path FROM other.input o JOIN main.input m"
+                                  " USING(scenario, path, aspect) WHERE o.digest<>m.digest");
+    const bool differs = farm_store_step(store, row);
+    if (differs)
+        farm_complain("%s is of other inputs than those before it: %s differs", from,
+                      sqlite3_column_text(row, 0));
+    (void)sqlite3_finalize(row);
+    return !differs && !store->failed &&
+           farm_store_execute(store, "INSERT OR IGNORE INTO main.input SELECT * FROM other.input");
+}

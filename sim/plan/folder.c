@@ -1,0 +1,205 @@
+/* This finds the folder with the programs of a plan. A plan is copied with its checkout, and the
+ * paths in it then still lead to the first one. So the plan's own surroundings come before those
+ * paths, and any choice that may be wrong gets a note. */
+#include "sim/plan/folder.h"
+
+#include "sim/plan/parse.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NOTE_BYTES (2 * PATH_MAX + 128)
+
+/* All folders here are absolute, and have no slash at their end. "" is none. */
+
+static bool is_within(const char *path, const char *folder)
+{
+    const size_t size = strlen(folder);
+
+    return size > 0 && strncmp(path, folder, size) == 0 && strchr("/", path[size]) != NULL;
+}
+
+static void name_remove(char *path)
+{
+    char *const slash = strrchr(path, '/');
+
+    *(slash != NULL ? slash : path) = '\0';
+}
+
+/* Writes the folder of the file `name`, as seen from `base`. False: there is no such file. */
+static bool folder_of(const char *base, const char *name, char folder[PATH_MAX])
+{
+    char path[PATH_MAX];
+
+    if ((size_t)snprintf(path, sizeof path, "%s/%s", base, name) < sizeof path &&
+        access(path, F_OK) == 0) {
+        name_remove(path);
+        if (realpath(path[0] != '\0' ? path : "/", folder) != NULL)
+            return true;
+    }
+    folder[0] = '\0';
+    return false;
+}
+
+static bool is_checkout(const char *folder)
+{
+    char found[PATH_MAX];
+
+    return folder_of(folder, ".git", found) || folder_of(folder, ".hg", found) ||
+           folder_of(folder, ".jj", found);
+}
+
+static void checkout_of(const char *folder, char top[PATH_MAX])
+{
+    (void)snprintf(top, PATH_MAX, "%s", folder);
+    while (top[0] != '\0' && !is_checkout(top))
+        name_remove(top);
+}
+
+/* Says whether a path is in the checkout of a folder or, without version control, in the folder. */
+static bool belongs_to(const char *path, const char *folder)
+{
+    char own[PATH_MAX], other[PATH_MAX];
+
+    checkout_of(path, own);
+    checkout_of(folder, other);
+    return strcmp(own, other) == 0 && (own[0] != '\0' || is_within(path, folder));
+}
+
+/* Looks for the longest end of a scenario's path, in the plan's folder and then above it. It stays
+ * within a checkout, and out of folders that users share, such as /tmp. */
+static bool nearby_find(const char *start, const char *path, char found[PATH_MAX])
+{
+    char base[PATH_MAX];
+    struct stat facts;
+
+    (void)snprintf(base, sizeof base, "%s", start);
+    for (; stat(base, &facts) == 0 && (facts.st_mode & S_ISVTX) == 0; name_remove(base)) {
+        for (const char *end = path; end != NULL && *end != '\0'; end = strchr(end + 1, '/')) {
+            if (strstr(end, "../") == NULL && folder_of(base, end, found))
+                return true;
+        }
+        if (is_checkout(base))
+            break;
+    }
+    return false;
+}
+
+struct candidates {
+    char here[PATH_MAX];     /* by a relative name, from the current folder */
+    char nearby[PATH_MAX];   /* from the plan's folder */
+    char recorded[PATH_MAX]; /* by the header `folder`, or by an absolute name */
+};
+
+static void candidates_find(const struct programs_place *place, const char *name,
+                            struct candidates *out)
+{
+    const char *const slash = strrchr(name, '/'), *const file = slash != NULL ? slash + 1 : name;
+    const bool relative = name[0] != '/';
+    char path[PATH_MAX + OCTO_PLAN_SCENARIO_BYTES];
+
+    out->here[0] = out->nearby[0] = out->recorded[0] = '\0';
+    if (relative)
+        (void)folder_of(".", name, out->here);
+    if ((place->recorded == NULL || !folder_of(place->recorded, ".", out->recorded)) && !relative)
+        (void)folder_of("", name, out->recorded);
+    if (place->plan == NULL || (relative && folder_of(place->plan, name, out->nearby)))
+        return;
+    if ((relative || out->recorded[0] == '\0') && folder_of(place->plan, file, out->nearby))
+        return;
+    if (!place->embedded || (out->recorded[0] != '\0' && belongs_to(place->plan, out->recorded)))
+        return;
+    if (place->recorded != NULL)
+        (void)snprintf(path, sizeof path, "%.*s/%s", PATH_MAX - 1, place->recorded, file);
+    (void)nearby_find(place->plan, place->recorded != NULL ? path : name, out->nearby);
+}
+
+static bool folder_matters(const struct programs *programs)
+{
+    for (octo_node_id id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
+        const char *const root = programs_root(programs, id);
+        if (root != NULL && root[0] != '/')
+            return true;
+    }
+    return plan_folder_is_named(programs);
+}
+
+static void folder_choose(struct programs *programs, const char *name)
+{
+    struct programs_place *const place = &programs->place;
+    struct candidates found;
+    char note[NOTE_BYTES] = "";
+
+    candidates_find(place, name, &found);
+    const char *const own = found.nearby[0] != '\0' ? found.nearby : found.recorded;
+    const char *const chosen = found.here[0] != '\0' ? found.here : own;
+    const char *const rival = chosen == found.here ? found.nearby
+                              : name[0] == '/'     ? found.recorded
+                                                   : "";
+    free(programs->folder);
+    programs->folder = chosen[0] != '\0' ? strdup(chosen) : NULL;
+    if (rival[0] != '\0' && strcmp(rival, chosen) != 0)
+        (void)snprintf(note, sizeof note, "the programs come from %s, not from %s", chosen, rival);
+    else if (chosen[0] != '\0' && chosen != found.here && strcmp(chosen, found.recorded) == 0 &&
+             (place->plan == NULL || !belongs_to(place->plan, chosen)))
+        (void)snprintf(note, sizeof note, "the programs come from %s, where the plan was made",
+                       chosen);
+    free(place->note);
+    place->note = note[0] != '\0' && folder_matters(programs) ? strdup(note) : NULL;
+}
+
+bool plan_folder_is_named(const struct programs *programs)
+{
+    uint32_t at = 0;
+
+    for (const char *text; (text = programs_command(programs, &at)) != NULL;) {
+        if (strstr(text, "OCTO_FILES") != NULL || strstr(text, "/octo/files") != NULL)
+            return true;
+    }
+    return false;
+}
+
+void plan_programs_locate(const struct octo_plan *plan, const char *folder, bool embedded)
+{
+    struct programs *const programs = programs_of(&plan->options);
+
+    if (programs == NULL || programs->bundle != NULL)
+        return;
+    programs->place.plan = realpath(folder[0] != '\0' ? folder : ".", NULL);
+    programs->place.embedded = embedded;
+    folder_choose(programs, plan->scenario);
+}
+
+void plan_folder_recorded(const struct octo_plan *plan, const char *folder)
+{
+    struct programs *const programs = programs_of(&plan->options);
+
+    if (programs->bundle != NULL)
+        return;
+    free(programs->place.recorded);
+    programs->place.recorded = strdup(folder);
+    folder_choose(programs, plan->scenario);
+}
+
+/* A command or a link may name a program by its absolute path. */
+void plan_folder_input(struct programs *programs, const char *path)
+{
+    struct programs_place *const place = &programs->place;
+    char note[NOTE_BYTES];
+
+    if (place->recorded == NULL || place->plan == NULL || !belongs_to(path, place->recorded) ||
+        belongs_to(place->plan, place->recorded))
+        return;
+    (void)snprintf(note, sizeof note, "the plan uses %.*s, of the checkout in which it was made",
+                   PATH_MAX, path);
+    free(place->note);
+    place->note = strdup(note);
+}
+
+const char *plan_folder_note(const struct octo_plan *plan)
+{
+    const struct programs *const programs = programs_of(&plan->options);
+
+    return programs != NULL ? programs->place.note : NULL;
+}

@@ -1,0 +1,23 @@
+/* Where the programs of a plan come from. Private to sim/. */
+#ifndef OCTO_SIM_PLAN_FOLDER_H
+#define OCTO_SIM_PLAN_FOLDER_H
+
+#include "sim/plan.h"
+#include "sim/scenario/programs.h"
+
+/* plan_folder_note returns a sentence for the user if they may be those of another checkout, and
+ * otherwise NULL. It accepts any plan that has been read. */
+const char *plan_folder_note(const struct octo_plan *plan);
+
+/* plan_scenario_name (read.c) returns the `name` in the scenario of the plan that was read last, or
+ * "". The released struct octo_plan has only its path. */
+const char *plan_scenario_name(void);
+
+/* The reader of a plan for programs calls these for its headers `folder` and `input`. */
+void plan_folder_recorded(const struct octo_plan *plan, const char *folder);
+void plan_folder_input(struct programs *programs, const char *path);
+
+/* plan_folder_is_named says whether a command names the scenario's folder. */
+bool plan_folder_is_named(const struct programs *programs);
+
+#endif

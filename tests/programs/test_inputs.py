@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""A result belongs to the programs that gave it. usage: test_inputs.py BUILD"""
+import lzma
+import os
+import re
+import shutil
+import sqlite3
+import subprocess
+import unittest
+
+from scenario import HERE, TOOLS, Case
+from harness import wait_for
+
+GOOD, BAD = "exec sleep 9\n", "exit 1 # no.\n"
+
+
+class Farms(Case):
+    def setUp(self):
+        self.folder, self.outside = self.home / "scenario", self.home / "outside"
+        (self.folder / "conf.d").mkdir(parents=True)
+        self.outside.mkdir()
+        for path, text in ("server", GOOD), ("needed", ""), ("../outside/v1", "true"), ("../outside/v2", BAD):
+            (self.folder / path).write_text(text)
+        (self.outside / "current").symlink_to("v1")
+        self.scenario(check="true", time="100ms", node=(
+            f"cd $OCTO_FILES; echo *; . {self.outside}/current; test -e needed -a ! -e flag || exit 1; "
+            "for f in conf.d/*; do test -f $f && exit 1; done; . ./server"))
+
+    def farm(self, *words, db="db", status):
+        return self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..2", "--jobs", 1, "--db", db, *words,
+                         status=status)
+
+    def sql(self, db, statement):
+        connection = sqlite3.connect(self.folder / db, isolation_level=None)
+        rows = connection.execute(statement).fetchall()
+        connection.close()
+        return rows
+
+    def rebuild(self):
+        """Keeps the size and the time of the file."""
+        before = (self.folder / "server").stat()
+        (self.folder / "new").write_text(BAD)
+        os.utime(self.folder / "new", ns=(before.st_atime_ns, before.st_mtime_ns))
+        (self.folder / "new").rename(self.folder / "server")
+
+    def is_noticed(self, change, words):
+        self.farm(status=0)
+        change()
+        self.assertIn(words, self.farm(status=2).stderr)
+        self.assertIn("[new]", self.farm("--mended", status=1).stdout)
+        self.assertEqual(self.sql("db", "SELECT DISTINCT verdict FROM run"), [("broken",)])
+
+    def test_a_rebuilt_program(self):
+        self.is_noticed(self.rebuild, "/octo/files/server has changed")
+
+    def test_a_file_outside_the_folder(self):
+        self.is_noticed(lambda: (self.outside / "v1").write_text(BAD), "outside/v1 has changed")
+
+    def test_a_link_to_another_release(self):
+        (self.outside / "next").symlink_to("v2")
+        self.is_noticed(lambda: (self.outside / "next").rename(self.outside / "current"), "current has changed")
+
+    def test_a_file_that_was_missing(self):
+        self.is_noticed((self.folder / "flag").touch, "flag is new")
+
+    def test_a_file_that_was_never_opened(self):
+        self.is_noticed((self.folder / "needed").unlink, "needed is missing")
+
+    def test_a_listed_folder(self):
+        self.is_noticed((self.folder / "conf.d/a").touch, "conf.d has changed")
+
+    def test_equal_inputs_keep_their_results(self):
+        self.farm(status=0)
+        runs = self.sql("db", "SELECT * FROM run")
+        (self.folder / "server").write_text(GOOD)
+        (self.folder / "job.log").write_text("unrelated")
+        self.folder = self.folder.rename(self.home / "moved")
+        self.farm(status=0)
+        self.farm("--mended", status=0)
+        self.assertEqual(self.sql("db", "SELECT * FROM run"), runs)
+
+    def test_a_merge_wants_equal_inputs(self):
+        self.farm("--shard", "1/2", db="1", status=0)
+        self.farm("--shard", "2/2", db="2", status=0)
+        self.tool("octo-farm", "merge", "both", "1", "2", status=0)
+        self.tool("octo-farm", "merge", "first", "1", status=0)
+        self.rebuild()
+        self.farm("--shard", "2/2", "--baseline", "both", db="other", status=1)
+        self.assertIn("server differs", self.tool("octo-farm", "merge", "mixed", "first", "other", status=2).stderr)
+        self.assertFalse((self.folder / "mixed").exists())
+
+    def test_unknown_inputs_are_only_a_baseline(self):
+        self.farm(status=0)
+        self.sql("db", "DROP TABLE input")
+        self.assertIn("unknown inputs", self.farm(status=2).stderr)
+        self.assertIn("unknown inputs", self.tool("octo-farm", "merge", "out", "db", status=2).stderr)
+        self.rebuild()
+        self.farm("--mended", status=1)
+
+    def test_a_database_of_an_earlier_release(self):
+        """Release 0.4.0 made it from seeds 1 and 2 of a scenario `test`, whose node is `exit 1`."""
+        (self.folder / "db").write_bytes(lzma.decompress((HERE / "farm-0.4.0.db.xz").read_bytes()))
+        old = (self.folder / "db").read_bytes()
+        self.assertIn("2 x crash", self.tool("octo-farm", "report", "db", status=1).stdout)
+        self.assertIn("does not say which programs", self.tool("octo-farm", "merge", "out", "db", status=0).stderr)
+        self.farm(status=2)
+        self.assertEqual((self.folder / "db").read_bytes(), old)
+        self.assertIn("[fixed]", self.farm("--mended", status=0).stdout)
+        self.tool("octo-farm", "merge", "mixed", "db", "out", status=2)
+        self.rebuild()
+        self.assertIn("server has changed", self.farm(status=2).stderr)
+        self.assertIn("[known]", self.farm("--baseline", "out", db="next", status=1).stdout)
+
+    def test_a_rebuild_stops_a_running_farm(self):
+        self.run_seed()
+        words = TOOLS / "octo-farm", "--scenario", "test.yaml", "--for", "2m", "--jobs", "1", "--db", "db"
+        with subprocess.Popen(words, cwd=self.folder, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as farm:
+            wait_for(lambda: self.sql("db", "SELECT 1 FROM sqlite_master") and self.sql("db", "SELECT 1 FROM run"), "a run")
+            self.rebuild()
+            self.assertIn("stopped, because /octo/files/server has changed", farm.communicate()[1])
+        self.assertEqual(farm.returncode, 3)
+        self.assertEqual(self.sql("db", "SELECT DISTINCT verdict FROM run"), [("ok",)])
+
+
+class Plans(Case):
+    def checkouts(self, name, cwd="a", node=". $OCTO_FILES/server", git=False):
+        """Records a failure in the checkout a, copies that to b, and then fixes a."""
+        for folder in "tests", "plans", "build", *[".git"] * git:
+            (self.home / "a" / folder).mkdir(parents=True)
+        self.folder = self.home / "a/tests"
+        (self.folder / "server").write_text("#!/bin/sh\n" + BAD)
+        (self.folder / "server").chmod(0o755)
+        self.scenario(node=node, check="true")
+        self.run_seed("--record", self.home / "a/plans/p.plan", scenario=name, cwd=self.home / cwd)
+        shutil.copytree(self.home / "a", self.home / "b")
+        (self.folder / "server").write_text("#!/bin/sh\n" + GOOD)
+
+    def notes(self, plan, cwd, status):
+        text = self.tool("octo-sim", "--replay", plan, cwd=self.home / cwd, status=status).stderr
+        return re.findall("the (?:programs come from|plan uses) (.*)", text.replace(f"{self.home.resolve()}/", ""))
+
+    def test_a_relative_name(self):
+        self.checkouts("tests/test.yaml")
+        self.assertEqual(self.notes("../plans", "b/build", 1), [])
+        self.assertEqual(self.notes("../b/plans", "a", 0), ["a/tests, not from b/tests"])
+
+    def test_a_name_without_its_folder(self):
+        self.checkouts("test.yaml", cwd="a/tests", git=True)
+        self.assertEqual(self.notes("plans/p.plan", "b", 1), [])
+        self.assertEqual(self.notes("plans/p.plan", "a", 0), [])
+
+    def test_an_absolute_name_and_a_nested_checkout(self):
+        self.checkouts(self.home / "a/tests/test.yaml", git=True)
+        (self.home / "b").rename(self.home / "a/b")
+        self.assertEqual(self.notes("plans/p.plan", "a/b", 1), ["a/b/tests, not from a/tests"])
+
+    def test_a_checkout_without_the_scenario(self):
+        self.checkouts("tests/test.yaml")
+        (self.home / "b/tests/test.yaml").unlink()
+        for plan in "plans", "plans/p.plan":
+            self.assertEqual(self.notes(plan, "b", 0), ["a/tests, where the plan was made"])
+        self.assertIn("where the plan was made", self.tool("octo-min", "plans/p.plan", cwd=self.home / "b").stderr)
+
+    def test_a_command_with_an_absolute_path(self):
+        self.checkouts("tests/test.yaml", node=f"exec {self.home}/a/tests/server", git=True)
+        self.assertEqual(self.notes("plans", "b", 0), ["a/tests/server, of the checkout in which it was made"])
+
+
+if __name__ == "__main__":
+    unittest.main()

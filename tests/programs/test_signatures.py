@@ -1,0 +1,162 @@
+#!/usr/bin/env python3
+"""Different defects have different signatures, and a known one hides no other. usage: test_signatures.py BUILD"""
+import json
+import re
+import shutil
+import sqlite3
+import unittest
+
+from scenario import BUILD, Case, execute
+
+EXITS = "crash: the command 'node' on # exits with status #"
+
+
+class Signals(Case):
+    def crash(self, words, *flags):
+        if not (self.folder / "srv").exists():
+            shutil.copy(BUILD / "tests/programs-crashes", self.folder / "srv")
+        self.scenario(node=f"echo serving; exec $OCTO_FILES/srv {words}", check="true")
+        return self.run_seed(*flags)
+
+    def test_the_signature_has_the_function(self):
+        for words, end in (("v1", "dies of SIGSEGV at <apply_v1>"),
+                           ("v2", "dies of SIGSEGV at <apply_v2>"),
+                           ("library", "dies of SIGSEGV at <serve>"),
+                           ("pointer", "dies of SIGSEGV at <serve>"),
+                           ("helper", "dies of SIGABRT at <store_panic from serve>"),
+                           ("assert", "dies of SIGABRT at <serve> after assertion failed: zero > #"),
+                           ("v1 raise", "dies of SIGSEGV at <apply_v1>"),
+                           ("v1 abort", "dies of SIGABRT on SIGSEGV at <apply_v1>"),
+                           ("v1 exit", "exits with status # on SIGSEGV at <apply_v1>"),
+                           ("term abort", "dies of SIGABRT at <on_signal>")):
+            with self.subTest(words):
+                self.assertEqual(self.crash(words)["signature"].split(" on # ")[1], end)
+
+    def test_without_symbols_it_has_the_offset(self):
+        self.needs("strip")
+        execute("strip", "-o", self.folder / "srv", BUILD / "tests/programs-crashes")
+        (self.folder / "known").write_text(self.crash("v1")["signature"])
+        self.assertRegex(self.crash("v2")["signature"], "at <srv@0x[0-9a-f]+>$")
+        self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", "--known", "known", status=1)
+
+    def test_the_report_has_the_stack_and_a_core_file(self):
+        plain = self.crash("v1")
+        text = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--keep", "kept", status=1).stdout
+        self.assertRegex(text, r"n1 thread \d+ \(srv\) gets SIGSEGV\n +apply_v1 \(srv\)\n +serve \(srv\)\n")
+        self.assertIn(plain["hash"], text)
+        core = self.folder / re.search(r"core +(kept/n1\.srv\.\d+\.core)\n", text)[1]
+        self.needs("gdb")
+        shown = execute("gdb", "-batch", "-nx", "-iex", "set auto-solib-add off", self.folder / "srv", core).stdout
+        self.assertRegex(shown, r"signal SIGSEGV.*\n#0 .*apply_v1")
+
+    def test_a_plan_expects_its_function(self):
+        self.crash("v1", "--record", "plan")
+        plan = self.folder / "plan"
+        text = plan.read_text()
+        for site, differs in (" at <apply_v1>", False), ("", False), (" at <apply_v2>", True):
+            plan.write_text(text.replace(" at <apply_v1>", site))
+            self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan, status=1).stderr, differs)
+
+
+class Exits(Case):
+    def test_signatures_of_earlier_releases_still_match(self):
+        self.scenario(node="echo a.RetryException: refused; sleep 0.5; echo '[FATAL] a gap'; exit 1", check="true")
+        self.assertEqual(self.run_seed("--record", "plan")["signature"], f"{EXITS} after [FATAL] a gap")
+        self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1, "--db", "db", status=1)
+        plan = self.folder / "plan"
+        for entry, status in (EXITS, 0), (f"{EXITS} after a.RetryException: refused", 0), (f"{EXITS} after no log", 1):
+            (self.folder / "known").write_text(entry)
+            self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", "--known", "known", status=status)
+            self.tool("octo-farm", "report", "--known", "known", "db", status=status)
+            plan.write_text(re.sub("(?m)^expect .*", f"expect {entry}", plan.read_text()))
+            self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan).stderr, status == 1)
+
+    def test_a_silent_exit_does_not_stand_for_all(self):
+        self.scenario(node="exit 1", check="true")
+        self.assertEqual(self.run_seed()["signature"], f"{EXITS} without a message")
+
+    def test_a_refusal_is_blamed_only_by_the_fatal_line(self):
+        call, file = "perl -e 'syscall 425, 0, 0'", "test -e /proc/self/pagemap"
+        again = "mkdir ran 2>/dev/null && exec sleep 9"
+        for node, verdict in ((f"{call}; echo cannot load typo.so", "broken"),
+                              (f"{file}; echo typo.so: No such file or directory", "broken"),
+                              (f"{call}; echo WARN no io_uring_setup; echo FATAL no log", "broken"),
+                              (f"{call}; echo no ring: Function not implemented", "undecided"),
+                              (f"{call}; sleep 0.6; echo FATAL io_uring_queue_init failed", "undecided"),
+                              (f"{again}; {call}; echo io_uring_setup failed", "undecided")):
+            with self.subTest(node):
+                self.scenario(node=f"{node}; exit 1", check="true", time="3s", more="steps:\n  - at 1s restart n1\n")
+                run = self.run_seed()
+                self.assertEqual((run["verdict"], "not simulated" in run["why"]), (verdict, verdict == "undecided"))
+
+
+class Known(Case):
+    LOST = "echo octo: violated lost"
+
+    def farm(self, *words, seeds="1..2", status):
+        return self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", seeds, "--jobs", 1, *words, status=status)
+
+    def restarts(self):
+        self.scenario(node=f"mkdir ran || {self.LOST}; exec sleep 9", check="true",
+                      more="steps:\n  - at 200ms restart n1\n")
+
+    def statuses(self):
+        """Returns those of a farm, a range and a folder of plans."""
+        (self.folder / "plans").mkdir(exist_ok=True)
+        self.run_seed("--record", "plans/a.plan")
+        runs = "--scenario", "test.yaml", "--seeds", "1..1"
+        return {self.tool(*words, "--known", "known").returncode for words in (
+            ("octo-farm", *runs, "--jobs", 1), ("octo-sim", *runs), ("octo-sim", "--replay", "plans"))}
+
+    def test_the_offered_entry_covers_no_other_scenario_or_fault(self):
+        self.restarts()
+        text = self.farm("--ndjson", "json", "--markdown", "md", "--html", "html", status=1).stdout
+        entry = re.search("entry for --known: (.*)", text)[1]
+        self.assertRegex(entry, "^always: lost; scenario test; faults [a-z-]+$")
+        for name in "json", "md", "html":
+            self.assertIn(entry, (self.folder / name).read_text())
+        self.assertIn(entry, self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--keep-going").stdout)
+        (self.folder / "known").write_text(entry)
+        self.assertEqual(self.statuses(), {0})
+        path = self.folder / "test.yaml"
+        path.write_text(path.read_text().replace("name: test", "name: other"))
+        self.assertEqual(self.statuses(), {1})
+        self.scenario(node=self.LOST, check="true")
+        self.assertEqual(self.statuses(), {1})
+
+    def test_an_unlisted_run_stands_for_its_group(self):
+        self.restarts()
+        (self.folder / "a.yaml").write_text((self.folder / "test.yaml").read_text().replace("name: test", "name: a"))
+        self.scenario(node=self.LOST, check="true")
+        self.farm("--scenario", "a.yaml", "--db", "db", status=1)
+        for limits, first in (("scenario a", "test"), ("scenario b, t*", "a"), ("faults none", "a"), ("faults *", "test"),
+                              ("faults *, none; scenario a", "test")):
+            (self.folder / "known").write_text(f"always: * ; {limits}")
+            text = self.tool("octo-farm", "report", "--known", "known", "db", status=1).stdout
+            self.assertIn(f"4 x always: lost [new]\n    first: {first} seed 1:", text)
+            self.assertIn(f"--known: always: lost; scenario {first};", text)
+            self.assertIn("known failures: 2 of 4", text)
+            self.assertNotIn("unused", text)
+        (self.folder / "known").write_text("always: lost; n1 reports it\nalways: lost;")
+        self.assertEqual(self.tool("octo-farm", "report", "--known", "known", "db", status=1).stdout.count("unused"), 2)
+        (self.folder / "known").write_text("\nalways: lost; faults kil")
+        self.assertRegex(self.farm("--known", "known", status=2).stderr, "known:2: .*'kil'")
+
+    def test_a_rise_is_reported(self):
+        self.scenario(node=self.LOST, check="true")
+        (self.folder / "known").write_text("always: lost; scenario test")
+        self.farm("--db", "db", seeds="1..10", status=1)
+        for failed, runs, risen in (1, 10, True), (0, 10, True), (4, 10, False), (0, 1, False):
+            shutil.copy(self.folder / "db", self.folder / "old")
+            old = sqlite3.connect(self.folder / "old")
+            old.executescript(f"UPDATE run SET verdict='ok', signature=NULL WHERE seed>{failed};"
+                              f"DELETE FROM run WHERE seed>{runs}")
+            old.close()
+            done = self.tool("octo-farm", "report", "--known", "known", "--baseline", "old", "-q", "--ndjson", "-", "db",
+                             status=0)
+            for text in done.stderr, json.loads(done.stdout.splitlines()[-1])["warnings"]:
+                self.assertEqual(f"10 of 10 runs of test against {failed} of {runs}: always: lost" in text, risen, text)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,108 @@
+#include "sim/programs/fatal_line.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+/* A line "+N" of the output lets N ms pass. The name is "" if no line explains the exit. */
+struct row {
+    const char *output, *name;
+};
+
+static void rows_check(const struct row *row)
+{
+    for (; row->output != NULL; row++) {
+        struct fatal_line fatal = {.at = 0};
+        char *const output = strdup(row->output), *rest = output, name[FATAL_NAME_BYTES] = "";
+        octo_time_ns now = OCTO_SECOND;
+        for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
+            if (line[0] == '+')
+                now += strtoull(line, NULL, 10) * OCTO_MS;
+            else
+                fatal_line_follow(&fatal, line, now);
+        }
+        if (fatal_line_explains(&fatal, now))
+            fatal_line_name(&fatal, name);
+        cr_expect_str_eq(name, row->name, "'%s', from: %s", name, row->output);
+        free(output);
+    }
+}
+
+/* This would be the name if the level of the line before it were missed. */
+#define THEN "\nclosing the files"
+
+/* clang-format off */
+Test(fatal_line, the_usual_formats_give_their_level_and_message)
+{
+    rows_check((const struct row[]){
+        {"{\"level\":\"fatal\",\"ts\":1.5,\"msg\":\"cannot start\",\"error\":\"wal: crc mismatch\"}" THEN,
+         "cannot start: wal: crc mismatch"},
+        {"{\"t\":{\"$date\":\"2024\"},\"s\":\"F\",  \"c\":\"REPL\",\"msg\":\"No oplog\"}" THEN, "No oplog"},
+        {"{\"level\": 60, \"msg\": \"no log\"}" THEN, "no log"},
+        {"{\"message\":\"no log\",\"severity\":\"CRITICAL\"}" THEN, "no log"},
+        {"time=2024-01-02 level=ERROR msg=\"no log\" node=apple" THEN, "no log"},
+        {"E0102 15:04:05.000001    7 log.go:12] no log" THEN, "no log"},
+        {"F0102 15:04:05.000001    7 log.cc:12] Check failed: a < b (1 vs. 2)" THEN, "Check failed: a < b"},
+        {"7:M 02 Jan 2024 15:04:05.001 # Bad file format\n7:M 02 Jan 2024 15:04:05.001 * Saved", "Bad file format"},
+        {"2024-01-02 15:04:05,001 [main thread] FATAL a.Log - no log" THEN, "FATAL: a.Log - no log"},
+        {"2024-01-02 15:04:05,001 [myid:1] - ERROR [main:Peer@7] - no log" THEN, "ERROR: no log"},
+        {"2024-01-02 15:04:05.001 UTC [7] FATAL:  no log" THEN, "FATAL: no log"},
+        {"2024-01-02T15:04:05Z fatal log.go:7 no log {\"node\": \"a\"}" THEN, "fatal: no log"},
+        {"[2024-01-02T15:04:05Z ERROR store] no log" THEN, "[ERROR] no log"},
+        {"2024/01/02 15:04:05 [emerg] 7#7: no log" THEN, "[emerg] no log"},
+        {"[7] 2024/01/02 15:04:05.000001 [FTL] no log" THEN, "[FTL] no log"},
+        {"FATA[0001] no log" THEN, "FATA: no log"},
+        {"CRITICAL:root:no log" THEN, "CRITICAL: root:no log"},
+        {"store: fatal: no log" THEN, "fatal: no log"},
+        {"store: a.c:3: put: Assertion `used < size' failed." THEN, "assertion failed: used < size"},
+        {"7:M 02 Jan 2024 15:04:05.001 # ==> a.c:3 'n != NULL' is not true" THEN, "assertion failed: n != NULL"},
+        {"terminate called after throwing\n  what():  no log" THEN, "uncaught exception: no log"},
+        {"Jan  2 15:04:05 n1 store[7]: no log", "no log"},
+        {"INFO retrying after ERROR" THEN, "closing the files"},
+        {NULL, NULL}});
+}
+
+Test(fatal_line, a_name_has_the_cause_without_the_details)
+{
+    rows_check((const struct row[]){
+        {"the file /data/a is missing", "the file is missing"},
+        {"key 'an apple' of \"a tree\" (ripe) isn't there; index 7", "key of isn't there"},
+        {"entry 12 has term=abc and sum 0x1f. Run a repair", "entry # has and sum #"},
+        {"Error: cannot start: open /a/b: permission denied", "Error: cannot start: open: permission denied"},
+        {"cannot start: bad header", "cannot start: bad header"},
+        {"unknown key: apple", "unknown key"},
+        {"java.io.IOException: The epoch, f is old", "java.io.IOException: The epoch"},
+        {"thread 'main' panicked at src/log.rs:2:5:\ntorn entry", "panicked at src/log.rs:#:#: torn entry"},
+        {"panic: runtime error: index out of range [3]\ngoroutine 1 [running]:\npanic({0x1})\n /go/panic.go:1\n"
+         "a.org/store/log.(*Log).at(0x1, 0x2)\n /a.go:1\nmain.main()",
+         "panic: runtime error: index out of range in log.(*Log).at"},
+        {NULL, NULL}});
+}
+
+Test(fatal_line, what_a_program_has_survived_is_not_blamed)
+{
+    rows_check((const struct row[]){
+        {"a.RetryException: refused\n[FATAL] no log", "[FATAL] no log"},
+        {"a.RetryException: refused\n[INFO] connected\n[ERROR] no log", "[ERROR] no log"},
+        {"a.RetryException: refused\n+200\nno log", "no log"},
+        {"[WARN] a.RetryException: refused\nno log", "no log"},
+        {"[ERROR] peer 1 is down\n+50\n[ERROR] peer 2 is down\n+50\n[ERROR] no log", "[ERROR] no log"},
+        {"FATAL:  the database system is starting up\nFATAL:  no log", "FATAL: no log"},
+        {"[INFO] connected\n+200", ""},
+        {"a.RetryException: refused\n+6000", ""},
+        {NULL, NULL}});
+}
+
+Test(fatal_line, what_follows_from_the_cause_is_not_blamed)
+{
+    rows_check((const struct row[]){
+        {"[ERROR] no log\n+50\n[ERROR] no engine\n+2000\n[Note] closing\n[ERROR] Aborting", "[ERROR] no log"},
+        {"[FATAL] no log\n+500\n[ERROR] a peer has left", "[FATAL] no log"},
+        {"[FATAL] cannot start\na.LogException: a gap\n at a.B\n+300\nFATAL a.Main - Exiting", "a.LogException: a gap"},
+        {"[FATAL] no log\n[INFO] stopping\njava.lang.InterruptedException", "[FATAL] no log"},
+        {"[ERROR] no log\n[ERROR] Aborting\n+6000\n1 threads did not exit", "[ERROR] no log"},
+        {"no log\nexit status 1", "no log"},
+        {"starting\n[FATAL] aborting: no log", "[FATAL] aborting: no log"},
+        {"starting\n[FATAL] aborting the replay of the log", "[FATAL] aborting the replay of the log"},
+        {NULL, NULL}});
+}
+/* clang-format on */
