@@ -11,7 +11,7 @@ _octoctl()
     init | restore)
         if [[ $word == -* ]]; then
             local flags='--config --help'
-            [[ ${COMP_WORDS[1]} == restore ]] && flags+=' --founders'
+            [[ ${COMP_WORDS[1]} == restore ]] && flags+=' --founders --reset-time'
             mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$word")
         else
             mapfile -t COMPREPLY < <(compgen -f -- "$word")

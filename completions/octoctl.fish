@@ -20,6 +20,7 @@ complete -c octoctl -n '__fish_seen_subcommand_from restore recover' -F
 complete -c octoctl -n '__fish_seen_subcommand_from wal' -a 'dump verify explain'
 complete -c octoctl -n '__fish_seen_subcommand_from init restore' -l config -r -F -d 'the settings of the node'
 complete -c octoctl -n '__fish_seen_subcommand_from restore' -l founders -x -d 'the voters of the new cluster'
+complete -c octoctl -n '__fish_seen_subcommand_from restore' -l reset-time -d 'set a cluster time that is ahead back'
 complete -c octoctl -n '__fish_seen_subcommand_from status can-stop stop transfer campaign upgrade members snapshot backup wal' -a '(__fish_complete_directories)'
 complete -c octoctl -n '__fish_seen_subcommand_from members' -l force -d 'even if the cluster may stop serving'
 complete -c octoctl -n '__fish_seen_subcommand_from status' -l json -d 'one JSON object a node'

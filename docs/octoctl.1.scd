@@ -28,7 +28,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl backup* _DIR_ *-o* _FILE_ [*--before-crash*]
 
-*octoctl restore* *--config* _FILE_ _BACKUP_ [*--founders* _ID_,_ID_...] [_FLAG_]...
+*octoctl restore* *--config* _FILE_ _BACKUP_ [*--founders* _ID_,_ID_...] [*--reset-time*] [_FLAG_]...
 
 *octoctl recover* _PLACE_... *-o* _FILE_
 
@@ -140,6 +140,10 @@ directory, _DIR_.
 	their addresses from the backup, it also refuses a configuration that lists
 	other nodes than the backup's voters. The message says what to add.
 
+	If the cluster's time was ahead of the clock of the computer that took the
+	backup, *--reset-time* sets it back to that clock's time. Each key keeps its
+	remaining lifetime. Give the flag on every computer.
+
 	To restore the same backup a second time, change _cluster-id_ first.
 	Otherwise a node left over from the first restore would be accepted as a
 	member.
@@ -153,6 +157,9 @@ directory, _DIR_.
 	Writes that only the lost nodes had acknowledged are lost. Writes that were in
 	flight may take effect. The command refuses to run on the directories of a
 	majority, because those nodes can be restarted without losing data.
+
+	A service with its own state machine calls _octo\_shim\_recover\_with_ instead,
+	and _octo\_shim\_backup\_with_ for the backup of a stopped node.
 
 *wal*
 	Inspect the node's files. This is the same as *octo-wal*(1).

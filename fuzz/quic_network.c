@@ -148,6 +148,9 @@ static void carry(struct net *net, octo_node_id from, const struct octo_datagram
 {
     struct net_packet packet = {from, datagram->remote.ip[15], datagram->size, {0}};
 
+    for (octo_node_id id = 1; id < sizeof net->nodes / sizeof *net->nodes; id++)
+        if (net->nodes[id].behind != 0 && datagram->remote.port == PORT + id)
+            packet.to = id;
     memcpy(packet.bytes, datagram->bytes, datagram->size);
     if ((net->passes == NULL || net->passes(net, &packet)) && net->count < NET_QUEUE)
         net->queue[(net->first + net->count++) % NET_QUEUE] = packet;
@@ -187,6 +190,10 @@ void net_step(struct net *net)
         net->first = (net->first + 1) % NET_QUEUE;
         net->count--;
         datagram = (struct octo_datagram){net_address(packet.from), packet.bytes, packet.size};
+        if (net->nodes[packet.from].behind != 0) {
+            datagram.remote = net_address(net->nodes[packet.from].behind);
+            datagram.remote.port = (uint16_t)(PORT + packet.from);
+        }
         (void)net_receive(net, packet.to, &datagram);
     }
 }

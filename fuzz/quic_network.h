@@ -19,7 +19,8 @@ struct net_node {
     struct octo_transport_config config; /* It may be changed before net_start. */
     struct octo_transport_peer peers[NET_NODES];
     struct octo_quic_endpoint *endpoint;
-    bool passive;            /* The node does not dial. */
+    bool passive;        /* The node does not dial. */
+    octo_node_id behind; /* Its datagrams come from another port of this node's host, unless 0. */
     bool without_parameters; /* Its TLS sessions omit the transport parameters. */
     /* These bytes replace the frames of its next packet that has at least `forged_space` bytes. */
     const uint8_t *forged;

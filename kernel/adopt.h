@@ -6,6 +6,7 @@
 
 #include "kernel/limits.h"
 #include "kernel/members.h"
+#include "kernel/memory.h"
 
 OCTO_C_BEGIN
 
@@ -52,6 +53,21 @@ struct octo_adoption {
  * if `write` returned false. */
 enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *room,
                                   const struct octo_adoption *adoption) OCTO_MUST_USE;
+
+struct octo_rewind {
+    octo_time_ns
+        time; /* The copy has this log time, which must not be later than the original's. */
+    /* For a snapshot of the key-value store, this is an empty allocator with the memory of its
+     * limits. Each key then keeps its remaining lifetime. With NULL, the state is copied unchanged.
+     */
+    struct octo_allocator *store;
+};
+
+/* octo_snapshot_rewind is octo_snapshot_adopt with an earlier log time, unless `to` is NULL. It
+ * also returns RANGE for a later time, and the errors of the key-value store's `restore`. */
+enum octo_err octo_snapshot_rewind(const uint8_t *file, uint64_t size, void *room,
+                                   const struct octo_adoption *adoption,
+                                   const struct octo_rewind *to) OCTO_MUST_USE;
 
 OCTO_C_END
 

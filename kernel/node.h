@@ -224,6 +224,11 @@ struct octo_node_report {
 void octo_node_tell(const struct octo_node *node, const struct octo_machine *machine,
                     struct octo_node_report *report);
 
+/* octo_node_sessions_expired returns how many of the report's sessions have expired by `now`, on
+ * the clock of the events. Only later entries remove them from the table. The time taken grows with
+ * the result. */
+uint32_t octo_node_sessions_expired(const struct octo_node *node, octo_time_ns now);
+
 /* octo_node_limits returns the replicated limits in effect. If the node has halted with
  * ROOM_SESSIONS, ROOM_RESULTS or ROOM_MEMORY, it returns the limits that exceed the node's
  * configured capacity. */

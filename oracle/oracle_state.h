@@ -537,6 +537,9 @@ uint32_t oracle_read_answer(const struct octo_oracles *oracles,
                             const struct octo_machine_context *machine,
                             const struct oracle_operation *operation, octo_time_ns time,
                             struct octo_buffer *answer);
+/* oracle_read_early returns true if a query at `time` sees the state's timer expire (T2). */
+bool oracle_read_early(const struct octo_machine_context *machine, octo_time_ns time);
+void oracle_early_broken(struct octo_oracles *oracles, const struct oracle_operation *read);
 
 /* ---- durable_ack.c --------------------------------------------------------------------------- */
 

@@ -119,3 +119,16 @@ uint32_t oracle_read_answer(const struct octo_oracles *oracles,
     answer->capacity = capacity;
     return given;
 }
+
+bool oracle_read_early(const struct octo_machine_context *machine, octo_time_ns time)
+{
+    return machine->due != 0 && time >= machine->due && time > machine->time;
+}
+
+void oracle_early_broken(struct octo_oracles *oracles, const struct oracle_operation *read)
+{
+    oracle_break(oracles, OCTO_PROPERTY_LINEARIZABLE,
+                 ABOUT_READ "a read sees an expiry that is not committed: client " SAY_CLIENT
+                            " was answered at event " SAY_EVENT " from index " SAY_ENTRY,
+                 read->client, read->ended_event, read->read_state.index);
+}

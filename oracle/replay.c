@@ -28,6 +28,7 @@ struct replay {
     uint32_t *order;      /* the operations in the order of their effects, without stale reads */
     uint32_t order_count;
     uint32_t misread; /* a read whose answer differs from the replay's, or NOBODY */
+    const struct oracle_operation *early; /* a read that saw an uncommitted expiry, or NULL */
 
     uint32_t different;        /* an operation whose result differs from the replay's, or NOBODY */
     uint32_t suspect;          /* an operation whose result is to be explained, or NOBODY */
@@ -320,6 +321,8 @@ static void reads_judge(struct replay *replay, octo_index index)
         if (!result_fits(&answer, operation) && !scan_was_cramped(operation) &&
             replay->misread == NOBODY)
             replay->misread = next - 1;
+        if (replay->early == NULL && oracle_read_early(&replay->context, time))
+            replay->early = operation;
         if (!operation->stale)
             replay->order[replay->order_count++] = next - 1;
     }
@@ -540,6 +543,8 @@ static void replay_judge(struct octo_oracles *oracles, const struct replay *repl
                      "the key-value machine differs from its model at entry " SAY_ENTRY
                      ": " SAY_DATA("%s"),
                      replay->modelled, replay->model->why);
+    if (replay->early != NULL && !oracles->stopped)
+        oracle_early_broken(oracles, replay->early);
     if (replay->model != NULL && replay->model->exhausted)
         oracle_undecided(oracles, "no memory for the model of the key-value machine");
 }

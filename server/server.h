@@ -316,7 +316,8 @@ struct octo_server_attempt {
     uint32_t size;
     octo_client_id session; /* This is 0 for a read, and the token while a session is opened. */
     uint64_t sequence;
-    bool frees; /* The request only frees space. */
+    bool frees;      /* The request only frees space. */
+    octo_node_id to; /* If this is 0, no leader is known, and nothing is sent. */
 };
 
 /* A leader that stops gives this ID to the TRANSFER that it asks of its kernel. */
@@ -390,7 +391,8 @@ struct octo_server_view {
     uint32_t connected;           /* Bit n stands for the peer in slot n. */
     uint32_t calls, disk_pending; /* These count what is in flight. */
     uint32_t restarts;
-    uint32_t waits; /* This counts the clients that are parked in AWAIT. */
+    uint32_t waits;   /* This counts the clients that are parked in AWAIT. */
+    octo_time_ns now; /* This is the latest time that the server has seen. */
 };
 
 void octo_server_look(const struct octo_server *server, struct octo_server_view *view);

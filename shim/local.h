@@ -40,6 +40,13 @@ struct octo_shim_local {
 enum octo_err octo_shim_local(struct octo_shim_local *local, struct octo_shim_options *options,
                               char *why, size_t why_bytes) OCTO_MUST_USE;
 
+/* octo_shim_local_restore is octo_shim_local for a new cluster whose nodes are all restored from
+ * the backup `file`. It also returns IDENTITY if the folder has a cluster already, and the errors
+ * of octo_shim_restore, after which the folder must be removed. */
+enum octo_err octo_shim_local_restore(struct octo_shim_local *local,
+                                      struct octo_shim_options *options, const char *file,
+                                      char *why, size_t why_bytes) OCTO_MUST_USE;
+
 OCTO_C_END
 
 #endif

@@ -97,7 +97,8 @@ enum octo_ask {
      * commands. */
     OCTO_QUERY = 3,
     /* This reads the local state without contacting other nodes. The result may be arbitrarily
-     * stale. */
+     * stale. After a restart, the outcome is NOT_READY until the node has applied again what it had
+     * recorded as committed. */
     OCTO_QUERY_STALE = 4,
 };
 

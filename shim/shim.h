@@ -168,6 +168,17 @@ enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const
                                 struct octo_shim_backup *told, uint32_t *best, char *why,
                                 size_t why_bytes) OCTO_MUST_USE;
 
+/* The log of a stopped node has to be applied, so octo_shim_backup and octo_shim_recover return
+ * IDENTITY for the data of your own state machine. These two take that state machine, and call it
+ * on the caller's thread. NULL selects the key-value store. */
+enum octo_err octo_shim_backup_with(const struct octo_machine *machine, const char *directory,
+                                    const char *file, struct octo_shim_backup *told, char *why,
+                                    size_t why_bytes) OCTO_MUST_USE;
+enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const char *const *places,
+                                     uint32_t count, const char *file,
+                                     struct octo_shim_backup *told, uint32_t *best, char *why,
+                                     size_t why_bytes) OCTO_MUST_USE;
+
 /* octo_shim_restore creates the directory of a new node from a backup, in the way that
  * octo_shim_format creates an empty one, and fills *told. All nodes that are restored from the same
  * file with the same cluster_id form a new cluster. They do not communicate with nodes of any other
@@ -201,6 +212,21 @@ enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options
                                          const octo_node_id *founders, uint32_t count,
                                          struct octo_shim_backup *told, char *why,
                                          size_t why_bytes) OCTO_MUST_USE;
+
+enum octo_restore_flag {
+    /* If the backup's log time is later than the clock of the host that took it (`time` and `taken`
+     * in *told), the new cluster continues from that clock's time. Keys keep their remaining
+     * lifetimes. Your own state machine sees its time fall, and the times in its state stay as they
+     * are. */
+    OCTO_RESTORE_RESET_TIME = 1,
+};
+
+/* octo_shim_restore_with is octo_shim_restore_founders with a set of enum octo_restore_flag, which
+ * must be the same for all nodes. */
+enum octo_err octo_shim_restore_with(const struct octo_shim_options *options, const char *file,
+                                     const octo_node_id *founders, uint32_t count, uint32_t flags,
+                                     struct octo_shim_backup *told, char *why,
+                                     size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_run runs the node until it receives SIGTERM, SIGINT or a `stop` request, and returns
  * the exit status for the process:

@@ -543,3 +543,29 @@ void octo_kv_store_check(const struct octo_allocator *allocator, const struct kv
     octo_assert(cells + octo_kv_watches_check(allocator, store) == store->pool.used);
     octo_assert(digest == store->digest);
 }
+
+/* The result is never 0, which would mean that there is no such time. */
+static uint64_t earlier(uint64_t time, uint64_t ms)
+{
+    return time > ms ? time - ms : 1;
+}
+
+void octo_kv_store_rewind(const struct octo_allocator *allocator, struct kv_store *store,
+                          uint64_t ms)
+{
+    const struct kv_view view = {.allocator = allocator, .store = store};
+    struct kv_walk walk;
+
+    store->now = earlier(store->now, ms);
+    octo_kv_walk_begin(&walk, &view, 0);
+    for (kv_at at = octo_kv_walk_next(&walk); at != 0; at = octo_kv_walk_next(&walk)) {
+        struct kv_entry *entry = octo_kv_cell_edit(allocator, at);
+        if (!entry->node.expires)
+            continue;
+        struct kv_alarm *alarm = octo_kv_cell_edit(allocator, entry->next);
+        const uint64_t before = entry->digest;
+        alarm->when = earlier(alarm->when, ms);
+        digest_set(allocator, entry, alarm->string);
+        store->digest += entry->digest - before;
+    }
+}

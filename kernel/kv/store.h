@@ -109,4 +109,9 @@ void octo_kv_draft_append(struct octo_allocator *allocator, struct kv_store *sto
 void octo_kv_store_check(const struct octo_allocator *allocator, const struct kv_store *store);
 void octo_kv_check(const struct octo_machine_context *context);
 
+/* octo_kv_store_rewind moves the store's time and all expiry times back by `ms`. Afterwards the
+ * store may only be written to a snapshot, because its alarms are not reordered. */
+void octo_kv_store_rewind(const struct octo_allocator *allocator, struct kv_store *store,
+                          uint64_t ms);
+
 #endif

@@ -24,6 +24,14 @@ void octo_node_tell(const struct octo_node *node, const struct octo_machine *mac
     }
 }
 
+uint32_t octo_node_sessions_expired(const struct octo_node *node, octo_time_ns now)
+{
+    if (!octo_node_readable(node) || node->machine.time == 0)
+        return 0;
+    return octo_sessions_expired(
+        node->sessions, node->machine.time + (octo_max_u64(now, node->now) - node->time_at));
+}
+
 uint32_t octo_node_machine_version(const struct octo_node *node)
 {
     return node->machine.version;

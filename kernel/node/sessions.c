@@ -368,6 +368,17 @@ uint32_t octo_sessions_count(const struct octo_sessions *sessions)
     return sessions->count;
 }
 
+uint32_t octo_sessions_expired(const struct octo_sessions *sessions, octo_time_ns time)
+{
+    const octo_time_ns limit = gone_before_at(sessions, time);
+    uint32_t count = 0;
+
+    for (uint32_t at = sessions->lists[true].first;
+         at != 0 && session_at(sessions, at)->used < limit; at = session_at(sessions, at)->next)
+        count++;
+    return count;
+}
+
 static uint64_t session_digest(const struct session *session)
 {
     uint64_t digest = octo_mix(session->client ^ GOLDEN);

@@ -97,6 +97,8 @@ void octo_sessions_record(struct octo_sessions *sessions, struct octo_session_fo
                           uint64_t sequence, const uint8_t *result, uint32_t size);
 
 uint32_t octo_sessions_count(const struct octo_sessions *sessions);
+/* octo_sessions_expired counts those of them that have expired by this log time. */
+uint32_t octo_sessions_expired(const struct octo_sessions *sessions, octo_time_ns time);
 
 /* octo_sessions_digest is a hash of everything that octo_sessions_look can ever depend on: equal on
  * replicas that applied the same entries. It walks the table. */

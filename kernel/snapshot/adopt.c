@@ -1,5 +1,6 @@
 #include "kernel/adopt.h"
 #include "kernel/base/hash.h"
+#include "kernel/kv/state.h"
 #include "kernel/snapshot/state.h"
 
 #define SIZE_BYTES     8u  /* the content begins with the size of the kernel's part */
@@ -15,10 +16,13 @@ struct adopt {
     bool has_members;
     uint8_t head[HEAD_BYTES]; /* as it was read */
     uint64_t sessions;        /* content bytes before the state machine's; 0: not known yet */
+    uint32_t raw_most;        /* the size of the largest block */
     uint8_t raw[OCTO_BLOCK_RAW_MAX];
 
     /* Output. */
     const struct octo_adoption *adoption; /* NULL: no output */
+    const struct octo_rewind *rewind;     /* NULL: log time stays */
+    struct octo_machine_context store;    /* If it has an allocator, the state passes through it. */
     struct octo_hash_stream written;
     uint64_t written_bytes;
     uint64_t seed;
@@ -73,6 +77,8 @@ static bool header_give(struct adopt *adopt, const struct octo_snapshot_header *
     uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
 
     header.first = false;
+    if (adopt->rewind != NULL)
+        header.position.time = adopt->rewind->time;
     header.members = adopt->adoption->members != NULL;
     header.position.chain = octo_mix(old->position.chain ^ octo_mix(adopt->adoption->cluster));
     octo_snapshot_header_encode(bytes, adopt->adoption->cluster, &header);
@@ -88,6 +94,26 @@ static bool end_give(struct adopt *adopt)
     const uint32_t bytes = octo_block_encode_last(adopt->block, adopt->number, adopt->written_bytes,
                                                   octo_hash_end(&adopt->written), adopt->seed);
     return give(adopt, adopt->block, bytes);
+}
+
+/* This writes the key-value store, which has been loaded from a snapshot with the log time `from`.
+ */
+static enum octo_err store_give(struct adopt *adopt, octo_time_ns from)
+{
+    const enum octo_err err = octo_kv_restore(&adopt->store, adopt->raw, 0, true);
+    uint64_t cursor = 0;
+
+    if (err != OCTO_ERR_OK)
+        return err;
+    octo_kv_store_rewind(adopt->store.allocator, &((struct kv *)adopt->store.state)->store,
+                         from / OCTO_MS - adopt->rewind->time / OCTO_MS);
+    for (bool done = false; !done;) {
+        struct octo_buffer out = {.bytes = adopt->raw, .capacity = adopt->raw_most};
+        done = octo_kv_snapshot(&adopt->store, &cursor, &out);
+        if (!content_give(adopt, out.bytes, out.size) || !block_give(adopt))
+            return OCTO_ERR_IO;
+    }
+    return OCTO_ERR_OK;
 }
 
 /* ---- In ------------------------------------------------------------------------------------ */
@@ -152,6 +178,7 @@ static enum octo_err content_take(struct adopt *adopt, uint32_t size,
 
     octo_hash_add(&adopt->read, adopt->raw, size);
     adopt->read_bytes = to;
+    adopt->raw_most = (uint32_t)octo_max_u64(adopt->raw_most, size);
     if (from < HEAD_BYTES)
         memcpy(adopt->head + from, adopt->raw, octo_min_u64(size, HEAD_BYTES - from));
     if (adopt->sessions == 0 && to >= HEAD_BYTES_MIN) {
@@ -162,6 +189,8 @@ static enum octo_err content_take(struct adopt *adopt, uint32_t size,
     if (adopt->sessions == 0 || to <= adopt->sessions)
         return OCTO_ERR_OK;
     const uint32_t skip = from < adopt->sessions ? (uint32_t)(adopt->sessions - from) : 0;
+    if (adopt->store.allocator != NULL)
+        return octo_kv_restore(&adopt->store, adopt->raw + skip, size - skip, false);
     return content_give(adopt, adopt->raw + skip, size - skip) ? OCTO_ERR_OK : OCTO_ERR_IO;
 }
 
@@ -195,8 +224,19 @@ static enum octo_err blocks_take(struct adopt *adopt, const uint8_t *file, uint6
                : OCTO_ERR_CHECKSUM;
 }
 
+static enum octo_err rewind_begin(struct adopt *adopt, const struct octo_rewind *to,
+                                  octo_time_ns from)
+{
+    adopt->rewind = to;
+    adopt->store = (struct octo_machine_context){.allocator = to != NULL ? to->store : NULL};
+    if (to != NULL && to->time > from)
+        return OCTO_ERR_RANGE;
+    return adopt->store.allocator != NULL ? octo_machine_kv.init(&adopt->store) : OCTO_ERR_OK;
+}
+
 static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
-                          const struct octo_adoption *adoption, struct octo_snapshot_facts *facts)
+                          const struct octo_adoption *adoption, const struct octo_rewind *to,
+                          struct octo_snapshot_facts *facts)
 {
     struct adopt *adopt = room;
     struct octo_snapshot_header header;
@@ -220,9 +260,14 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
     adopt->written_bytes = 0;
     adopt->number = 0;
     adopt->size = 0;
+    err = rewind_begin(adopt, to, facts->time);
+    if (err != OCTO_ERR_OK)
+        return err;
     if (adoption != NULL && !header_give(adopt, &header))
         return OCTO_ERR_IO;
     err = blocks_take(adopt, file, size, facts);
+    if (err == OCTO_ERR_OK && adopt->store.allocator != NULL)
+        err = store_give(adopt, facts->time);
     if (err != OCTO_ERR_OK || adoption == NULL)
         return err;
     return end_give(adopt) ? OCTO_ERR_OK : OCTO_ERR_IO;
@@ -231,14 +276,21 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
 enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *room,
                                  struct octo_snapshot_facts *facts)
 {
-    return walk(file, size, room, NULL, facts);
+    return walk(file, size, room, NULL, NULL, facts);
 }
 
 enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *room,
                                   const struct octo_adoption *adoption)
 {
+    return octo_snapshot_rewind(file, size, room, adoption, NULL);
+}
+
+enum octo_err octo_snapshot_rewind(const uint8_t *file, uint64_t size, void *room,
+                                   const struct octo_adoption *adoption,
+                                   const struct octo_rewind *to)
+{
     struct octo_snapshot_facts facts;
 
     octo_assert(adoption->cluster != 0);
-    return walk(file, size, room, adoption, &facts);
+    return walk(file, size, room, adoption, to, &facts);
 }

@@ -148,6 +148,17 @@ struct octo_oracles *octo_backup_succeed(const struct octo_oracles *oracles,
     return heir;
 }
 
+void octo_backup_replay(struct octo_oracles *heir, size_t reserve)
+{
+    struct octo_arena scratch = *heir->arena;
+    uint64_t digest;
+
+    if (octo_arena_alloc(&scratch, reserve) == NULL)
+        oracle_memory_full(heir);
+    else
+        (void)oracle_replay(heir, scratch, &digest);
+}
+
 /* ---- The file -------------------------------------------------------------------------------- */
 
 /* This presents the snapshot in a backup as the only file of a disk. */

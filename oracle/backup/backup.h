@@ -67,6 +67,10 @@ struct octo_oracles *octo_backup_succeed(const struct octo_oracles *oracles,
                                          const struct octo_backup_claim *backup,
                                          const struct octo_restored *restored) OCTO_MUST_USE;
 
+/* octo_backup_replay applies the entries that new oracles have inherited to a temporary state.
+ * The state machine may take `reserve` bytes from the oracles' arena meanwhile. */
+void octo_backup_replay(struct octo_oracles *heir, size_t reserve);
+
 /* octo_backup_stray declares whether a node that the cluster has added was initialized as a
  * founder. Such a node may ask for pre-votes. */
 void octo_backup_stray(struct octo_oracles *oracles, octo_node_id node, bool stray);

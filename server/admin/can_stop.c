@@ -75,6 +75,21 @@ static void refuse(struct octo_server *server, struct admin_connection *connecti
                  server->kernel.view.leader, why);
 }
 
+static void unverified_put(struct octo_buffer *out, const struct octo_members *members,
+                           uint32_t slots)
+{
+    const char *before = ",\"unverified\":[";
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if ((slots & octo_members_bit(slot)) == 0)
+            continue;
+        octo_put(out, "%s%u", before, members->items[slot - 1].id);
+        before = ",";
+    }
+    if (slots != 0)
+        octo_put(out, "]");
+}
+
 /* This returns true if the command has been answered, which it always is in the `last` call. */
 static bool decide(struct octo_server *server, struct admin_connection *connection, bool last)
 {
@@ -98,8 +113,11 @@ static bool decide(struct octo_server *server, struct admin_connection *connecti
                      "the other voters are too few to form a majority");
     } else if (octo_members_majority(&members, counted) &&
                (counted & (poll->leading | trusted)) != 0) {
-        octo_put(&connection->answer, "{\"ready\":%u,\"trusted\":%u}",
+        octo_put(&connection->answer, "{\"ready\":%u,\"trusted\":%u",
                  octo_members_count(counted & ~trusted), octo_members_count(counted & trusted));
+        unverified_put(&connection->answer, &members,
+                       others & server_quic_unverified(&server->peers.quic));
+        octo_put(&connection->answer, "}");
         admin_answer_send(server, connection);
     } else if (last) {
         refuse(server, connection, &members, counted);

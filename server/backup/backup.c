@@ -134,6 +134,7 @@ static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits
     struct octo_members members;
 
     options.directory = stopped->copy;
+    options.machine = stopped->storage->machine;
     options.cluster_id = stopped->owner.cluster;
     options.node_id = stopped->owner.node;
     octo_runner_init(&runner, stopped->storage, &options);
@@ -248,19 +249,32 @@ static void copy_remove(const struct octo_storage *storage, const char *copy)
     (void)storage->calls->remove(storage->context, copy);
 }
 
+static enum octo_err machine_check(const struct octo_storage *storage, const char *directory)
+{
+    const struct octo_machine *machine = storage->machine;
+
+    if (machine != NULL && (machine->snapshot == NULL || machine->restore == NULL))
+        return octo_storage_fail(storage, OCTO_ERR_RANGE,
+                                 "machine: a backup needs its functions snapshot and restore");
+    if (machine != NULL)
+        return octo_directory_machine(storage, directory, machine, false);
+    if (octo_directory_machine(storage, directory, &octo_machine_kv, false) == OCTO_ERR_OK)
+        return OCTO_ERR_OK;
+    return octo_storage_fail(
+        storage, OCTO_ERR_IDENTITY,
+        "%s: it holds data of a machine that only its own program knows. Have that call "
+        "octo_shim_recover_with or octo_shim_backup_with (see \"Recovering from quorum loss\" in "
+        "the manual). If the cluster has a quorum, you can also back the node up while it runs%s",
+        directory,
+        crashed_index(storage, directory) != 0 ? ". If an entry crashes it, use --before-crash"
+                                               : "");
+}
+
 static enum octo_err copy_make(const struct stopped *stopped)
 {
     const struct octo_storage *storage = stopped->storage;
     struct octo_path mark;
 
-    if (octo_directory_machine(storage, stopped->directory, &octo_machine_kv, false) != OCTO_ERR_OK)
-        return octo_storage_fail(storage, OCTO_ERR_IDENTITY,
-                                 "%s: it holds data of a machine that only its own program knows: "
-                                 "start that, and back the node up while it runs%s",
-                                 stopped->directory,
-                                 crashed_index(storage, stopped->directory) != 0
-                                     ? ". If an entry crashes it, use --before-crash"
-                                     : "");
     enum octo_err err = storage->calls->make_directory(storage->context, stopped->copy);
     if (err == OCTO_ERR_OK)
         err = storage->calls->resize(storage->context,
@@ -288,6 +302,8 @@ static enum octo_err stopped_take(const struct octo_storage *storage, const char
     err = octo_directory_complete(storage, directory);
     if (err == OCTO_ERR_OK)
         err = octo_directory_known(storage, directory);
+    if (err == OCTO_ERR_OK)
+        err = machine_check(storage, directory);
     if (err == OCTO_ERR_OK)
         err = copy_make(&stopped);
     if (err == OCTO_ERR_OK)

@@ -81,6 +81,8 @@ struct octo_storage {
     const struct octo_server_sizes *sizes; /* NULL selects the production sizes. */
     char *why;                             /* A failed command describes its error here. */
     size_t why_bytes;
+    /* This applies the log of a stopped node. NULL selects the key-value store. */
+    const struct octo_machine *machine;
 };
 
 /* ---- The commands ---------------------------------------------------------------------------- */
@@ -109,6 +111,7 @@ struct octo_restore_request {
     const char *file;
     const octo_node_id *founders; /* These are the new cluster's voters, if the count is not 0. */
     uint32_t founder_count;
+    bool resets_time; /* See OCTO_RESTORE_RESET_TIME in shim/shim.h. */
 };
 
 /* octo_backup_restore makes the directory of a node of a new cluster from a backup. */

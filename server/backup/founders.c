@@ -118,7 +118,7 @@ static enum octo_err from_voters(const struct octo_storage *storage,
                                  const struct octo_members *saved, struct octo_founders *founders)
 {
     const struct ids voters = ids_of(saved, saved->voters);
-    const struct octo_restore_request named = {options, NULL, voters.items, voters.count};
+    const struct octo_restore_request named = {options, NULL, voters.items, voters.count, false};
 
     if (!listed_exactly(options, &voters))
         return octo_storage_fail(

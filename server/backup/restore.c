@@ -22,6 +22,7 @@ struct restoring {
     struct octo_founders founders;
     struct octo_runner runner;
     struct octo_path mark, snapshot;
+    bool rewinds;        /* Log time goes back to when the backup was taken. */
     uint64_t written;    /* This many bytes of the snapshot have been written. */
     enum octo_err wrote; /* This is the result of the last write. */
 };
@@ -69,6 +70,27 @@ static bool snapshot_append(void *context, const uint8_t *bytes, uint32_t size)
     return restoring->wrote == OCTO_ERR_OK;
 }
 
+/* The key-value store is loaded, to move its expiry times too. */
+static enum octo_err snapshot_rewind(const struct restoring *restoring,
+                                     const struct octo_adoption *adoption)
+{
+    const struct octo_heap *heap = &restoring->storage->heap;
+    const struct octo_backup_file *backup = &restoring->backup;
+    const size_t size = octo_limits_memory(&backup->facts.limits);
+    struct octo_rewind to = {.time = backup->told.taken};
+
+    if (restoring->runner.effects.machine == &octo_machine_kv) {
+        void *block = heap->reserve(heap->context, size, false);
+        if (block == NULL)
+            return OCTO_ERR_FULL;
+        to.store = octo_allocator_init(block, size);
+    }
+    const enum octo_err err =
+        octo_snapshot_rewind(backup->snapshot, backup->told.bytes, backup->work, adoption, &to);
+    octo_release_block(heap, to.store, size);
+    return err;
+}
+
 static enum octo_err snapshot_write(struct restoring *restoring)
 {
     const struct octo_storage *storage = restoring->storage;
@@ -81,10 +103,15 @@ static enum octo_err snapshot_write(struct restoring *restoring)
         .members = founders->in_snapshot ? &founders->members : NULL,
     };
     enum octo_err err =
-        octo_snapshot_adopt(backup->snapshot, backup->told.bytes, backup->work, &adoption);
+        restoring->rewinds
+            ? snapshot_rewind(restoring, &adoption)
+            : octo_snapshot_adopt(backup->snapshot, backup->told.bytes, backup->work, &adoption);
 
     if (restoring->wrote != OCTO_ERR_OK)
         return octo_storage_check(storage, restoring->directory, restoring->wrote);
+    if (err != OCTO_ERR_OK && restoring->rewinds)
+        return octo_storage_fail(storage, err, "the state in the backup cannot be loaded: %s",
+                                 octo_err_text(err));
     if (err != OCTO_ERR_OK)
         return octo_storage_fail(storage, err, "the backup changed while it was being read");
     err = storage->calls->sync(storage->context, restoring->snapshot.text);
@@ -217,6 +244,9 @@ enum octo_err octo_backup_restore(const struct octo_storage *storage,
     (void)octo_path_in(&restoring.mark, restoring.directory, OCTO_NAME_RESTORING);
     (void)octo_path_in(&restoring.snapshot, restoring.directory, FIRST_SNAPSHOT);
     *told = restoring.backup.told;
+    restoring.rewinds = request->resets_time && told->taken != 0 && told->time > told->taken;
+    if (restoring.rewinds) /* The state is another one, so the cluster must be another one too. */
+        restoring.backup.name = octo_mix(~restoring.backup.name);
     err = octo_founders_choose(storage, request, &restoring.backup, &restoring.founders);
     if (err == OCTO_ERR_OK) {
         founders_report(&restoring.founders, told);

@@ -50,8 +50,8 @@ enum octo_err octo_runner_open(struct octo_runner *runner, bool create)
         err = octo_directory_known(storage, runner->directory);
     if (err == OCTO_ERR_OK)
         err = memory_take(runner);
-    if (err == OCTO_ERR_OK)
-        err = octo_directory_machine(storage, runner->directory, runner->effects.machine, create);
+    if (err == OCTO_ERR_OK && create)
+        err = octo_directory_machine(storage, runner->directory, runner->effects.machine, true);
     if (err != OCTO_ERR_OK)
         octo_runner_close(runner);
     return err;

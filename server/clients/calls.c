@@ -130,7 +130,7 @@ static void applied_report(struct octo_server *server)
     const octo_index applied = server->kernel.view.applied;
 
     if (applied <= server->calls.applied || !server_kernel_runs(server) ||
-        !octo_node_readable(server->kernel.node))
+        !octo_node_readable(server->kernel.node) || server_state_outdated(&server->kernel))
         return;
     server->calls.applied = applied;
     server_emit(server,

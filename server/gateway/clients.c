@@ -105,10 +105,6 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct clien
     /* The bytes of a command belong to its connection. */
     octo_assert(client->phase != PHASE_ASKING || client->connection != NULL);
     client->attempt++;
-    if (to == 0) {
-        pause(client, now);
-        return;
-    }
     const struct request_frame request_frame = request_frame_of(gateway, client, now);
 
     octo_assert((request_frame.session == 0) == (request_frame.kind == REQUEST_READ));
@@ -119,7 +115,11 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct clien
             gateway->host.context, client->connection,
             &(struct octo_gateway_attempt){request_frame.command, request_frame.size,
                                            request_frame.session, request_frame.sequence,
-                                           client->request.frees});
+                                           client->request.frees, to});
+    if (to == 0) {
+        pause(client, now);
+        return;
+    }
     gateway->counts.attempts++;
     client->asked = true;
     client->node = to;

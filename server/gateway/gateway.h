@@ -31,7 +31,8 @@ struct octo_gateway_attempt {
     uint32_t size;
     octo_client_id session; /* 0 for a read; the token while a session is being opened */
     uint64_t sequence;
-    bool frees; /* The request only frees space. */
+    bool frees;      /* The request only frees space. */
+    octo_node_id to; /* 0: no leader is known, so nothing is sent */
 };
 
 struct octo_gateway_host {

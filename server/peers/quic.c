@@ -160,6 +160,32 @@ static void refusal_log(struct octo_server *server, uint32_t slot,
                          octo_udp_address_text(&server->peers.quic.carriers[slot].remote, serving));
 }
 
+static void carrier_note(struct octo_server *server, uint32_t slot,
+                         const struct octo_quic_event *event)
+{
+    struct quic_carrier *carrier = &server->peers.quic.carriers[slot];
+    char remote[OCTO_END_BYTES];
+
+    *carrier =
+        (struct quic_carrier){.remote = event->remote, .foreign = event->transport.detail != 0};
+    if (carrier->foreign)
+        server_log(server, OCTO_SHIM_WARNING, "node-unverified",
+                   "node=%u address=%s why=\"the node connects from another address than its "
+                   "listed one, so it is behind a NAT or is a copy\" do=\"If it is a copy, stop "
+                   "it, and replace the node.\"",
+                   server->peers.ids[slot], octo_udp_address_text(&event->remote, remote));
+}
+
+uint32_t server_quic_unverified(const struct server_quic *quic)
+{
+    uint32_t slots = 0;
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        if (server_quic_carries(quic, slot) && quic->carriers[slot].foreign)
+            slots |= octo_members_bit(slot);
+    return slots;
+}
+
 static void events(struct octo_server *server)
 {
     struct octo_quic_event event;
@@ -170,8 +196,7 @@ static void events(struct octo_server *server)
         const bool up = common->kind == OCTO_TRANSPORT_UP;
         octo_assert(slot <= OCTO_NODES_MAX);
         if (up && common->lane == OCTO_LANE_KERNEL)
-            server->peers.quic.carriers[slot] =
-                (struct quic_carrier){.remote = event.remote, .foreign = common->detail != 0};
+            carrier_note(server, slot, &event);
         if ((up || common->kind == OCTO_TRANSPORT_DOWN) && common->lane == OCTO_LANE_KERNEL)
             carrier_change(server, slot, up);
         common->node = server->peers.ids[slot];
@@ -241,6 +266,18 @@ octo_time_ns server_quic_deadline(const struct octo_server *server)
 
 /* ---- Lifetime -------------------------------------------------------------------------------- */
 
+static void listener_tell(struct octo_server *server, uint32_t slot)
+{
+    struct octo_udp_address udp = {.port = 0};
+    struct octo_address own;
+
+    if (octo_address_listen(server->options.node_listen, &own) != OCTO_ERR_OK)
+        return;
+    if (!octo_udp_address_of(&own, &udp)) /* Of a name, only the port counts. */
+        udp = (struct octo_udp_address){.port = own.port};
+    server->setup.quic->dial(server->peers.quic.endpoint, server->now, slot, &udp);
+}
+
 enum octo_err server_quic_create(struct octo_server *server, struct octo_transport_config *config)
 {
     struct server_quic *quic = &server->peers.quic;
@@ -250,6 +287,8 @@ enum octo_err server_quic_create(struct octo_server *server, struct octo_transpo
     octo_assert(server->setup.quic != NULL);
     server_random(server, config->random, sizeof config->random);
     const enum octo_err err = server->setup.quic->create(config, server->now, &quic->endpoint);
+    if (err == OCTO_ERR_OK)
+        listener_tell(server, config->node_id);
     quic->redial_ns = config->redial_ns != 0 ? config->redial_ns : TRANSPORT_REDIAL_NS;
     quic->silence_ns = config->silence_ns != 0 ? config->silence_ns : TRANSPORT_SILENCE_NS;
     server_quic_allow(server, config->peers, config->peer_count);

@@ -30,6 +30,8 @@ struct server_quic {
  */
 enum octo_err server_quic_create(struct octo_server *server,
                                  struct octo_transport_config *config) OCTO_MUST_USE;
+/* server_quic_unverified returns the peers whose connections are foreign, as a set of members. */
+uint32_t server_quic_unverified(const struct server_quic *quic);
 /* server_quic_close tells the peers that the server is shutting down. */
 void server_quic_close(struct octo_server *server);
 void server_quic_free(struct octo_server *server);

@@ -102,7 +102,8 @@ static void log_time_check(struct octo_server *server)
     server_log(
         server, OCTO_SHIM_WARNING, "log-time-ahead",
         "seconds=%llu why=\"the cluster's time is ahead of this node's clock, so keys with an "
-        "absolute expiry time expire early\" do=\"Check the clocks of all nodes.\"",
+        "absolute expiry time expire early\" do=\"Check the clocks of all nodes. If they are "
+        "right, see octoctl restore --reset-time.\"",
         (unsigned long long)(state->ahead_ns / OCTO_SECOND));
 }
 

@@ -56,6 +56,7 @@ bool server_kernel_boot(struct octo_server *server, struct octo_apply_record *ap
     octo_assert(err == OCTO_ERR_OK);
     kernel->halted = OCTO_ERR_OK;
     kernel->booted = server->now;
+    kernel->recalled = server->commit_file.saved.index;
     server->admin.snapshots.asked = 0;
     server_random(server, seed, sizeof seed);
     struct octo_event event = {.kind = OCTO_EVENT_BOOT,
@@ -172,10 +173,12 @@ void server_disk_done(struct octo_server *server, const struct octo_event *compl
 
 void server_kernel_report(const struct octo_server *server, struct octo_node_report *report)
 {
-    if (server->kernel.node != NULL)
-        octo_node_tell(server->kernel.node, server->machine, report);
-    else
+    if (server->kernel.node == NULL) {
         memset(report, 0, sizeof *report);
+        return;
+    }
+    octo_node_tell(server->kernel.node, server->machine, report);
+    report->sessions -= octo_node_sessions_expired(server->kernel.node, server->now);
 }
 
 void server_kernel_members(const struct octo_server *server, struct octo_members *members)

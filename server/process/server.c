@@ -63,7 +63,8 @@ static void on_attempted(void *context, void *gateway_client,
                                           .size = made->size,
                                           .session = made->session,
                                           .sequence = made->sequence,
-                                          .frees = made->frees};
+                                          .frees = made->frees,
+                                          .to = made->to};
 
     if (admin_snapshots_own(&server->admin.snapshots, gateway_client))
         return;
@@ -106,6 +107,8 @@ bool server_read_stale(struct octo_server *server, const uint8_t *command, uint3
 {
     if (!server_kernel_runs(server) || !octo_node_readable(server->kernel.node) ||
         admin_versions(server).withholds)
+        return false;
+    if (server_state_outdated(&server->kernel))
         return false;
     *result = (struct octo_buffer){.bytes = server->stale_result,
                                    .capacity = server->kernel.config.result_bytes_max};
@@ -326,6 +329,7 @@ void octo_server_look(const struct octo_server *server, struct octo_server_view 
                                       .meter = &server->meter,
                                       .calls = server->calls.pending,
                                       .waits = server->waits.count,
+                                      .now = server->now,
                                       .disk_pending = server->kernel.disk_pending,
                                       .restarts = server->lifecycle.restarts};
     for (uint32_t set = server->membership.table.present; set != 0; set &= set - 1) {

@@ -23,6 +23,7 @@ struct server_kernel {
     enum octo_err halted;       /* OK while the kernel runs */
     octo_time_ns deadline;
     octo_time_ns booted;
+    octo_index recalled; /* The file `commit` had this index at that time. */
     uint32_t disk_pending;
     void *block;
     size_t block_bytes;
@@ -127,6 +128,15 @@ static inline bool server_has_kv(const struct octo_server *server)
 static inline uint32_t server_read_prefix_bytes(const struct octo_server *server)
 {
     return server_has_kv(server) ? 0 : OCTO_CALL_HEADROOM_BYTES;
+}
+
+/* server_state_outdated returns true while the state is older than before a restart. A kernel
+ * starts from its snapshot, and applies its log only once it has a leader. The file `commit` may be
+ * missing after a crash. */
+static inline bool server_state_outdated(const struct server_kernel *kernel)
+{
+    return kernel->view.applied < kernel->recalled ||
+           (kernel->view.applied == 0 && kernel->view.last != 0);
 }
 
 /* server_read_stale answers a read from the state that this node has, and returns false if it has

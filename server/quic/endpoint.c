@@ -73,6 +73,7 @@ static enum octo_err quic_allow(struct octo_quic_endpoint *endpoint, octo_time_n
             peer->links[QUIC_CONSENSUS].redial_at = now;
             peer->foreign_at = now + endpoint->config.redial_ns;
             peer->barred_until = 0;
+            peer->reached.port = 0;
         }
         peer->known = known;
     }

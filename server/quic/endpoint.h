@@ -80,6 +80,7 @@ struct quic_connection {
 
     /* The peer has reported these. */
     uint8_t tag;
+    uint8_t listener; /* See handshake.c. */
     uint32_t lanes, message_bytes_max;
 
     uint32_t burst_bytes; /* These were sent since the pacer was last told. */
@@ -120,6 +121,11 @@ struct quic_peer {
     struct octo_udp_address home, barred;
     octo_time_ns foreign_at;   /* No foreign connection is accepted earlier. */
     octo_time_ns barred_until; /* Nor is one from `barred`, which is the address of a duplicate. */
+    /* The latest connection that was not foreign had these. The port is 0 if there was none. */
+    struct octo_udp_address reached;
+    uint8_t listener;
+    struct transport_contest
+        contest;     /* A copy has tried to connect while there was no connection. */
     uint8_t *memory; /* This holds the buffers of the lanes, from the first connection on. */
     struct quic_outgoing outgoing[OCTO_LANE_COUNT];
     struct quic_incoming incoming[OCTO_LANE_COUNT];
@@ -135,6 +141,7 @@ struct octo_quic_endpoint {
     struct octo_transport_config config; /* The defaults are filled in. */
     struct octo_transport_peer keys[OCTO_TRANSPORT_PEERS_MAX];
     uint8_t token_key[32];
+    uint8_t listener;
     gnutls_certificate_credentials_t credentials;
     gnutls_priority_t priority;
     octo_time_ns now; /* This is for callbacks. */

@@ -10,7 +10,8 @@
  *     16   u8    the kind of connection in HELLO, and the verdict in WELCOME
  *     17   u8    the sender's tag
  *     18   u8    the sender's lanes, as bits
- *     19   u8    in WELCOME, 1 if the receiver is a duplicate of a running node; otherwise 0
+ *     19   u8    1 in a WELCOME to a duplicate; otherwise the sender's *listener*: a hash in
+ *                2 .. 255 of the address at which it listens, or 0 if that is unknown
  *     20   u32   the size of the largest message that the sender accepts
  */
 #include "server/quic/endpoint.h"
@@ -45,13 +46,14 @@ static void hello_encode(const struct quic_connection *connection, uint8_t what,
     hello[16] = what;
     hello[17] = config->tag;
     hello[18] = (uint8_t)config->lanes;
-    hello[19] = 0;
+    hello[19] = connection->endpoint->listener;
     octo_put_u32(hello + 20, config->message_bytes_max);
 }
 
 static void hello_take(struct quic_connection *connection, const uint8_t hello[HELLO_BYTES])
 {
     connection->tag = hello[17];
+    connection->listener = hello[19];
     connection->lanes = (hello[18] | 1u << OCTO_LANE_KERNEL) & connection->endpoint->config.lanes;
     connection->message_bytes_max = octo_get_u32(hello + 20);
 }
@@ -116,6 +118,7 @@ static bool third(struct quic_connection *connection, const uint8_t hello[HELLO_
     if (hello[16] >= QUIC_KINDS)
         return fail(connection, OCTO_REFUSAL_MALFORMED, 0);
     connection->kind = (enum quic_kind)hello[16];
+    hello_take(connection, hello);
     if (cluster != config->cluster_id) {
         verdict = VERDICT_CLUSTER;
         quic_notice(connection, OCTO_REFUSAL_CLUSTER, cluster);
@@ -132,9 +135,9 @@ static bool third(struct quic_connection *connection, const uint8_t hello[HELLO_
                (claim == TRANSPORT_CLAIM_WAITS || !quic_wanted(connection))) {
         return fail(connection, OCTO_REFUSAL_NONE, 0);
     }
-    hello_take(connection, hello);
     hello_encode(connection, (uint8_t)verdict, welcome);
-    welcome[19] = claim == TRANSPORT_CLAIM_DUPLICATE;
+    if (claim == TRANSPORT_CLAIM_DUPLICATE)
+        welcome[19] = 1;
     octo_assert(connection->out_used == NOISE_SECOND_BYTES);
     const bool sealed = welcome_crypt(connection, welcome, connection->out + connection->out_used);
     octo_assert(sealed); /* The key is new. */

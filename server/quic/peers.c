@@ -128,6 +128,31 @@ void quic_dismiss(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_no
     quic_disconnect(endpoint, now, node);
 }
 
+/* Returns true if the node has been at its address, and this foreign connection is from elsewhere.
+ * A NAT may give a node another source port, but the node then still listens where it did. */
+static bool from_elsewhere(const struct quic_connection *connection)
+{
+    const struct quic_peer *peer = quic_peer_of(connection);
+
+    if (peer->reached.port == 0 || !same_address(&peer->reached, &peer->home))
+        return false;
+    return memcmp(connection->remote.ip, peer->home.ip, sizeof peer->home.ip) != 0 ||
+           (connection->listener != 0 && peer->listener != 0 &&
+            connection->listener != peer->listener);
+}
+
+/* The real node may have a second address. This node's own dial then reaches it before long. */
+static enum transport_claim elsewhere_claim(const struct quic_connection *connection)
+{
+    const struct octo_transport_config *config = &connection->endpoint->config;
+    const octo_time_ns now = connection->endpoint->now;
+    const octo_time_ns since =
+        transport_contest_note(&quic_peer_of(connection)->contest, now, config->silence_ns);
+
+    return now - since > config->handshake_ns + config->redial_ns ? TRANSPORT_CLAIM_DUPLICATE
+                                                                  : TRANSPORT_CLAIM_WAITS;
+}
+
 /* Both nodes send on a connection, so a duplicate that got one would vote and acknowledge in place
  * of the real node. It therefore stays barred while that restarts. A foreign address is no proof of
  * a duplicate, because a NAT causes one too, but this node's own dial goes first. */
@@ -153,6 +178,8 @@ enum transport_claim quic_claim(const struct quic_connection *connection)
         claim = TRANSPORT_CLAIM_WAITS;
     if (barred || claim == TRANSPORT_CLAIM_DUPLICATE)
         bar(connection);
+    if (claim == TRANSPORT_CLAIM_WINS && from_elsewhere(connection))
+        return elsewhere_claim(connection);
     return barred && claim == TRANSPORT_CLAIM_WINS ? TRANSPORT_CLAIM_WAITS : claim;
 }
 
@@ -178,6 +205,10 @@ void quic_dial(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_
 {
     octo_assert(node <= OCTO_NODES_MAX);
     endpoint->now = now;
+    if (node == endpoint->config.node_id)
+        endpoint->listener =
+            (uint8_t)(2 +
+                      (octo_hash(address->ip, sizeof address->ip, 0) % 254 + address->port) % 254);
     if (!endpoint->peers[node].wants_address)
         return;
     endpoint->peers[node].wants_address = false;
@@ -232,6 +263,10 @@ bool quic_adopt(struct quic_connection *connection)
     peer->wants_address = false;
     if (connection->kind == QUIC_CONSENSUS)
         peer->links[QUIC_BULK].redial_at = endpoint->now;
+    if (connection->kind == QUIC_CONSENSUS && !quic_foreign(connection)) {
+        peer->reached = connection->remote;
+        peer->listener = connection->listener;
+    }
     connection->state = QUIC_UP;
     connection->since = connection->heard = endpoint->now;
     octo_assert(connection->dialed || endpoint->counts.unproven > 0);

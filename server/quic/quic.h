@@ -92,7 +92,8 @@ struct octo_quic {
     void (*destroy)(struct octo_quic_endpoint *endpoint);
 
     /* dial supplies the address for the latest CONNECT. It may be called late or never, and does
-     * nothing unless the endpoint still waits for an address of that node. */
+     * nothing unless the endpoint still waits for an address of that node. For the endpoint's own
+     * node, it sets the address at which that listens, which lets peers tell it from a copy. */
     void (*dial)(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node,
                  const struct octo_udp_address *address);
     /* disconnect closes a node's connections, bars them if they are foreign, and dials again. */

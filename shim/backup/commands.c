@@ -81,13 +81,21 @@ enum octo_err octo_shim_format(const struct octo_shim_options *options, char *wh
 enum octo_err octo_shim_backup(const char *directory, const char *file,
                                struct octo_shim_backup *told, char *why, size_t why_bytes)
 {
+    return octo_shim_backup_with(NULL, directory, file, told, why, why_bytes);
+}
+
+enum octo_err octo_shim_backup_with(const struct octo_machine *machine, const char *directory,
+                                    const char *file, struct octo_shim_backup *told, char *why,
+                                    size_t why_bytes)
+{
     struct octo_system_storage system;
+    struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
     struct output_lock lock;
 
+    storage.machine = machine;
     if (output_lock(&lock, file, why, why_bytes) != OCTO_ERR_OK)
         return OCTO_ERR_LOCKED;
-    return output_unlock(&lock, octo_backup_take(octo_system_storage(&system, why, why_bytes),
-                                                 directory, file, told));
+    return output_unlock(&lock, octo_backup_take(&storage, directory, file, told));
 }
 
 enum octo_err octo_shim_backup_before_crash(const char *directory, const char *file,
@@ -108,20 +116,37 @@ enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const
                                 struct octo_shim_backup *told, uint32_t *best, char *why,
                                 size_t why_bytes)
 {
+    return octo_shim_recover_with(NULL, places, count, file, told, best, why, why_bytes);
+}
+
+enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const char *const *places,
+                                     uint32_t count, const char *file,
+                                     struct octo_shim_backup *told, uint32_t *best, char *why,
+                                     size_t why_bytes)
+{
     struct octo_system_storage system;
+    struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
     struct output_lock lock;
 
+    storage.machine = machine;
     if (output_lock(&lock, file, why, why_bytes) != OCTO_ERR_OK)
         return OCTO_ERR_LOCKED;
-    return output_unlock(&lock, octo_backup_recover(octo_system_storage(&system, why, why_bytes),
-                                                    places, count, file, told, best));
+    return output_unlock(&lock, octo_backup_recover(&storage, places, count, file, told, best));
 }
 
 enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options, const char *file,
                                          const octo_node_id *founders, uint32_t count,
                                          struct octo_shim_backup *told, char *why, size_t why_bytes)
 {
-    const struct octo_restore_request request = {options, file, founders, count};
+    return octo_shim_restore_with(options, file, founders, count, 0, told, why, why_bytes);
+}
+
+enum octo_err octo_shim_restore_with(const struct octo_shim_options *options, const char *file,
+                                     const octo_node_id *founders, uint32_t count, uint32_t flags,
+                                     struct octo_shim_backup *told, char *why, size_t why_bytes)
+{
+    const struct octo_restore_request request = {options, file, founders, count,
+                                                 (flags & OCTO_RESTORE_RESET_TIME) != 0};
     struct octo_system_storage system;
     const enum octo_err err = octo_shim_check(options, why, why_bytes);
 

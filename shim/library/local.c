@@ -1,4 +1,5 @@
 #include "shim/local.h"
+#include "shim/shim.h"
 #include "shim/system/error_text.h"
 
 #include <errno.h>
@@ -50,15 +51,44 @@ static enum octo_err directories_make(struct octo_shim_local *local,
     return err;
 }
 
+/* The mark comes first, so that no later start makes empty nodes beside restored ones. */
+static enum octo_err directories_restore(struct octo_shim_local *local,
+                                         struct octo_shim_options *options, int folder,
+                                         const char *file, char *why, size_t why_bytes)
+{
+    const struct octo_complaint complaint = {local->folder, why, why_bytes};
+    const int made = openat(folder, MADE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    octo_node_id founders[OCTO_NODES_MAX];
+    struct octo_shim_backup told;
+    enum octo_err err = OCTO_ERR_OK;
+
+    if (made < 0 && errno == EEXIST)
+        return octo_complain(&complaint, OCTO_ERR_IDENTITY,
+                             "it has a cluster already: move it away");
+    if (made < 0)
+        return octo_complain_system(&complaint);
+    close(made);
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        founders[i] = i + 1;
+    for (uint32_t i = 0; i < options->node_count && err == OCTO_ERR_OK; i++) {
+        paths_of(local, options, i + 1);
+        err = octo_shim_restore_founders(options, file, founders, options->node_count, &told, why,
+                                         why_bytes);
+    }
+    return err;
+}
+
 /* The caller holds the folder's lock, because processes may start at the same time. */
 static enum octo_err fill(struct octo_shim_local *local, struct octo_shim_options *options,
-                          int folder, char *why, size_t why_bytes)
+                          int folder, const char *file, char *why, size_t why_bytes)
 {
     const struct octo_complaint complaint = {local->folder, why, why_bytes};
     const octo_node_id node = options->node_id;
     enum octo_err err = keys_fill(local, options, why, why_bytes);
 
-    if (err == OCTO_ERR_OK && faccessat(folder, MADE, F_OK, 0) != 0) {
+    if (err == OCTO_ERR_OK && file != NULL) {
+        err = directories_restore(local, options, folder, file, why, why_bytes);
+    } else if (err == OCTO_ERR_OK && faccessat(folder, MADE, F_OK, 0) != 0) {
         err = directories_make(local, options, why, why_bytes);
         const int made =
             err == OCTO_ERR_OK ? openat(folder, MADE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
@@ -73,6 +103,13 @@ static enum octo_err fill(struct octo_shim_local *local, struct octo_shim_option
 
 enum octo_err octo_shim_local(struct octo_shim_local *local, struct octo_shim_options *options,
                               char *why, size_t why_bytes)
+{
+    return octo_shim_local_restore(local, options, NULL, why, why_bytes);
+}
+
+enum octo_err octo_shim_local_restore(struct octo_shim_local *local,
+                                      struct octo_shim_options *options, const char *file,
+                                      char *why, size_t why_bytes)
 {
     const struct octo_complaint complaint = {local->folder == NULL ? "folder" : local->folder, why,
                                              why_bytes};
@@ -100,7 +137,7 @@ enum octo_err octo_shim_local(struct octo_shim_local *local, struct octo_shim_op
             close(folder);
         return err;
     }
-    const enum octo_err err = fill(local, options, folder, why, why_bytes);
+    const enum octo_err err = fill(local, options, folder, file, why, why_bytes);
     close(folder);
     return err;
 }

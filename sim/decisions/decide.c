@@ -350,7 +350,7 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
     plan->options = world->options;
     plan->options.seed = world->start.own_seed;
     plan->options.timing = false;
-    (void)snprintf(plan->machine, sizeof plan->machine, "%s", world->machine->name);
+    (void)snprintf(plan->machine, sizeof plan->machine, "%s", world->program_machine->name);
     plan->base = OCTO_BASE_CALM;
     if (world->options.host == OCTO_SIM_HOST_PROGRAMS) { /* No line records their schedule seed. */
         plan->luck = world->plan != NULL ? world->plan->schedule_seed : 0;

@@ -10,6 +10,7 @@
     /* Every engine */                                                                            \
     C(RECOVERY, "recovery")         /* A node is back in service when the run ends. */            \
     C(AVAILABILITY, "availability") /* A request is answered within the engine's bound. */        \
+    C(EXERCISED, "exercised")       /* A run without a scenario has its faults and answers. */    \
     /* Octo's kernels */                                                                          \
     C(HALT, "halt")                   /* A kernel does not halt. */                               \
     C(REPAIR, "repair")               /* A node finds nothing to repair. */                       \
@@ -28,6 +29,7 @@
     C(OUTCOME_TIME, "outcome-time")   /* A request has an outcome within its timeout. */          \
     C(EARLY_TIMEOUT, "early-timeout") /* It does not time out before that. */                     \
     C(NO_TIMEOUT, "no-timeout")       /* It does not time out under a steady leader. */           \
+    C(NEW_LEADER, "new-leader")       /* It follows a new leader at once. */                      \
     C(OVERLOAD, "overload")           /* Too many clients get most of the peak throughput. */     \
     C(CONNECTION, "connection")       /* A server keeps the connection of a client. */            \
     C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \

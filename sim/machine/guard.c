@@ -367,6 +367,8 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
             .code = guard->machine->version,
         };
         applied_judge(guard, &outcome, context, result);
+    } else if (guard->inheriting) {
+        guard_inherit(guard, context, result);
     }
     leave();
 }
@@ -438,7 +440,7 @@ bool guard_create(struct octo_world *world)
 {
     const struct octo_machine *machine = world->machine;
 
-    if (machine == &octo_machine_kv && octo_machine_tests() == NULL)
+    if (world->program_machine == &octo_machine_kv && octo_machine_tests() == NULL)
         return true;
     struct guard *guard = octo_arena_alloc(&world->arena, sizeof *guard);
     if (guard == NULL)
@@ -560,7 +562,7 @@ void guard_says(const struct octo_world *world, const struct octo_buffer *comman
                 const struct octo_buffer *result, char text[GUARD_TEXT_BYTES])
 {
     text[0] = '\0';
-    if (world->guard != NULL)
+    if (world->guard != NULL || world->machine != world->program_machine)
         (void)snprintf(text, GUARD_TEXT_BYTES, " | %s",
                        own_say(octo_machine_tests(), command->bytes, command->size,
                                result != NULL ? result->bytes : NULL,

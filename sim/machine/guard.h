@@ -31,6 +31,10 @@ struct own *guard_own(const struct octo_world *world);
 void guard_rpc_begin(const char *name);
 void guard_rpc_end(void);
 
+/* guard_history_begin follows a restore from a backup, once the new oracles exist. The models go
+ * back to the state of that backup. */
+void guard_history_begin(struct octo_world *world);
+
 /* guard_answered judges by the model what node id answers to a read, from a state that holds the
  * entries up to index, at log time `time`. */
 void guard_answered(struct octo_world *world, octo_node_id id, const struct octo_read_state *state,

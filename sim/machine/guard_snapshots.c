@@ -1,4 +1,6 @@
 /* A state that is restored from a snapshot is compared with the state that wrote it. */
+#include "oracle/backup/backup.h"
+#include "sim/workload/malformed.h"
 #include "sim/machine/guard_state.h"
 #include "sim/octo/replicas.h"
 
@@ -155,4 +157,41 @@ enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_
     if (last)
         restored_judge(guard, context);
     return err;
+}
+
+/* ---- Backups --------------------------------------------------------------------------------- */
+
+/* An entry causes at most two calls, so these numbers stay below those of the later entries. */
+void guard_inherit(struct guard *guard, const struct octo_machine_context *context,
+                   const struct octo_buffer *result)
+{
+    const struct octo_applied applied = {.context = context,
+                                         .command = guard_place()->command,
+                                         .command_size = guard_place()->size,
+                                         .result = result->bytes,
+                                         .result_size = result->size};
+    char why[OCTO_WHY_BYTES];
+
+    if (!models_apply(&guard->own.models, guard->own.models.entry + 1, &applied, why))
+        guard_fail("%.440s; an entry of a backup", why);
+}
+
+void guard_history_begin(struct octo_world *world)
+{
+    struct guard *guard = world->guard;
+
+    if (guard == NULL)
+        return;
+    memset(guard->outcomes, 0, sizeof guard->outcomes);
+    memset(guard->applied, 0, sizeof guard->applied);
+    if (guard->own.models.machine == NULL || malformed_sent(world))
+        return;
+    models_clear(&guard->own.models);
+    guard_returns();
+    guard->inheriting = true;
+    struct octo_oracles *oracles = replicas_of(world)->oracles;
+    /* Each entry may be the first of a part, which then gets a model. */
+    octo_backup_replay(oracles,
+                       octo_oracles_committed(oracles) * octo_align_up(sizeof(struct model), 64));
+    guard->inheriting = false;
 }

@@ -52,7 +52,8 @@ struct guard {
     struct due_notes due;
     struct growth growth;
     struct states states;
-    bool diverged; /* the failure is a wrong state or result */
+    bool inheriting; /* An oracle replays the entries of a backup, which the models follow. */
+    bool diverged;   /* the failure is a wrong state or result */
     struct outcome outcomes[OUTCOMES];
     struct {
         octo_index index;
@@ -68,6 +69,10 @@ void guard_result_judge(const char *call, const struct octo_buffer *result);
 
 /* guard_node_digest returns the digest of the state of the node whose step it is. */
 uint64_t guard_node_digest(struct guard *guard, const struct octo_machine_context *context);
+
+/* guard_inherit passes a command of such a replay to the models. */
+void guard_inherit(struct guard *guard, const struct octo_machine_context *context,
+                   const struct octo_buffer *result);
 
 /* These are members of the guarded machine. */
 uint64_t guarded_digest(const struct octo_machine_context *context);

@@ -63,6 +63,14 @@ void models_destroy(struct models *models)
     }
 }
 
+void models_clear(struct models *models)
+{
+    models_destroy(models);
+    memset(models->first, 0, BUCKETS * sizeof *models->first);
+    models->memory = octo_allocator_init(models->memory, octo_allocator_size(models->memory));
+    models->due = models->entry = 0;
+}
+
 /* ---- Parts ------------------------------------------------------------------------------------
  */
 

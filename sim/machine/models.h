@@ -36,8 +36,9 @@ uint32_t models_bytes(const struct octo_config *config);
 bool models_create(struct octo_world *world, const struct octo_machine_tests *tests,
                    const struct octo_machine *machine, struct models *models) OCTO_MUST_USE;
 
-/* models_destroy destroys the states of all models. */
+/* models_destroy destroys the states of all models. After models_clear, they also begin anew. */
 void models_destroy(struct models *models);
+void models_clear(struct models *models);
 
 /* models_apply: a replica has applied an entry; the first one to do so has the model do it, too.
  * models_read: a replica in that state, with that version in force, answers a read; it

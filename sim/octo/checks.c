@@ -3,6 +3,7 @@
 #include "sim/octo/server/cluster.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/strict/strict.h"
+#include "sim/world/vacuous.h"
 #include "sim/workload/clients.h"
 
 #include <stdio.h>
@@ -246,7 +247,7 @@ static bool check_coverage(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no leader was ever elected");
     else if (!leaders_steady(world))
         return false;
-    else if (clients->acked == 0 &&
+    else if (clients->acked == 0 && !vacuous_short(world) &&
              world->options.operations > replicas_of(world)->config.sessions_max)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (reads >= EXPECTED_READS && clients->reads_answered == 0)

@@ -35,7 +35,8 @@
     F(SLOW_INSTALLS, "slow-installs", replicas->load_stall_ns != 0)                            \
     F(NEARLY_FULL, "nearly-full", world->swarm.nearly_full)                                    \
     F(SHIPMENTS, "shipments", replicas->shipments != 0)                                        \
-    F(NODE_REQUESTS, "node-requests", replicas->node_requests != 0)
+    F(NODE_REQUESTS, "node-requests", replicas->node_requests != 0)                            \
+    F(SECOND_MACHINE, "second-machine", feature_on(world, FEATURE_SECOND_MACHINE))
 
 enum sim_feature {
 #define SIM_FEATURE_ENUM(name, text, condition) SIM_FEATURE_##name,

@@ -137,6 +137,8 @@ enum feature {
     FEATURE_OVERLOAD,
     FEATURE_STRICT,
     FEATURE_BURST, /* This is a kind of FEATURE_OVERLOAD, which is then on as well. */
+    FEATURE_SECOND_MACHINE = 24,
+    FEATURE_OWN_RECOVERY, /* See replicas_recover. */
 };
 
 /* This is where the strict phase stands (strict/strict.c). */
@@ -250,11 +252,20 @@ static inline bool feature_on(const struct octo_world *world, enum feature featu
     return (replicas_of(world)->features >> feature & 1) != 0;
 }
 
+/* replicas_recover returns true if the operator may back up stopped nodes, restore and recover. */
+static inline bool replicas_recover(const struct octo_world *world)
+{
+    return world->machine == &octo_machine_kv ||
+           (feature_on(world, FEATURE_OWN_RECOVERY) && !replicas_of(world)->rollout.on);
+}
+
 /* These are the halts after which docs/running.md says that the node tries again by itself. */
 static inline bool halt_may_pass(enum octo_err reason)
 {
     return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND;
 }
+
+extern const struct octo_machine second_machine;
 
 extern const struct world_engine octo_engine_kernel;
 extern const struct world_engine octo_engine_server;
@@ -397,6 +408,8 @@ void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,
 void replicas_draw(struct octo_world *world);
 void churn_draw(struct octo_world *world);
 void space_draw(struct octo_world *world);
+/* replicas_library_drawn returns true if the clients of key-value servers use the library. */
+bool replicas_library_drawn(struct octo_world *world);
 /* replicas_unjudged returns the set of properties that the configuration does not promise. */
 uint32_t replicas_unjudged(const struct octo_world *world);
 

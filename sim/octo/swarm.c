@@ -14,6 +14,9 @@
 
 #define OVERLOAD_OPERATIONS 1000u
 
+#define LIBRARY_PPM        200000u
+#define SECOND_MACHINE_PPM 500000u /* of the runs with the library */
+
 #define LEADERSHIP_PPM  300000u
 #define EACH_LEAST_NS   (200 * OCTO_MS)
 #define EACH_MOST_NS    (2 * OCTO_SECOND)
@@ -30,6 +33,7 @@ enum {
     ITEM_SEGMENT = 50,
     ITEM_SNAPSHOT = 51,
     ITEM_KEEP = 52,
+    ITEM_LIBRARY = 111,
     ITEM_OVERLOAD = 127,
 };
 
@@ -270,6 +274,31 @@ static bool overload_drawn(struct octo_world *world)
             feature_drawn(world, FEATURE_BURST, 3, &replicas->overload_bits));
 }
 
+bool replicas_library_drawn(struct octo_world *world)
+{
+    return swarm_chance(world, ITEM_LIBRARY, LIBRARY_PPM);
+}
+
+/* Every seed with snapshots has FEATURE_OWN_RECOVERY, but a plan has it only if it says so. */
+static void draw_machine(struct octo_world *world)
+{
+    struct octo_key key = {.purpose = OCTO_DECIDE_FEATURE, .detail = FEATURE_SECOND_MACHINE};
+    uint64_t bits;
+
+    if (world->machine == &octo_machine_kv) {
+        if (octo_machine_tests() != NULL || !churn_usual(&world->options) ||
+            !world_chance(world, &key, replicas_library_drawn(world) ? SECOND_MACHINE_PPM : 0,
+                          false, &bits))
+            return;
+        replicas_of(world)->features |= 1u << FEATURE_SECOND_MACHINE;
+        world->machine = &second_machine;
+    }
+    key.detail = FEATURE_OWN_RECOVERY;
+    if (world->machine->snapshot != NULL && world->machine->restore != NULL &&
+        world_chance(world, &key, 1000000, false, &bits))
+        replicas_of(world)->features |= 1u << FEATURE_OWN_RECOVERY;
+}
+
 static void draw_features(struct octo_world *world)
 {
     uint64_t bits;
@@ -287,6 +316,8 @@ static void draw_features(struct octo_world *world)
         moments_draw(world, bits);
     world->swarm.nearly_full = world->swarm.on[OCTO_FAULT_DISK_FULL] &&
                                feature_drawn(world, FEATURE_NEARLY_FULL, 3, &bits);
+    if (runs_servers(world))
+        draw_machine(world);
     if (world->machine == &octo_machine_kv && octo_machine_tests() == NULL)
         draw_own_workloads(world);
 }

@@ -69,7 +69,8 @@ static const char *feature_detail(uint8_t detail)
         NULL,           "aimed-faults", "all-commands",  "read-only",
         "nearly-full",  "shipments",    "node-requests", "dialogs",
         "early-timers", "low-latency",  "slow-installs", "intact-disks",
-        "overload",     "strict-phase", "distant-burst"};
+        "overload",     "strict-phase", "distant-burst", [24] = "second-machine",
+        "own-recovery"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }

@@ -245,6 +245,22 @@ bool vacuous_judge_asked(struct octo_world *world)
     return false;
 }
 
+/* Returns true if only the seed has chosen the faults and the load. */
+static bool only_drawn(const struct octo_sim_options *options)
+{
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
+        if (options->tuning.kinds[i] != OCTO_SIM_KIND_DRAWN)
+            return false;
+    }
+    return options->tuning.set == 0 && options->tuning.step_count == 0;
+}
+
+bool vacuous_short(const struct octo_world *world)
+{
+    return only_drawn(&world->options) &&
+           world->options.operations < octo_sim_options_default().operations;
+}
+
 static bool did_something(struct octo_world *world)
 {
     enum octo_fault missing = certain_missing(world);
@@ -254,7 +270,18 @@ static bool did_something(struct octo_world *world)
     if (world->engine->checks->check_coverage != NULL &&
         !world->engine->checks->check_coverage(world))
         return false;
-    if (world->clients->acked == 0 && world->clients->failed == world->clients->begun)
+    const bool refused =
+        world->clients->acked == 0 && world->clients->failed == world->clients->begun;
+    if (only_drawn(&world->options) && !world->swarm.timed_clients &&
+        (!refused || vacuous_short(world))) {
+        check_relied_on(world, CHECK_EXERCISED);
+        if (refused || missing != OCTO_FAULT_COUNT || permanent_vacuous(world))
+            case_not_judged(world, CHECK_EXERCISED);
+        else
+            case_judged(world, CHECK_EXERCISED);
+        return vacuous_judge_asked(world);
+    }
+    if (refused)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (missing != OCTO_FAULT_COUNT)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,

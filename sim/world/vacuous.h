@@ -20,6 +20,10 @@ static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_f
 /* Whether any requirement of the scenario is still unmet. */
 bool vacuous_required_missing(const struct octo_world *world);
 
+/* Without a scenario, a run may miss a kind of fault by chance. If vacuous_short is true, it may
+ * also have no answer. The check `exercised` counts such runs, and a search judges their share. */
+bool vacuous_short(const struct octo_world *world);
+
 /* vacuous_judge checks a run that has come to rest. vacuous_judge_asked checks only that the run
  * did what its scenario asks for. If a check fails, they record the verdict and return false. */
 bool vacuous_judge(struct octo_world *world);

@@ -106,7 +106,7 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
     world->options = *options;
     world->options.host = octo_sim_host_of(options);
     world->engine = engine;
-    world->machine = machine;
+    world->machine = world->program_machine = machine;
     world->start = (struct world_start){programs_start_seed(options), options->seed,
                                         programs_start_is_shared(options), OCTO_NEVER};
     world->options.seed = world->start.seed;

@@ -60,6 +60,7 @@ struct octo_world {
     const struct world_engine *engine;
     void *engine_state;
     const struct octo_machine *machine;
+    const struct octo_machine *program_machine; /* The engine may have replaced it in `machine`. */
 
     octo_time_ns now;
     uint64_t events; /* The engine counts the steps of its nodes here. */

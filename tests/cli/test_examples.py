@@ -70,6 +70,29 @@ class Bank(Folder):
         back = self.spawn(BANK, 1, port)
         self.assertEqual(back.ask(""), "800")
 
+    def test_it_recovers_from_the_loss_of_its_quorum(self):
+        port = free_ports(3)[0]
+        nodes = [self.spawn(BANK, n, port) for n in (1, 2)]  # Without node 3, each has every payment.
+        self.assertEqual(nodes[0].ask("0 1 30"), "1")
+        for node in nodes:
+            node.kill()
+            node.wait()
+        self.assertIn("has a cluster already", self.run_with("", BANK, "recover", "bank-data/1")[2])
+        (self.home / "bank-data").rename(self.home / "lost")
+        self.assertIn("a majority: start them", self.run_with("", BANK, "recover", "lost/1", "lost/2")[2])
+        (self.home / "lost/2/machine").write_text("shop\n")
+        self.assertIn('of the machine "shop", not of "bank"', self.run_with("", BANK, "recover", "lost/2")[2])
+        self.assertEqual(self.run_with("", BANK, "recover", "lost/1"), (0, "bank-data has the state of lost/1\n", ""))
+        nodes = [self.spawn(BANK, n, port) for n in (1, 2, 3)]
+        self.assertEqual([nodes[2].ask("1"), nodes[1].ask("1 2 5"), nodes[0].ask("")], ["130", "2", "800"])
+
+    def test_its_model_follows_simulated_restores(self):
+        def restores(seed):
+            code, out, _ = self.run_with("", BANK, "--seed", seed, "--ops", 300, "--host", "server", "--trace", "trace")
+            self.assertEqual(code, 0, out)
+            return " state=" in (self.home / "trace").read_text().partition("has restored entry")[2]
+        self.assertTrue(any(map(restores, range(1, 200))))
+
 
 class Counter(Folder):
     def test_three_nodes_count_together(self):

@@ -503,6 +503,26 @@ class Plans(FolderCase):
         self.assertIn("cannot write", done.stderr)
 
 
+class Drawn(FolderCase):
+    def test_a_short_run_without_an_answer_passes_and_is_counted(self):
+        for seed in range(1, 400):
+            status, run = run_json("--seed", seed, "--ops", 1, "--nodes", 3, "--host", "server")
+            self.assertEqual(status, 0, run["why"])
+            if run["failed"] == 1:
+                return self.assertEqual(run["checks"]["exercised"]["not_judged"], 1)
+        self.fail("no run had its operation refused")
+
+    def test_a_run_of_the_second_state_machine_replays(self):
+        plan = self.home / "run.plan"
+        for seed in range(1, 200):
+            status, run = run_json("--seed", seed, *SMALL, "--host", "server", "--record", plan)
+            self.assertEqual(status, 0, run["why"])
+            if "second-machine" in plan.read_text():
+                status, again = run_json("--replay", plan, "--strict")
+                return self.assertEqual((status, again["hash"]), (0, run["hash"]))
+        self.fail("no run had the second state machine")
+
+
 class Determinism(unittest.TestCase):
     def test_check(self):
         done = sim("--seed", 5, *SMALL, "--check-determinism")

@@ -12,6 +12,7 @@ foreach name, args : {
   'cluster-members': [files('test_members.py'), meson.project_build_root()],
   'cluster-clones': [files('test_clones.py'), meson.project_build_root(), 'Clones'],
   'cluster-ready': [files('test_ready.py'), meson.project_build_root()],
+  'cluster-restarts': [files('test_restarts.py'), meson.project_build_root()],
   'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
   'cluster-large-state': [files('test_large_state.py'), meson.project_build_root()],
   'cluster-leaks': [files('leaks.py'), meson.project_build_root()],

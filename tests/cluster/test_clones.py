@@ -32,7 +32,7 @@ class CloneCase(FolderCase):
                     status["transport"].get("quic_peers", 0) == (2 if "quic" in self.settings else 0))
         self.cluster.wait(lambda: all(map(settled, (1, 2, 3))), "three nodes that serve")
 
-    def clone_start(self, *flags):
+    def clone_start(self, *flags, original_ends=False):
         cluster = self.cluster
         self.clone_port, client_port = free_ports(2)
         cluster.processes[3].pause()
@@ -40,6 +40,8 @@ class CloneCase(FolderCase):
         cluster.processes[3].send_signal(signal.SIGCONT)
         shutil.copy(cluster.config(3), cluster.config(CLONE))
         self.settle()
+        if original_ends:
+            cluster.end(3, signal.SIGTERM)
         self.log_sizes = {node: len(cluster.log(node)) for node in (1, 2, 3)} | {CLONE: 0}
         cluster.start(CLONE, flags=["--directory", cluster.place(CLONE), "--client-listen", f"127.0.0.1:{client_port}",
                                     "--node-listen", f"127.0.0.1:{self.clone_port}", *flags])
@@ -82,6 +84,23 @@ class Clones(CloneCase):
 
 class QuicClones(Clones):
     settings = "transport: quic\n"
+
+    def test_a_clone_of_a_node_that_is_down_is_refused_or_named(self):
+        cluster = self.begin()
+        self.assertEqual(self.can_stop(1).stderr, "")
+        self.clone_start(original_ends=True)
+        self.await_verdict(1)
+        self.assertEqual(cluster.status(CLONE)["leader"], 0)
+
+        for node in (1, 2):  # To new processes, the clone looks like a node behind a NAT.
+            cluster.restart(node)
+            self.await_log(node, f"node-unverified node=3 address=127.0.0.1:{self.clone_port} ")
+        done = self.can_stop(1)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("warning: node 3 connects from another address", done.stderr)
+
+    def can_stop(self, node):
+        return PROGRAMS.octoctl("can-stop", self.cluster.place(node), "--wait", "60s")
 
     def test_a_clone_that_uses_tcp(self):
         self.begin()

@@ -260,6 +260,33 @@ Test(quic, a_node_that_dials_from_elsewhere_serves_until_one_answers_at_its_addr
     cr_assert_eq(net->nodes[3].ups, 1);
 }
 
+static void start_listening(octo_node_id id, uint16_t port)
+{
+    const struct octo_udp_address address = {.port = port};
+
+    net_start(net, id);
+    net->quic->dial(net->nodes[id].endpoint, net->now, net->nodes[id].config.node_id, &address);
+}
+
+Test(quic, after_a_node_was_at_its_address_only_a_new_port_of_a_nat_replaces_it)
+{
+    for (uint32_t i = 0; i < 4; i++) {
+        const bool same_host = i % 2 == 0, same_listener = i < 2, nat = same_host && same_listener;
+        clone_create();
+        net_start(net, 1);
+        start_listening(2, 7101);
+        net_run(net, CONNECT_NS);
+        cr_assert(up(1, 2));
+        net->quic->destroy(net->nodes[2].endpoint);
+        net->nodes[2].endpoint = NULL;
+        net->nodes[3].behind = same_host ? 2 : 0;
+        start_listening(3, same_listener ? 7101 : 7102);
+        net_run(net, 20 * OCTO_SECOND);
+        cr_assert_eq(net->nodes[3].ups, nat);
+        cr_assert_eq(net->nodes[3].refusal.transport.detail == TRANSPORT_SELF_IS_DUPLICATE, !nat);
+    }
+}
+
 Test(quic, a_sound_network_counts_every_byte_and_no_drop)
 {
     create(2);

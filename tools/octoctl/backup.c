@@ -116,6 +116,7 @@ int octoctl_backup(int argc, char **argv)
 struct restore {
     struct settings settings;
     const char *founders;
+    bool reset_time;
 };
 
 static const struct command_flag founders_flag = {
@@ -124,6 +125,13 @@ static const struct command_flag founders_flag = {
     .help = "the voters of the new cluster; give the same list on every machine",
     .kind = COMMAND_LINE_ONLY,
     COMMAND_INTO(struct restore, founders)};
+
+static const struct command_flag reset_time_flag = {
+    .name = "reset-time",
+    .value = "",
+    .help = "set a cluster time that is ahead back; give it on every machine",
+    .kind = COMMAND_SWITCH,
+    COMMAND_INTO(struct restore, reset_time)};
 
 /* This returns the number of IDs, or 0 if the text is not a list of them. */
 static uint32_t founders_parse(const char *text, octo_node_id ids[OCTO_NODES_MAX])
@@ -181,6 +189,26 @@ static void restore_report(const struct octo_shim_options *options,
     printf("\n");
 }
 
+#define AHEAD_NS (2 * OCTO_SECOND) /* A node warns from this difference on. */
+
+static void time_report(const struct restore *restore, const struct octo_shim_backup *told)
+{
+    const char *directory = restore->settings.options.directory;
+    const bool ahead = told->taken != 0 && told->time > told->taken;
+
+    if (ahead && restore->reset_time)
+        printf("%s: the cluster's time is set back from %s to %s\n", directory,
+               date_of(told->time).text, date_of(told->taken).text);
+    else if (restore->reset_time)
+        printf("%s: the cluster's time stays at %s, which was not ahead of the clock that dated "
+               "the backup\n",
+               directory, date_of(told->time).text);
+    else if (ahead && told->time - told->taken >= AHEAD_NS)
+        printf("%s: the cluster's time is ahead, at %s. To set it back, restore all nodes with "
+               "--reset-time\n",
+               directory, date_of(told->time).text);
+}
+
 int octoctl_restore(int argc, char **argv)
 {
     static struct restore restore;
@@ -196,7 +224,7 @@ int octoctl_restore(int argc, char **argv)
             "The founding members are the members in the backup, unless --founders names others.\n"
             "The command prints them.\n",
         .flags = flags,
-        .flag_count = settings_flag_count + 1,
+        .flag_count = settings_flag_count + 2,
         .words_max = 1,
     };
     const char *file = NULL;
@@ -208,6 +236,7 @@ int octoctl_restore(int argc, char **argv)
     octo_assert(command.flag_count <= COMMAND_FLAGS_MAX);
     memcpy(flags, settings_flags, settings_flag_count * sizeof *flags);
     flags[settings_flag_count] = founders_flag;
+    flags[settings_flag_count + 1] = reset_time_flag;
     const enum command_verdict verdict =
         settings_read(&command, argc, argv, &restore.settings, &given);
     if (verdict != COMMAND_RUN)
@@ -220,12 +249,14 @@ int octoctl_restore(int argc, char **argv)
                                       : "--founders wants 1 to 15 node IDs, such as 1,2,3");
         return EXIT_USAGE;
     }
-    if (octo_shim_restore_founders(&restore.settings.options, file, founders, count, &told, why,
-                                   sizeof why) != OCTO_ERR_OK) {
+    if (octo_shim_restore_with(&restore.settings.options, file, founders, count,
+                               restore.reset_time ? OCTO_RESTORE_RESET_TIME : 0, &told, why,
+                               sizeof why) != OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }
     restore_report(&restore.settings.options, &told);
+    time_report(&restore, &told);
     return EXIT_DONE;
 }
 

@@ -122,6 +122,15 @@ static void old_node_watch(const char *directory, struct verdict *verdict)
     old_node_judge(directory, verdict);
 }
 
+static void unverified_warn(const json_t *nodes)
+{
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        fprintf(stderr,
+                "octoctl can-stop: warning: node %lld connects from another address than its "
+                "listed one. Unless it is behind a NAT, it may be a copy, and writes may be lost\n",
+                (long long)json_integer_value(json_array_get(nodes, i)));
+}
+
 static void judge(const char *directory, bool trust_old, struct verdict *verdict)
 {
     json_t *answer = ask(directory, trust_old ? "can-stop trust-old" : "can-stop", verdict);
@@ -139,6 +148,7 @@ static void judge(const char *directory, bool trust_old, struct verdict *verdict
         agree(verdict, directory, number(answer, "ready"), number(answer, "trusted"));
     else if (answer != NULL)
         verdict_set(verdict, false, directory, "the node's answer makes no sense");
+    unverified_warn(json_object_get(answer, "unverified"));
     json_decref(answer);
 }
 

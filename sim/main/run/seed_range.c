@@ -196,6 +196,24 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
     }
 }
 
+#define VACUOUS_RUNS_LEAST 10u /* Fewer may be chance, */
+#define VACUOUS_ONE_IN     4u  /* and so may a smaller share. */
+
+/* Returns true, and says so, if too many runs have shown nothing (sim/world/vacuous.h). */
+static bool range_vacuous(const struct many *many)
+{
+    const uint64_t vacuous = many->sums.cases.not_judged[CHECK_EXERCISED];
+    const uint64_t runs = vacuous + many->sums.cases.judged[CHECK_EXERCISED];
+
+    if (vacuous < VACUOUS_RUNS_LEAST || vacuous * VACUOUS_ONE_IN < runs)
+        return false;
+    sim_complain(many->program,
+                 "broken: non-vacuous: %llu of %llu runs acknowledged no operation, or missed one "
+                 "of their kinds of fault",
+                 (unsigned long long)vacuous, (unsigned long long)runs);
+    return true;
+}
+
 static enum sim_exit status_of(const struct sim_sums *sums)
 {
     if (sums->different != 0)
@@ -297,6 +315,8 @@ static enum sim_exit run_and_sum(void *context)
         sim_groups_report_unused(program, &many->groups);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
+    if (status_of(&many->sums) == SIM_EXIT_OK && range_vacuous(many))
+        return SIM_EXIT_BROKEN;
     return sim_exit_warned(program, status_of(&many->sums), many->sums.warned);
 }
 

@@ -36,8 +36,7 @@ enum {
     ITEM_SPARE_SESSION,
     ITEM_RESTART_PAUSE,
     ITEM_SNAPSHOT_WINDOW,
-    ITEM_LIBRARY,
-    ITEM_APPLY_BYTES,
+    ITEM_APPLY_BYTES = 112,
     ITEM_APPLY_KEYS,
 };
 
@@ -346,8 +345,7 @@ void settings_draw(struct octo_world *world)
     struct octo_shim_options *const options = &servers->options;
 
     rates_draw(world);
-    servers->redis =
-        world->machine == &octo_machine_kv && !swarm_chance(world, ITEM_LIBRARY, 200000);
+    servers->redis = world->machine == &octo_machine_kv && !replicas_library_drawn(world);
     uint64_t bits;
     servers->listens = servers->redis || (world->machine != &octo_machine_kv &&
                                           in_swarm(world, UNUSUAL_LISTENS, 3, &bits));

@@ -356,12 +356,17 @@ static uint64_t on_random(void *context)
 static void on_stepped(void *context, const struct octo_node *node)
 {
     struct backups *backups = context;
+    struct octo_node_view view;
 
-    if (files_place(backups, backups->open).machine == 0)
+    if (files_place(backups, backups->open).machine == 0) {
         octo_prefix_follow(replicas_of(backups->world)->oracles, &backups->logs[backups->locked],
                            node);
-    else
-        octo_node_members(node, &backups->members);
+        return;
+    }
+    octo_node_members(node, &backups->members);
+    octo_node_look(node, &view);
+    if (view.applied == view.snapshot)
+        backups->time = view.time;
 }
 
 const struct octo_storage_calls files_calls = {

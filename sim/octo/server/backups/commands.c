@@ -1,4 +1,5 @@
 /* What all commands have in common, and the command init. */
+#include "sim/machine/guard.h"
 #include "sim/octo/server/backups/state.h"
 #include "sim/octo/server/operator/state.h"
 
@@ -28,12 +29,14 @@ struct backups *backups_of(struct octo_world *world)
     backups->scratch = octo_simdisk_create(&world->arena, DISK_QUEUE_MAX);
     octo_assert(backups->scratch != NULL);
     backups->heap = (struct heap){.host = &world->hosts[1], .reliable = true};
-    backups->storage = (struct octo_storage){.calls = &files_calls,
-                                             .context = backups,
-                                             .heap = files_heap(backups),
-                                             .sizes = cluster_sizes(world),
-                                             .why = backups->why,
-                                             .why_bytes = sizeof backups->why};
+    backups->storage = (struct octo_storage){
+        .calls = &files_calls,
+        .context = backups,
+        .heap = files_heap(backups),
+        .sizes = cluster_sizes(world),
+        .machine = world->machine != &octo_machine_kv ? guard_machine(world) : NULL,
+        .why = backups->why,
+        .why_bytes = sizeof backups->why};
     return backups;
 }
 

@@ -1,4 +1,5 @@
 /* A restore on all machines, and the new history that it begins. */
+#include "sim/machine/guard.h"
 #include "sim/octo/server/backups/state.h"
 #include "sim/octo/server/clients/clients.h"
 
@@ -281,7 +282,8 @@ void restoring_init(struct backups *backups, octo_node_id machine, struct restor
 {
     restoring->options = cluster_settings(backups->world, machine)->options;
     restoring->options.directory = files_directory(restoring->directory, machine);
-    restoring->request = (struct octo_restore_request){&restoring->options, BACKUPS_FILE, NULL, 0};
+    restoring->request =
+        (struct octo_restore_request){.options = &restoring->options, .file = BACKUPS_FILE};
 }
 
 static void restoring_as_wanted(struct backups *backups, const struct wanted *wanted,
@@ -427,15 +429,21 @@ static bool stranger_restore(struct backups *backups, const struct wanted *wante
     if (alone) {
         restoring.request.founders = &wanted->ids[machine];
         restoring.request.founder_count = 1;
-    } else { /* The name is as in docs/formats.md, "Backup". */
+    } else { /* That backup was taken when log time was ahead, so its time is reset as well. */
         uint8_t *header = copy_make(backups)->bytes;
-        octo_put_u64(header + 56, bits);
+        octo_put_u64(header + HEADER_AT_NAME, bits);
+        octo_put_u64(header + HEADER_AT_TAKEN,
+                     octo_range(bits, octo_get_u64(header + HEADER_AT_TIME)));
+        restoring.request.resets_time = backups->world->guard == NULL;
         header_seal(header);
         restoring.request.file = OTHER_FILE;
     }
     if (command_run(backups, COMMAND_SOUND, bits, restore_command, &restoring) != OCTO_ERR_OK)
         return backups_break(backups, "the restore fails on " SAY_NODE ": %s", machine,
                              backups->why);
+    if (restoring.request.resets_time && backups->time != restoring.told.taken)
+        return backups_break(backups, "the restore of " SAY_NODE " does not reset log time",
+                             machine);
     *identity = !alone || backups->members.index != 0 ? restoring.told.restored : 0;
     return true;
 }
@@ -528,6 +536,7 @@ static void history_begin(struct backups *backups, const struct wanted *wanted, 
     }
     replicas->oracles = octo_backup_succeed(replicas->oracles, &backups->latest, &restored);
     octo_assert(replicas->oracles != NULL);
+    guard_history_begin(world);
     const bool clients_restarted = server_clients_restart(world);
     octo_assert(clients_restarted);
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {

@@ -21,7 +21,10 @@
 
 #define BACKUPS_DIRECTORY  "/backups"
 #define BACKUPS_FILE       BACKUPS_DIRECTORY "/latest"
-#define HEADER_BYTES       96u /* These three are from docs/formats.md, "Backup". */
+#define HEADER_BYTES       96u /* These are from docs/formats.md, "Backup". */
+#define HEADER_AT_TIME     40u
+#define HEADER_AT_TAKEN    48u
+#define HEADER_AT_NAME     56u
 #define HEADER_AT_NODE     80u
 #define HEADER_AT_FOUNDERS 84u
 #define PATH_BYTES         64u
@@ -83,6 +86,7 @@ struct backups {
     /* The kernel of a command has shown these. */
     struct octo_history_prefix logs[OCTO_SIM_NODES_MAX + 1];
     struct octo_members members;
+    octo_time_ns time; /* This is the log time of a restored state. */
 };
 
 static inline uint64_t backups_bits(uint64_t bits, uint32_t choice)

@@ -447,10 +447,16 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
                            ? event->request.frees
                            : event->kind == OCTO_EVENT_SESSION && event->session.frees;
     struct octo_node_versions versions = {.withholds = false};
+    struct octo_node_view view;
 
     if (node != NULL)
         octo_node_versions(node, &versions);
-    if (node == NULL || !octo_node_readable(node) || versions.withholds)
+    if (event->kind == OCTO_EVENT_BOOT)
+        troubles->recalled = event->boot.commit != NULL ? event->boot.commit->index : 0;
+    (void)replica_look(world, machine, &view);
+    new_leader_follow(world, machine, &view);
+    if (node == NULL || !octo_node_readable(node) || versions.withholds ||
+        view.applied < troubles->recalled || (view.applied == 0 && view.last != 0))
         troubles->readable_since = OCTO_NEVER;
     else if (troubles->readable_since == OCTO_NEVER)
         troubles->readable_since = world->now;
@@ -459,6 +465,11 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
     watcher_stepped(world, machine, effects);
     if (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)
         outcome_proposed(world, machine, event);
+}
+
+octo_index server_clients_recalled(const struct octo_world *world, octo_node_id machine)
+{
+    return server_clients_of(world)->troubles[machine].recalled;
 }
 
 static void emitted(struct octo_world *world, octo_node_id machine,
@@ -477,6 +488,7 @@ static void process_ended(struct octo_world *world, octo_node_id machine,
 
     (void)exit;
     troubles->ended = world->now;
+    troubles->leader.id = 0;
     troubles->readable_since = troubles->leader_since = OCTO_NEVER;
 }
 

@@ -3,6 +3,7 @@
  * judged where it happens. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/operator/operator.h"
+#include "sim/octo/server/clients/clients.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
@@ -309,7 +310,8 @@ static const char *process_restless(const struct machine *machine)
         return "has not told its program which node leads";
     if (!cluster_speaks_redis(machine->world) && machine->host->ready_seen &&
         replica_look(machine->world, machine->id, &view) &&
-        view.applied > process->contract.applied)
+        view.applied > process->contract.applied &&
+        view.applied >= server_clients_recalled(machine->world, machine->id))
         return "has not told its program of the applied entries";
     for (uint32_t i = 0; wrong == NULL && i < machine->connection_capacity; i++)
         wrong = connection_restless(machine->connections[i]);

@@ -16,6 +16,19 @@ static void verdict_follow(struct octo_world *world)
 
 /* ---- What servers do ------------------------------------------------------------------------- */
 
+/* Only a write can be recognized when it is sent again. */
+static void retry_judge(struct octo_world *world, struct redis_connection *connection,
+                        const struct octo_server_attempt *attempt)
+{
+    const struct request_key key = {attempt->session, attempt->sequence};
+
+    if (key.session != 0 && request_key_equal(key, connection->attempted) &&
+        attempt->position == connection->last_position)
+        new_leader_judge(world, connection->machine, connection->last_attempt);
+    connection->last_attempt = (struct last_attempt){world->now, attempt->to};
+    connection->last_position = attempt->position;
+}
+
 void server_clients_attempted(struct octo_world *world, octo_node_id machine,
                               const struct octo_server_attempt *attempt)
 {
@@ -30,6 +43,9 @@ void server_clients_attempted(struct octo_world *world, octo_node_id machine,
     if (attempt->connection != 0) {
         struct redis_connection *connection =
             cluster_connection_context(world, machine, attempt->connection);
+        retry_judge(world, connection, attempt);
+        if (attempt->to == 0)
+            return;
         connection->served_at = world->now;
         connection->attempted = (struct request_key){attempt->session, attempt->sequence};
         if (attempt->frees)
@@ -41,6 +57,8 @@ void server_clients_attempted(struct octo_world *world, octo_node_id machine,
     } else {
         seen.number = library_attempted(world, attempt);
     }
+    if (attempt->to == 0)
+        return;
     if (attempt->command == NULL && attempt->frees)
         server_clients_of(world)->freeing_token = attempt->session;
     if (attempt->command != NULL)
@@ -78,6 +96,11 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
     octo_node_query(node, &watcher, command, size, &query.result);
     *result = query.result;
     octo_node_look(node, &view);
+    if (view.applied < server_clients_recalled(world, machine) && !world->options.unbounded)
+        world_break(world, OCTO_PROPERTY_OUTCOME,
+                    ABOUT_READ SAY_NODE
+                    " has restarted, and answers from an older state than it knew to be committed",
+                    machine);
     const struct octo_read_state state = {view.applied, query.time};
     if (world->guard != NULL) {
         const uint64_t client = library_reader(world, command, size) + 1u;
@@ -113,7 +136,7 @@ static void sent_text(struct octo_world *world, const struct octo_outcome_comman
                                       .size = command->size};
     char text[PLAN_TEXT_BYTES] = " | ";
 
-    if (world->guard != NULL) {
+    if (guard_machine(world) != &octo_machine_kv) {
         guard_says(world, &bytes, NULL, text);
     } else {
         char words[PLAN_TEXT_BYTES];

@@ -1,4 +1,5 @@
 /* A client of servers chooses a node, sends its operation there, and waits for the outcome. */
+#include "sim/machine/guard.h"
 #include "sim/octo/server/clients/remote.h"
 #include "sim/workload/user_commands.h"
 
@@ -71,7 +72,7 @@ static void operation_answered(struct octo_world *world, uint32_t number, const 
         if (!world->seeded)
             workload_answered(world, number, result, size);
     }
-    if (world->guard == NULL && state_of(world, number)->commands == 1) {
+    if (guard_machine(world) == &octo_machine_kv && state_of(world, number)->commands == 1) {
         const struct octo_buffer command =
             clients_command(world, client->operation, client->random, client->choice);
         locks_told(world, &command, asked, result, size);
@@ -421,5 +422,12 @@ bool server_clients_restart(struct octo_world *world)
 {
     once_restart(world);
     server_clients_leave(world);
+    /* A user's client may rely on results that the restore has undone, so it starts anew. */
+    for (uint32_t number = 0;
+         feature_on(world, FEATURE_OWN_RECOVERY) && number < world->clients->count; number++) {
+        if (client_of(world, number)->state == CLIENT_PAUSING)
+            client_refused(world, number, OCTO_FATE_NOT_READY);
+        asking_forgets(world, number);
+    }
     return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
 }

@@ -33,4 +33,7 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
 /* server_clients_leave resets all connections of clients. */
 void server_clients_leave(struct octo_world *world);
 
+/* server_clients_recalled returns what the machine's kernel knew to be committed when it booted. */
+octo_index server_clients_recalled(const struct octo_world *world, octo_node_id machine);
+
 #endif

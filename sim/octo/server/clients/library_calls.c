@@ -15,6 +15,7 @@ struct library_call {
     struct sent sent;
     octo_time_ns attempted_at;
     struct request_key attempted;
+    struct last_attempt last;
     uint64_t read_hash; /* The trace finds the client of a query by this. */
 };
 
@@ -76,6 +77,9 @@ static void call_answered(struct octo_world *world, void *context,
         (effect->answer.fate == OCTO_FATE_UNKNOWN || effect->answer.fate == OCTO_FATE_NO_LEADER) &&
         !cluster_stopping(world, call->sent.machine))
         attempts_judge(world, call);
+    if (effect != NULL && effect->answer.fate == OCTO_FATE_UNKNOWN &&
+        !cluster_stopping(world, call->sent.machine))
+        new_leader_judge(world, call->sent.machine, call->last);
     if (effect == NULL)
         outcome_told(world, &call->sent, OCTO_FATE_NONE, NULL, 0);
     else
@@ -104,6 +108,10 @@ uint32_t library_attempted(struct octo_world *world, const struct octo_server_at
 {
     struct library_call *call = cluster_call_context(attempt->token);
 
+    new_leader_judge(world, call->sent.machine, call->last);
+    call->last = (struct last_attempt){world->now, attempt->to};
+    if (attempt->to == 0)
+        return call->sent.number;
     call->attempted_at = world->now;
     call->attempted = (struct request_key){attempt->session, attempt->sequence};
     operation_identify(world, &call->sent, attempt);
@@ -162,7 +170,8 @@ static enum octo_call_kind kind_choose(struct octo_world *world, uint32_t number
     uint64_t bits;
 
     if (!world->clients->clients[number].reads)
-        return world->guard == NULL && kv_frees(command) ? OCTO_CALL_WRITE_FREES : OCTO_CALL_WRITE;
+        return guard_machine(world) == &octo_machine_kv && kv_frees(command) ? OCTO_CALL_WRITE_FREES
+                                                                             : OCTO_CALL_WRITE;
     /* A user's `ask` relies on the results that it is given. */
     if (tests != NULL && tests->ask != NULL)
         return OCTO_CALL_READ;
@@ -220,6 +229,7 @@ void library_send(struct octo_world *world, uint32_t number)
                               });
     call->attempted_at = world->now;
     call->attempted = (struct request_key){0, 0};
+    call->last.at = 0;
     call->read_hash = client->reads ? octo_hash(command.bytes, command.size, 0) : 0;
     if (++troubles->calls > cluster_settings(world, client->target)->options.clients_max)
         troubles->calls_exceeded = world->now;

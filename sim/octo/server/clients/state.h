@@ -65,6 +65,13 @@ static inline bool request_key_equal(struct request_key a, struct request_key b)
     return a.session == b.session && a.sequence == b.sequence;
 }
 
+/* A request was last sent to this node, or waits for a leader if that is 0. `at` is 0 before its
+ * first attempt. */
+struct last_attempt {
+    octo_time_ns at;
+    octo_node_id to;
+};
+
 /* These are the bits of a set of a kernel's refusals. */
 enum {
     REFUSED_SESSIONS_FULL = 1u << 0,
@@ -120,6 +127,11 @@ struct machine_troubles {
     octo_time_ns caught_up;      /* The kernel has applied all that was committed by then. */
     octo_time_ns leader_since;   /* This is OCTO_NEVER while the library reports no leader. */
     octo_time_ns readable_since; /* This is OCTO_NEVER while the kernel cannot answer a query. */
+    octo_index recalled;         /* The kernel's predecessor had recorded this as committed. */
+    struct known_leader {
+        octo_node_id id, previous; /* The kernel names this leader, or 0, */
+        octo_time_ns since;        /* since this time. */
+    } leader;
 };
 struct kernel_refusals {
     octo_time_ns sessions_full, no_space;
@@ -226,6 +238,14 @@ octo_time_ns cause_undisturbed_since(const struct octo_world *world, octo_node_i
  * closing may leave no place. */
 bool cause_takes_few(struct octo_world *world, octo_node_id machine);
 
+/* ---- new_leader.c ---------------------------------------------------------------------------- */
+
+/* new_leader_follow follows each step of a kernel. new_leader_judge is called when a request that
+ * has waited since its last attempt is sent again or times out. */
+void new_leader_follow(struct octo_world *world, octo_node_id machine,
+                       const struct octo_node_view *view);
+void new_leader_judge(struct octo_world *world, octo_node_id machine, struct last_attempt last);
+
 /* ---- drops.c --------------------------------------------------------------------------------- */
 
 /* drops_follow judges an effect of a server that refuses a client, closes its connection or exits.
@@ -289,6 +309,8 @@ struct redis_connection {
     octo_time_ns served_at;
     bool in_request;              /* That was an attempt, and a reply must follow. */
     struct request_key attempted; /* The latest attempt had this. */
+    struct last_attempt last_attempt;
+    uint32_t last_position;
     bool has_muted;
     bool was_stale, was_fresh;  /* It has had READONLY, and has sent commands without it. */
     bool expensive;             /* It belongs to a crowd. */

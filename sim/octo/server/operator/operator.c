@@ -70,8 +70,7 @@ void operator_configure(struct octo_world *world)
             on[kind] = on[kind] && world->options.faults == OCTO_SIM_FAULTS_ALL &&
                        world->options.tuning.set == 0 && !world->options.unbounded;
     }
-    /* The models of a user's clients cannot go back to a backup. */
-    if (world->machine != &octo_machine_kv)
+    if (!replicas_recover(world))
         on[OCTO_FAULT_OPERATOR_RESTORE] = on[OCTO_FAULT_OPERATOR_RECOVER] = false;
     rollout_configure(world);
     /* Spare machines are there to be used. */
@@ -94,7 +93,7 @@ static bool allowed(const struct octo_world *world, enum octo_fault kind)
     if (kind == OCTO_FAULT_OPERATOR_ROLLBACK)
         return !world->permanent.drawn;
     return (kind != OCTO_FAULT_OPERATOR_RESTORE && kind != OCTO_FAULT_OPERATOR_RECOVER) ||
-           (!world->permanent.drawn && world->machine == &octo_machine_kv);
+           (!world->permanent.drawn && replicas_recover(world));
 }
 
 /* ---- Exemptions ------------------------------------------------------------------------------ */

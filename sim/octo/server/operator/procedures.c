@@ -282,13 +282,12 @@ static void restart_plan(struct octo_world *world, struct procedure *procedure)
 
 /* ---- Backups --------------------------------------------------------------------------------- */
 
-/* Only the key-value store can be backed up while its node is stopped. */
 static void backup_plan(struct octo_world *world, struct procedure *procedure)
 {
     const uint32_t members = machines_members(world);
     const octo_node_id any = pick(procedure, CHOICE_MACHINE, members);
 
-    if (world->machine == &octo_machine_kv && !world->strict && one_in(procedure, CHOICE_AWAY, 2) &&
+    if (replicas_recover(world) && !world->strict && one_in(procedure, CHOICE_AWAY, 2) &&
         machines_survive(world, 0, 0, 1u << any)) {
         step(procedure, one_in(procedure, CHOICE_LEADER, 2) ? STEP_KILL : STEP_STOP, any);
         step(procedure, STEP_BACKUP, any);

@@ -44,7 +44,7 @@ void rollout_configure(struct octo_world *world)
     rollout->previous = own ? octo_machine_kv : previous_guarded();
     rollout->previous.version_oldest = 0;
     on[OCTO_FAULT_OPERATOR_RESTART] = true;
-    /* The commands that work on a stopped node's files know only the real key-value store. */
+    /* The commands that work on a stopped node's files are given only one release. */
     on[OCTO_FAULT_OPERATOR_BACKUP] = on[OCTO_FAULT_OPERATOR_BACKUP] && !own;
     on[OCTO_FAULT_OPERATOR_RESTORE] = on[OCTO_FAULT_OPERATOR_RECOVER] = false;
 }

@@ -185,6 +185,9 @@ static void kernel_judge(struct octo_world *world, const struct request *request
 
     octo_node_look(kernel, &view);
     octo_node_tell(kernel, replicas_of(world)->effects.machine, &report);
+    struct octo_server_view server;
+    octo_server_look(cluster_server(world, machine), &server);
+    report.sessions -= octo_node_sessions_expired(kernel, server.now);
     numbers_judge(world, request, text, &view, &report);
     if (!says(text, "role", octo_role_text(view.role)))
         request_fail(world, request, "does not show its role, %s", octo_role_text(view.role));
