@@ -280,13 +280,25 @@ uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint
     return drawn;
 }
 
+void plan_describe(struct octo_world *world, enum plan_value name, uint64_t value)
+{
+    if (current.entry != NULL && plan_line_has(&current.entry->line, name) &&
+        plan_line_value(&current.entry->line, name) != value)
+        plan_stale(world, current.entry, "%s= differs from what the scenario's step did",
+                   plan_value_info(name)->name);
+    if (current.recorded == PLAN_NO_LINE)
+        return;
+    plan_line_unset(&recorder->lines[current.recorded], name);
+    if (value != VALUE_ABSENT)
+        plan_line_set(&recorder->lines[current.recorded], name, value);
+}
+
 void plan_injected(struct octo_world *world, const struct octo_plan_line *line)
 {
     if (world->schedule.injecting == OCTO_DECIDE_NONE)
         return; /* The fault belongs to a decision that has a line of its own. */
     world->schedule.injected = true;
-    if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed &&
-                             !operator_decides((enum octo_decision)world->schedule.injecting)))
+    if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed))
         return;
     const octo_node_id leader = host_leader(world);
     struct octo_plan_line timed = *line;

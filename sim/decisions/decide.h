@@ -38,6 +38,10 @@ uint64_t plan_value(enum plan_value name, uint64_t drawn);
 uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint64_t drawn);
 void plan_resume(struct octo_world *world, const struct octo_key *key);
 
+/* plan_describe records a value of the latest decision that no plan can change. A line with another
+ * value is stale. */
+void plan_describe(struct octo_world *world, enum plan_value name, uint64_t value);
+
 /* plan_injected is called just before the schedule injects a fault, with its timed line.
  * plan_note_affected names a node that the fault hits, for the comments of a recording. */
 void plan_injected(struct octo_world *world, const struct octo_plan_line *line);

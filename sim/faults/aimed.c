@@ -106,11 +106,3 @@ void aimed_inject(struct octo_world *world)
         links_set(world, &aimed, &line);
     schedule_inject(world, &line);
 }
-
-bool aimed_by_engine(struct octo_world *world)
-{
-    world->schedule.timed = true;
-    const bool due = world->engine->cluster != NULL && world->engine->cluster->aimed(world);
-    world->schedule.timed = false;
-    return due;
-}

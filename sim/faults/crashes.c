@@ -28,38 +28,6 @@ octo_time_ns crash_down(const struct octo_world *world, uint64_t bits)
     return 1 + octo_range(bits, world->swarm.down_ns);
 }
 
-static bool one_target_is_left(const struct octo_world *world, enum target_family family)
-{
-    uint32_t up = 0;
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        up |= (uint32_t)world->hosts[id].up << id;
-    return host_count(up & roles_allowed(world, family)) == 1;
-}
-
-/* Counts the crashes that are still owed after one of each kind in `coming`. */
-static uint64_t crashes_owed(const struct octo_world *world, uint64_t coming)
-{
-    static const enum octo_fault kinds[] = {OCTO_FAULT_POWER_LOSS, OCTO_FAULT_KILL,
-                                            OCTO_FAULT_MAJORITY_CRASH};
-    uint64_t sum = 0;
-
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        const uint64_t owed = world_owed(world, kinds[i]);
-        sum += owed - octo_min_u64(owed, coming >> kinds[i] & 1);
-    }
-    return sum;
-}
-
-octo_time_ns crash_down_limit(const struct octo_world *world, uint64_t coming)
-{
-    uint64_t owed = one_target_is_left(world, TARGET_CRASH) ? crashes_owed(world, coming) : 0;
-
-    if (one_target_is_left(world, TARGET_PAUSE))
-        owed = octo_max_u64(owed, world_owed(world, OCTO_FAULT_PAUSE));
-    return octo_max_u64(schedule_spare_ns(world, owed), 1);
-}
-
 void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down)
 {
     host_stop(world, id, power_loss);
@@ -70,11 +38,9 @@ static struct octo_plan_line crash_line(const struct octo_world *world, octo_nod
                                         bool power_loss, bool majority, uint64_t bits)
 {
     const enum octo_fault kind = power_loss ? OCTO_FAULT_POWER_LOSS : OCTO_FAULT_KILL;
-    const uint64_t coming = 1ull << kind | (uint64_t)majority << OCTO_FAULT_MAJORITY_CRASH;
     struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_CRASH, kind, id);
 
-    plan_line_set(&line, VALUE_DOWN,
-                  octo_min_u64(crash_down(world, bits), crash_down_limit(world, coming)));
+    plan_line_set(&line, VALUE_DOWN, crash_down(world, bits));
     if (majority)
         plan_line_set(&line, VALUE_MAJORITY, 1);
     return line;
@@ -240,11 +206,9 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
         if (may_crash(world, id))
             crash_member(world, id, power_loss, bits);
     }
-    /* Some of the selected nodes were starting and could not crash. Crash others instead. If all of
-     * them were down, the fault misses, unless there is no time for another try. */
-    const bool may_miss = schedule_spare_ns(world, crashes_owed(world, 0)) > 0;
+    /* Some of the selected nodes were starting and could not crash. Crash others instead. */
     for (octo_node_id id = 1; id <= nodes; id++) {
-        if (nodes_away(world, scope) >= majority && (may_miss || world->crashes > before))
+        if (nodes_away(world, scope) >= majority)
             break;
         if ((scope >> id & 1) != 0 && may_crash(world, id))
             crash_member(world, id, power_loss, bits);
@@ -311,8 +275,6 @@ void crash_inject(struct octo_world *world, const struct octo_plan_line *line)
 
 static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
-    if (roles_client_hit(world, TARGET_CRASH, kind, bits))
-        return;
     const octo_node_id id = crash_target(world, bits);
     if (id == 0)
         return;

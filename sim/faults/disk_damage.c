@@ -170,8 +170,6 @@ void damage_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     if (line->fault == OCTO_FAULT_DISK_FULL || line->fault == OCTO_FAULT_DISK_SLOW)
         window_inject(world, line);
-    else if (line->fault == OCTO_FAULT_DISK_WIPE && world->engine->cluster != NULL)
-        world->engine->cluster->inject(world, line);
     else if (line->fault == OCTO_FAULT_DISK_WIPE || line->fault == OCTO_FAULT_DISK_SWAP)
         loss_inject(world, line);
     else if (world->engine->storage->rot_inject != NULL)
@@ -211,8 +209,6 @@ void damage_inject_drawn(struct octo_world *world, enum octo_fault kind, uint64_
 {
     if (kind == OCTO_FAULT_DISK_FULL || kind == OCTO_FAULT_DISK_SLOW)
         window_inject_drawn(world, kind, bits);
-    else if (kind == OCTO_FAULT_DISK_WIPE && world->engine->cluster != NULL)
-        world->engine->cluster->draw(world, OCTO_DECIDE_DAMAGE, bits);
     else if (kind == OCTO_FAULT_DISK_WIPE)
         wipe_inject(world, bits);
     else if (kind == OCTO_FAULT_DISK_SWAP)

@@ -21,8 +21,6 @@ struct octo_aimed {
     octo_time_ns length_ns;
 };
 
-#define OPERATOR_FAMILIES 3u
-
 struct octo_schedule {
     struct octo_chances chances;      /* totals over the completed intervals with faults */
     struct octo_chances chances_from; /* the run's totals when `spared` last changed */
@@ -30,7 +28,6 @@ struct octo_schedule {
     struct octo_aimed aimed;
     uint32_t window;                                 /* number of the current window, from 1 */
     uint64_t crash, partition, pause, damage;        /* random bits of the window's decisions */
-    uint64_t operated[OPERATOR_FAMILIES];            /* the same for operator.c */
     uint8_t crash_kind, partition_kind, damage_kind; /* the faults that those decisions chose */
     uint8_t injecting; /* enum octo_decision of the fault being injected, or NONE */
     bool timed;        /* That fault comes from timed lines of the plan. */
@@ -82,10 +79,6 @@ bool schedule_cycles_over(const struct octo_world *world);
 void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down);
 void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits);
 octo_time_ns crash_down(const struct octo_world *world, uint64_t bits);
-/* crash_down_limit returns how long the next node that stops may stay down, or OCTO_NEVER. The last
- * running node has to return in time for the crashes and pauses that are still owed. `coming` has a
- * bit for each kind that this stop counts as. */
-octo_time_ns crash_down_limit(const struct octo_world *world, uint64_t coming);
 /* crash_soon decides whether the key's actor loses power within the given time. An engine calls it
  * at a critical moment. The crash and the restart are one decision. */
 void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
@@ -169,6 +162,11 @@ void fault_free_end(struct octo_world *world);
 
 /* ---- The steps of a scenario (scripted.c) ---------------------------------------------------- */
 
+#define STEP_LOOK_NS (10 * OCTO_MS)     /* A step looks for its target this often, */
+#define STEP_WAIT_NS (10 * OCTO_SECOND) /* and for this long if it has no end. */
+
+enum step_token { STEP_BEGINS, STEP_ENDS, STEP_TRIES }; /* of OCTO_ITEM_STEP */
+
 struct octo_steps {
     uint32_t left;       /* number of steps that have not begun or not ended */
     octo_time_ns missed; /* A step that was due at this time found no node. */
@@ -183,6 +181,16 @@ octo_time_ns steps_end_ns(const struct octo_sim_tuning *tuning);
 /* steps_begin queues the steps, and steps_item handles OCTO_ITEM_STEP. */
 void steps_begin(struct octo_world *world);
 void steps_item(struct octo_world *world, uint32_t number, uint64_t ends);
+/* steps_queue queues such an item. Those of one instant come before all others, in this order. */
+void steps_queue(struct octo_world *world, octo_time_ns time, uint32_t number,
+                 enum step_token token);
+/* steps_resolve finds the two sets of a step, and returns false if a target does not exist now. */
+bool steps_resolve(const struct octo_world *world, const struct octo_sim_step *step, uint16_t *whom,
+                   uint16_t *from);
+/* steps_last says whether an action holds its nodes or links until its step ends. steps_hold makes
+ * a step do that for these sets, which are empty at its end. `start` and `heal` release them. */
+bool steps_last(uint8_t action);
+void steps_hold(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from);
 /* steps_cut cuts the links of the active steps again, after something else has restored them. */
 void steps_cut(struct octo_world *world);
 /* steps_heal ends the active steps. Stopped nodes outside the set stay stopped. */

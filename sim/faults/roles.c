@@ -41,20 +41,6 @@ uint32_t roles_scope(const struct octo_world *world, enum target_family family, 
     return allowed & roles_peers(world, nodes_pick(candidates, octo_mix(own)));
 }
 
-bool roles_client_hit(struct octo_world *world, enum target_family family, enum octo_fault fault,
-                      uint64_t bits)
-{
-    const uint32_t clients = world->roles.clients[family];
-    const uint64_t own = schedule_part(bits, PART_CLIENT);
-
-    if (clients == 0 ||
-        octo_range(own, clients + host_count(roles_allowed(world, family))) >= clients ||
-        !world->engine->cluster->hit_client(world, family, octo_mix(own)))
-        return false;
-    world->faults[fault]++; /* The kind is on, so it has to occur. */
-    return true;
-}
-
 octo_node_id schedule_whom(const struct octo_world *world, enum target_family family,
                            enum octo_sim_target target, uint64_t bits)
 {

@@ -26,9 +26,5 @@ uint32_t roles_allowed(const struct octo_world *world, enum target_family family
  * nodes of one role that has `least` of them, and otherwise all allowed nodes. */
 uint32_t roles_scope(const struct octo_world *world, enum target_family family, uint32_t least,
                      uint64_t bits);
-/* roles_client_hit draws whether a scheduled fault goes to a client that the family's target names.
- * If so, it injects the fault there, and returns true. */
-bool roles_client_hit(struct octo_world *world, enum target_family family, enum octo_fault fault,
-                      uint64_t bits);
 
 #endif

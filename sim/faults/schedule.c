@@ -45,13 +45,13 @@ static const struct family families[] = {
     {OCTO_DECIDE_PARTITION, WHAT_PARTITION, partition_kinds, sizeof partition_kinds, 1u << 0},
     {OCTO_DECIDE_PAUSE, WHAT_PAUSE, pause_kinds, sizeof pause_kinds, 1u << 1},
     {OCTO_DECIDE_DAMAGE, WHAT_DAMAGE, damage_kinds, sizeof damage_kinds, 1u << 0 | 1u << 1},
-    {OCTO_DECIDE_ACTION, WHAT_ACTION, NULL, 0, 0}, /* operator.c decides these. */
+    {OCTO_DECIDE_ACTION, WHAT_ACTION, NULL, 0, 0}, /* Only programs have these. */
     {OCTO_DECIDE_RELEASE, WHAT_RELEASE, NULL, 0, 0},
     {OCTO_DECIDE_CLIENT_FAULT, WHAT_CLIENT_FAULT, NULL, 0, 0},
 };
 
 #define FAMILIES     (sizeof families / sizeof families[0])
-#define OWN_FAMILIES (FAMILIES - OPERATOR_FAMILIES)
+#define OWN_FAMILIES 4u
 
 /* In the healing phase, a kind that had no suitable node does not count as missing. */
 static bool kind_missing(const struct octo_world *world, uint8_t kind)
@@ -83,32 +83,11 @@ octo_node_id schedule_leader(struct octo_world *world)
 /* ---- Windows -----------------------------------------------------------------------------------
  */
 
-octo_time_ns schedule_spare_ns(const struct octo_world *world, uint64_t owed)
-{
-    if (world->options.host != OCTO_SIM_HOST_PROGRAMS || owed == 0)
-        return OCTO_NEVER;
-    const octo_time_ns needed_until = world->now + (2 * owed - 1) * world->swarm.window_ns;
-    return world->swarm.faults_to_ns - octo_min_u64(world->swarm.faults_to_ns, needed_until);
-}
-
-static bool time_is_short(const struct octo_world *world, const struct family *family)
-{
-    uint64_t owed = 0;
-
-    for (uint32_t k = 0; k < family->kind_count; k++) {
-        const uint8_t kind = family->kinds[k];
-        if (kind_missing(world, kind))
-            owed += world_owed(world, (enum octo_fault)kind);
-    }
-    return schedule_spare_ns(world, owed) == 0;
-}
-
 /* Picks one of the family's kinds that are on. If `missing` is set, it picks only among those that
  * have not occurred often enough. Returns COUNT if there is none. */
 static uint8_t kind_pick(const struct octo_world *world, const struct family *family, bool missing,
                          uint64_t bits)
 {
-    const bool only_asked = missing && time_is_short(world, family);
     uint8_t found[8];
     uint32_t count = 0;
 
@@ -116,8 +95,7 @@ static uint8_t kind_pick(const struct octo_world *world, const struct family *fa
     for (uint32_t k = 0; k < family->kind_count; k++) {
         const uint8_t kind = family->kinds[k];
         const uint64_t required = world_required(world, (enum octo_fault)kind);
-        if (world->swarm.on[kind] && (!missing || world->faults[kind] < required) &&
-            (!only_asked || world_owed(world, (enum octo_fault)kind) > 0))
+        if (world->swarm.on[kind] && (!missing || world->faults[kind] < required))
             found[count++] = kind;
     }
     return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(schedule_part(bits, PART_KIND), count)];
@@ -192,24 +170,17 @@ static void window_begin(struct octo_world *world)
     uint8_t pause_kind = 0;
     uint8_t *const kinds[OWN_FAMILIES] = {&schedule->crash_kind, &schedule->partition_kind,
                                           &pause_kind, &schedule->damage_kind};
-    octo_time_ns offset = 0;
 
     schedule->window++;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         schedule->lived[id] += !world_faults_off(world) && has_data(world, id);
-    const bool held = world->engine->cluster != NULL && world->engine->cluster->window(world);
     for (uint32_t i = 0; i < OWN_FAMILIES; i++) {
-        /* An outage of a kind that is owed may miss, so it cannot replace the last windows. */
-        const bool waits =
-            held && families[i].what != WHAT_DAMAGE && !time_is_short(world, &families[i]);
-        if (world_faults_off(world) || waits ||
-            !family_decide(world, &families[i], bits[i], kinds[i]))
+        if (world_faults_off(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
-        offset = schedule_offset(world, *bits[i]);
+        const octo_time_ns offset = schedule_offset(world, *bits[i]);
         world_at(world, world->now + offset, OCTO_ITEM_SCHEDULE, schedule->window,
                  families[i].what);
     }
-    operator_window(world, offset);
     world_at(world, world->now + world->swarm.window_ns, OCTO_ITEM_SCHEDULE, schedule->window + 1,
              WHAT_WINDOW);
 }
@@ -278,8 +249,6 @@ static void inject_partition(struct octo_world *world)
     const enum octo_sim_target target = world->options.tuning.partition_target;
     octo_node_id alone = 0;
 
-    if (roles_client_hit(world, TARGET_PARTITION, shape, bits))
-        return;
     if (target != OCTO_SIM_TARGET_DRAWN) {
         alone = schedule_whom(world, TARGET_PARTITION, target, schedule_part(bits, PART_MEMBER));
         if (alone == 0)
@@ -328,8 +297,6 @@ static void inject_pause(struct octo_world *world)
         1 + octo_range(schedule_part(bits, PART_LENGTH), world->swarm.pause_ns);
     octo_node_id id = nodes_pick(allowed, octo_mix(target));
 
-    if (roles_client_hit(world, TARGET_PAUSE, OCTO_FAULT_PAUSE, bits))
-        return;
     if ((allowed >> leader & 1) != 0 && octo_strikes(target, 500000))
         id = leader;
     for (uint32_t i = 0; i < host_count(allowed); i++) {
@@ -374,6 +341,8 @@ static bool family_item(const struct octo_world *world, uint8_t purpose, octo_ti
         if (families[i].purpose == purpose)
             item->token = families[i].what;
     }
+    if (world->swarm.aimed_lines)
+        *item = (struct octo_item){.time = at_ns, .kind = OCTO_ITEM_SCHEDULE, .token = WHAT_AIMED};
     return item->token != 0;
 }
 
@@ -386,14 +355,6 @@ static bool timed_item(const struct octo_world *world, struct octo_item *item)
         return false;
     const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
     return family_item(world, line->key.purpose, line->at_ns, item);
-}
-
-void schedule_aimed_queue(struct octo_world *world, enum octo_decision family, octo_time_ns at_ns)
-{
-    struct octo_item item;
-
-    if (family_item(world, (uint8_t)family, at_ns, &item))
-        world_at(world, item.time, item.kind, item.subject, item.token);
 }
 
 void schedule_timed_queue(struct octo_world *world)
@@ -432,8 +393,6 @@ void schedule_inject(struct octo_world *world, const struct octo_plan_line *line
         pause_inject(world, line);
     else if (line->key.purpose == OCTO_DECIDE_DAMAGE)
         damage_inject(world, line);
-    else if (world->engine->cluster != NULL)
-        world->engine->cluster->inject(world, line);
 }
 
 /* Returns whether the line had an effect. */
@@ -453,26 +412,33 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
     if (plan_line_has(line, VALUE_LEADER) && plan_line_value(line, VALUE_LEADER) != leader)
         plan_stale(world, entry, leader == 0 ? "there is no leader" : "the leader is n%u", leader);
     world->schedule.injected = false;
-    if (line->key.actor > world->options.node_count && line->key.actor < OCTO_ACTOR_CLIENT)
+    if (line->key.actor > world->options.node_count && line->key.actor < OCTO_ACTOR_CLIENT) {
         plan_stale(world, entry, "the cluster has no such node");
-    else
+    } else if (world->engine->injector != NULL) {
+        const char *const obstacle = world->engine->injector->line(world, line);
+        if (obstacle == NULL)
+            return true;
+        plan_stale(world, entry, "the fault had no effect: %s", obstacle);
+    } else if (operator_decides((enum octo_decision)line->key.purpose) ||
+               line->fault == OCTO_FAULT_TERMINATE) {
+        plan_stale(world, entry, "the fault had no effect: only programs have it");
+    } else {
         schedule_inject(world, line);
+    }
     if (!world->schedule.injected)
-        plan_stale(
-            world, entry, "the fault had no effect: %s",
-            line->key.purpose == OCTO_DECIDE_DAMAGE
-                ? "the fault budget forbids it, or the sector holds no data"
-            : operator_decides((enum octo_decision)line->key.purpose)
-                ? "the scenario lacks its action or client, or that or its node was not ready"
-                : "the node was already down or paused");
+        plan_stale(world, entry, "the fault had no effect: %s",
+                   line->key.purpose == OCTO_DECIDE_DAMAGE
+                       ? "the fault budget forbids it, or the sector holds no data"
+                       : "the node was already down or paused");
     return world->schedule.injected;
 }
 
-/* Injects all lines of this instant, in their order. */
-static void timed_inject_due(struct octo_world *world)
+void schedule_timed_inject(struct octo_world *world)
 {
     bool majority = false;
 
+    if (timed_due(world) == NULL)
+        return;
     world->schedule.timed = true;
     for (const struct plan_entry *entry; (entry = timed_due(world)) != NULL;) {
         world->plan->faults_done++;
@@ -492,7 +458,8 @@ void schedule_windows_begin(struct octo_world *world)
     const octo_time_ns first = first_window(world), length = world->swarm.window_ns;
 
     for (uint32_t i = 0; i < FAMILIES; i++) {
-        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT && !operator_draws(world))
+        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT &&
+            world->engine->injector == NULL)
             continue;
         const uint64_t passed = world->now > first ? (world->now - first + length - 1) / length : 0;
         world->schedule.window = (uint32_t)passed;
@@ -567,7 +534,6 @@ static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token
     case WHAT_ACTION:
     case WHAT_RELEASE:
     case WHAT_CLIENT_FAULT:
-        operator_inject_drawn(world, what);
         break;
     }
 }
@@ -579,11 +545,11 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
     world->schedule.injecting = (uint8_t)family;
     world->schedule.injected = false;
     if (family != OCTO_DECIDE_NONE && timed_due(world) != NULL) {
-        timed_inject_due(world);
-    } else if (family == OCTO_DECIDE_NONE || !aimed_by_engine(world)) {
+        schedule_timed_inject(world);
+    } else {
         drawn_item(world, window, token);
         /* A fault without an effect is recorded too: the length of a run is limited in items. */
-        if (family != OCTO_DECIDE_NONE && !operator_decides(family) && !world->schedule.injected)
+        if (family != OCTO_DECIDE_NONE && !world->schedule.injected)
             plan_injected(world, &(struct octo_plan_line){.key.purpose = (uint8_t)family,
                                                           .none = true,
                                                           .timed = true,
@@ -597,6 +563,10 @@ void schedule_heal(struct octo_world *world, uint32_t nodes)
     world->schedule.partition_active = false;
     network_heal(world);
     steps_heal(world, nodes);
+    if (world->engine->injector != NULL) {
+        world->engine->injector->heal(world, nodes);
+        return;
+    }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((nodes & 1u << id) == 0)
             continue;
@@ -605,8 +575,6 @@ void schedule_heal(struct octo_world *world, uint32_t nodes)
         else if (world->hosts[id].paused)
             host_resume(world, id);
     }
-    if (world->engine->cluster != NULL)
-        world->engine->cluster->heal(world);
 }
 
 void schedule_end(struct octo_world *world)

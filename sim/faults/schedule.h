@@ -52,26 +52,12 @@ octo_node_id schedule_leader(struct octo_world *world);
  */
 octo_time_ns schedule_offset(const struct octo_world *world, uint64_t bits);
 
-/* The faults of programs end at a fixed time. schedule_spare_ns returns the time until the windows
- * are all needed to force `owed` faults of one family, which the scenario asks for. It returns
- * OCTO_NEVER if none is owed, and for other hosts. */
-octo_time_ns schedule_spare_ns(const struct octo_world *world, uint64_t owed);
-
-/* These are in operator.c. operator_draws says whether the engine has any family of its own in this
- * run. operator_window queues them for the window that begins now, and has another fault after
- * `fault_ns` unless that is 0. operator_inject_drawn handles their items. */
-bool operator_draws(const struct octo_world *world);
-void operator_window(struct octo_world *world, octo_time_ns fault_ns);
-void operator_inject_drawn(struct octo_world *world, enum schedule_what what);
-
 /* schedule_inject injects the fault of a timed line now. aimed_inject handles WHAT_AIMED. */
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);
 void aimed_inject(struct octo_world *world);
 
-/* An engine with a `cluster` aims faults itself, and plans hold them as timed lines.
- * schedule_aimed_queue queues one, and aimed_by_engine returns false if none is due now. */
-void schedule_aimed_queue(struct octo_world *world, enum octo_decision family, octo_time_ns at_ns);
-bool aimed_by_engine(struct octo_world *world);
+/* schedule_timed_inject injects the lines of the plan that are due now, in their order. */
+void schedule_timed_inject(struct octo_world *world);
 
 /* These functions of crashes.c handle WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin
  * draws which nodes lose power while they format. */

@@ -6,12 +6,7 @@
  * steps, so several steps may cut the same link. */
 #include "sim/world/network.h"
 
-#define LOOK_NS    (10 * OCTO_MS) /* interval between attempts to find a leader */
-#define WAIT_NS    (10 * OCTO_SECOND)
 #define RESTART_NS (100 * OCTO_MS)
-
-#define BEGINS 0u /* tokens of OCTO_ITEM_STEP */
-#define ENDS   1u
 
 bool steps_ok(const struct octo_sim_tuning *tuning)
 {
@@ -38,8 +33,8 @@ octo_time_ns steps_end_ns(const struct octo_sim_tuning *tuning)
     return end;
 }
 
-/* Steps that are due at the same instant run in the order of the file, before all other items. */
-static void due(struct octo_world *world, octo_time_ns time, uint32_t number, uint64_t token)
+void steps_queue(struct octo_world *world, octo_time_ns time, uint32_t number,
+                 enum step_token token)
 {
     const struct octo_item item = {
         .token = token, .subject = number, .kind = (uint8_t)OCTO_ITEM_STEP};
@@ -52,7 +47,7 @@ void steps_begin(struct octo_world *world)
     const struct octo_sim_tuning *tuning = &world->options.tuning;
 
     for (uint32_t i = 0; i < tuning->step_count && world->swarm.origin_ns != OCTO_NEVER; i++)
-        due(world, world->swarm.origin_ns + tuning->steps[i].at, i, BEGINS);
+        steps_queue(world, world->swarm.origin_ns + tuning->steps[i].at, i, STEP_BEGINS);
     world->steps.left = tuning->step_count;
 }
 
@@ -113,6 +108,17 @@ static bool resolve(const struct octo_world *world, uint32_t meant, uint16_t *fo
     if ((meant & OCTO_SIM_FOLLOWER) != 0)
         *found |= (uint16_t)(1u << follower);
     return leader != 0 && (follower != 0 || (meant & OCTO_SIM_FOLLOWER) == 0);
+}
+
+bool steps_resolve(const struct octo_world *world, const struct octo_sim_step *step, uint16_t *whom,
+                   uint16_t *from)
+{
+    if (!resolve(world, step->whom, whom) || !resolve(world, step->from, from))
+        return false;
+    if ((step->from & OCTO_SIM_OTHERS) != 0)
+        *from |= all_nodes(world);
+    *from &= (uint16_t) ~*whom;
+    return true;
 }
 
 /* ---- What lasts --------------------------------------------------------------------------------
@@ -254,7 +260,7 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
         record_fault(world, OCTO_FAULT_PARTITION_ONE_WAY, id, 0, step->until);
         return;
     case OCTO_SIM_HEAL:
-    case OCTO_SIM_TERMINATE: /* The engine performs these four. */
+    case OCTO_SIM_TERMINATE: /* Only programs have these four. */
     case OCTO_SIM_ROLL_BACK:
     case OCTO_SIM_RUN:
     case OCTO_SIM_DAMAGE:
@@ -263,7 +269,7 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
     }
 }
 
-static bool lasts(uint8_t action)
+bool steps_last(uint8_t action)
 {
     return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
            action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE &&
@@ -276,8 +282,6 @@ static bool possible(struct octo_world *world, uint32_t number, uint32_t whom)
 {
     const uint8_t action = world->options.tuning.steps[number].action;
 
-    if (world->engine->cluster != NULL)
-        return world->engine->cluster->step_possible(world, number, whom);
     if (action >= OCTO_SIM_TERMINATE)
         return false;
     if (action == OCTO_SIM_ERASE_LOG)
@@ -288,30 +292,35 @@ static bool possible(struct octo_world *world, uint32_t number, uint32_t whom)
            world->engine->can_upgrade(world, whom);
 }
 
+void steps_hold(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
+{
+    const uint8_t action = world->options.tuning.steps[number].action;
+
+    if (action == OCTO_SIM_START || action == OCTO_SIM_HEAL)
+        release(world, action == OCTO_SIM_HEAL, whom);
+    if (steps_last(action)) {
+        world->steps.whom[number] = whom;
+        world->steps.from[number] = from;
+    }
+    look(world);
+}
+
 static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
 {
     const struct octo_sim_step timed = step_of(world, number), *step = &timed;
     struct octo_steps *steps = &world->steps;
 
-    if (step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL)
-        release(world, step->action == OCTO_SIM_HEAL, whom);
     if (step->action == OCTO_SIM_UPGRADE && world->engine->upgrade != NULL)
         world->engine->upgrade(world, whom);
-    if (lasts(step->action)) {
-        steps->whom[number] = whom;
-        steps->from[number] = from;
-    }
-    look(world);
-    const bool done =
-        world->engine->cluster != NULL && world->engine->cluster->step_begin(world, number, whom);
-    for (octo_node_id id = 1; id <= world->options.node_count && !done && !world->over; id++) {
+    steps_hold(world, number, whom, from);
+    for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
         if ((whom >> id & 1) != 0)
             inject(world, step, id);
     }
     if (step->until == 0)
         steps->left--;
     else
-        due(world, step->until, number, ENDS);
+        steps_queue(world, step->until, number, STEP_ENDS);
 }
 
 static void step_end(struct octo_world *world, uint32_t number)
@@ -321,8 +330,6 @@ static void step_end(struct octo_world *world, uint32_t number)
     world->steps.left--;
     world->steps.whom[number] = 0;
     look(world);
-    if (world->engine->cluster != NULL)
-        world->engine->cluster->step_end(world, number);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((whom >> id & 1) != 0 && stops(world->options.tuning.steps[number].action) &&
             !steps_affect(world, id, OCTO_SIM_STOP))
@@ -333,29 +340,25 @@ static void step_end(struct octo_world *world, uint32_t number)
 void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
 {
     const struct octo_sim_step timed = step_of(world, number), *step = &timed;
-    const octo_time_ns latest = step->until != 0 ? step->until : step->at + WAIT_NS;
+    const octo_time_ns latest = step->until != 0 ? step->until : step->at + STEP_WAIT_NS;
     const struct octo_key key = {.purpose = OCTO_DECIDE_STEP, .identity = {number + 1, 0}};
     uint16_t whom = 0;
     uint16_t from = 0;
     uint64_t bits;
 
-    if (ends == ENDS) {
+    if (ends == STEP_ENDS) {
         step_end(world, number);
         return;
     }
     if (world_healed(world))
         return;
-    const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from) &&
-                       possible(world, number, whom);
-    if (!found && world->now + LOOK_NS < latest) {
-        due(world, world->now + LOOK_NS, number, BEGINS);
+    const bool found = steps_resolve(world, step, &whom, &from) && possible(world, number, whom);
+    if (!found && world->now + STEP_LOOK_NS < latest) {
+        steps_queue(world, world->now + STEP_LOOK_NS, number, STEP_BEGINS);
         return;
     }
-    if ((step->from & OCTO_SIM_OTHERS) != 0)
-        from |= all_nodes(world);
-    from &= (uint16_t)~whom;
     /* For example, the step cuts the leader from n3, and n3 is the leader. */
-    const bool itself = step->from != 0 && (step->from & STEP_OF_ENGINE) == 0 && from == 0;
+    const bool itself = step->from != 0 && from == 0;
     if (!found)
         world->steps.missed = octo_max_u64(step->at - world->swarm.origin_ns, 1);
     if (found && !itself && world_chance(world, &key, 0, true, &bits))

@@ -65,6 +65,7 @@ struct octo_swarm {
     bool ordered;             /* No datagram overtakes another on its link. */
     bool timed_clients;       /* Clients work until faults_end_ns, and the engine ends them. */
     bool whole_pauses; /* No pause ends early, so nothing overtakes the items that it deferred. */
+    bool aimed_lines;  /* The items of timed lines are all WHAT_AIMED. */
     /* Clients have faults like these, which are bits of enum octo_fault, with their durations. */
     uint64_t kinds_of_clients;
     /* The times of steps count from here. An engine that sets OCTO_NEVER later sets the time, moves
@@ -106,9 +107,5 @@ void swarm_rates_off(struct octo_swarm *swarm);
 
 /* world_required returns how often a kind that is on has to occur. */
 uint64_t world_required(const struct octo_world *world, enum octo_fault fault);
-
-/* world_owed returns how often a kind has yet to occur because the scenario asks for it. That is 0
- * for a kind that only the seed has drawn. */
-uint64_t world_owed(const struct octo_world *world, enum octo_fault fault);
 
 #endif

@@ -53,14 +53,6 @@ uint64_t world_required(const struct octo_world *world, enum octo_fault fault)
     return octo_max_u64(world->options.tuning.required_faults[fault], 1);
 }
 
-uint64_t world_owed(const struct octo_world *world, enum octo_fault fault)
-{
-    const uint64_t asked =
-        world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON ? world_required(world, fault) : 0;
-
-    return asked - octo_min_u64(asked, world->faults[fault]);
-}
-
 /* ---- Keys without effect -----------------------------------------------------------------------
  */
 

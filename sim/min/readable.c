@@ -35,7 +35,7 @@ static uint64_t *time_at(struct octo_plan_line *line, uint32_t place)
 {
     if (place == OCTO_PLAN_LINE_VALUES)
         return line->timed ? &line->at_ns : NULL;
-    if (line->names[place] == VALUE_UNUSED ||
+    if (line->names[place] == VALUE_UNUSED || line->key.purpose == OCTO_DECIDE_STEP ||
         plan_value_info((enum plan_value)line->names[place])->type != PLAN_TYPE_DURATION)
         return NULL;
     return &line->values[place];

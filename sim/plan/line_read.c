@@ -262,9 +262,11 @@ static const char *timed_check(struct octo_plan_line *line)
         line->fault = partition ? OCTO_FAULT_PARTITION_SYMMETRIC : OCTO_FAULT_PAUSE;
     const struct octo_plan_line window = {
         .key.purpose = key->purpose, .fault = line->fault, .none = line->none};
-    if (!fault_fits(&window) || (line->none && line->fault != 0) ||
-        (crash && line->fault > OCTO_FAULT_KILL))
-        return crash ? "a timed crash wants fault=kill or fault=power-loss"
+    const bool fits = crash && line->fault > OCTO_FAULT_KILL ? line->fault == OCTO_FAULT_TERMINATE
+                                                             : fault_fits(&window);
+    if (!fits || (line->none && line->fault != 0))
+        return crash ? "a timed crash wants fault=kill or fault=power-loss, or for programs "
+                       "fault=terminate"
                      : "a timed line wants fault= with a kind that goes with the decision";
     const bool rot = line->fault == OCTO_FAULT_DISK_ROT ||
                      line->fault == OCTO_FAULT_DISK_ROT_DOUBLE ||
@@ -326,9 +328,10 @@ static bool values_parse(const struct fields *fields, struct octo_plan *plan,
     }
     /* A line of format 1 may lack `bits=`, too. Its bits are then 0. */
     line->readable = line->timed && line->key.purpose != OCTO_PLAN_OP;
-    line->readable |= !fields->bits && !line->none &&
-                      (line->names[0] != VALUE_UNUSED || fields->values[VALUE_SEED] != NULL ||
-                       (form.accepted == 0 && !form.random));
+    line->readable |=
+        !fields->bits && !line->none &&
+        (line->names[0] != VALUE_UNUSED || fields->values[VALUE_SEED] != NULL ||
+         (form.accepted == 0 && !form.random) || line->key.purpose == OCTO_DECIDE_STEP);
     return true;
 }
 

@@ -133,8 +133,12 @@ uint64_t plan_line_value(const struct octo_plan_line *line, enum plan_value name
     return plan_line_has(line, name) ? line->values[position_of(line, name)] : VALUE_ABSENT;
 }
 
+/* Only a partition with `aim=` has more values than a line holds. Its last links are those of n12
+ * to n15. If it has any of them, it does without `leader=`. */
 void plan_line_set(struct octo_plan_line *line, enum plan_value name, uint64_t value)
 {
+    if (position_of(line, name) == OCTO_PLAN_LINE_VALUES)
+        plan_line_unset(line, plan_line_value(line, VALUE_CUT_4) == 0 ? VALUE_CUT_4 : VALUE_LEADER);
     const uint32_t at = position_of(line, name);
 
     octo_assert(at < OCTO_PLAN_LINE_VALUES); /* no form accepts more */
@@ -156,8 +160,8 @@ void plan_line_unset(struct octo_plan_line *line, enum plan_value name)
 void plan_line_links(const struct octo_plan_line *line, uint16_t links[OCTO_SIM_NODES_MAX + 1])
 {
     for (uint32_t from = 0; from <= OCTO_SIM_NODES_MAX; from++) {
-        const uint64_t word =
-            plan_line_value(line, (enum plan_value)(VALUE_CUT + from / LINKS_PER_WORD));
+        const enum plan_value name = (enum plan_value)(VALUE_CUT + from / LINKS_PER_WORD);
+        const uint64_t word = plan_line_has(line, name) ? plan_line_value(line, name) : 0;
         links[from] = (uint16_t)(word >> from % LINKS_PER_WORD * LINK_BITS);
     }
 }
@@ -239,7 +243,7 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
         timed.accepted |= V(SEED);
     else
         timed.required = V(FOR);
-    timed.accepted |= timed.required | V(LEADER);
+    timed.accepted |= timed.required | V(LEADER) | V(AIM);
     return timed;
 }
 
@@ -325,6 +329,11 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return form(V(HOW) | V(DELAY), "fails slow obsolete failover");
     case OCTO_DECIDE_STAGE:
         return (struct plan_form){V(OPERATIONS) | V(OUTSIDE) | V(NODES), 0, NULL, true};
+    case OCTO_DECIDE_STEP: /* The words are in the order of enum octo_sim_action. */
+        return form(
+            V(HOW) | V(NODES) | V(FOR) | V(AIM),
+            "kill power-loss start restart pause cut cut-one-way heal fill-disk hang-disk "
+            "fail-disk slow-disk step-clock upgrade erase-disk terminate rollback run damage");
     case OCTO_DECIDE_BRANCH:
         return (struct plan_form){.accepted = V(FROM), .random = true};
     case OCTO_DECIDE_MESSAGE_LOST: /* These happen or do not, and have no parameters. */
@@ -333,7 +342,6 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_CLIENT_TOLD:
     case OCTO_DECIDE_CLIENT_OPENS:
     case OCTO_DECIDE_CLIENT_CLOSES:
-    case OCTO_DECIDE_STEP:
     case OCTO_DECIDE_FILE_LOST:
         return form(0, NULL);
     default:

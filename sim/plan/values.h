@@ -34,47 +34,48 @@ enum plan_type {
 };
 
 /* Symbol, name in a plan, type, least, most. */
-#define PLAN_VALUES(V)                                                  \
-    V(HOW, "how", WORD, 0, 0)                                           \
-    V(CUT, "cut", LINKS, 0, 0)                                          \
-    V(CUT_2, "", LINKS, 0, 0)                                           \
-    V(CUT_3, "", LINKS, 0, 0)                                           \
-    V(CUT_4, "", LINKS, 0, 0)                                           \
-    V(NODE, "node", NODE, 0, 0)                                         \
-    V(NODES, "nodes", NODES, 0, 0)                                      \
-    V(OUTSIDE, "outside", NODES, 0, 0)                                  \
-    V(AFTER, "after", DURATION, 0, PLAN_DURATION_MAX)                   \
-    V(DOWN, "down", DURATION, 1, PLAN_DURATION_MAX)                     \
-    V(OTHER_DOWN, "other-down", DURATION, 1, PLAN_DURATION_MAX)         \
-    V(AGAIN, "again", DURATION, 1, PLAN_DURATION_MAX)                   \
-    V(FOR, "for", DURATION, 1, PLAN_DURATION_MAX)                       \
-    V(DELAY, "delay", DURATION, 0, PLAN_DURATION_MAX)                   \
-    V(TAKES, "takes", DURATION, 1, PLAN_DURATION_MAX)                   \
-    V(STALL, "stall", DURATION, 0, PLAN_DURATION_MAX)                   \
-    V(EVERY, "every", DURATION, OCTO_MS, PLAN_DURATION_MAX)             \
-    V(CAMPAIGN, "campaign-every", DURATION, OCTO_MS, PLAN_DURATION_MAX) \
-    V(OFFSET, "offset", DURATION, 0, PLAN_CLOCK_MAX)                    \
-    V(STEP, "step", SHIFT, 0, PLAN_CLOCK_MAX)                           \
-    V(DRIFT, "drift-ppm", SIGNED, 0, OCTO_SIM_DRIFT_MAX_PPM)            \
-    V(SIZE, "size", NUMBER, 1, 65536)                                   \
-    V(SECTORS, "sectors", NUMBER, 1, 1024)                              \
-    V(OPERATIONS, "operations", NUMBER, 1, PLAN_OPERATIONS_MAX)         \
-    V(SESSIONS, "sessions", NUMBER, 1, 1024)                            \
-    V(FOUNDERS, vocabulary_founders, NUMBER, 1, OCTO_SIM_NODES_MAX)     \
-    V(STEPS, "steps", NUMBER, 0, 65536)                                 \
-    V(VALUE, "value", NUMBER, 0, UINT64_MAX - 1)                        \
-    V(FROM, "from", DURATION, 0, PLAN_TIME_MAX)                         \
-    V(SEED, "seed", HEX, 0, UINT64_MAX)                                 \
-    V(MAJORITY, "majority", FLAG, 0, 1)                                 \
-    V(LEADER, "leader", NODE, 0, 0)                                     \
-    V(READ, "read", FLAG, 0, 1)                                         \
-    V(NAME, "name", TEXT, 0, 64)                                        \
-    V(COMMAND, "command", TEXT, 0, PLAN_TEXT_BYTES - 1)                 \
-    V(BYTES, "bytes", BYTES, 0, PLAN_COMMAND_BYTES)                     \
-    V(MALFORMED, "malformed", CHANGE, 0, PLAN_COMMAND_BYTES)            \
-    V(RESULT, "result", BYTES, 0, PLAN_RESULT_BYTES)                    \
-    V(REPEAT, "repeat", NUMBER, 1,                                      \
-      PLAN_OPERATIONS_MAX) /* only in the text: the reader copies the line */
+#define PLAN_VALUES(V)                                                        \
+    V(HOW, "how", WORD, 0, 0)                                                 \
+    V(CUT, "cut", LINKS, 0, 0)                                                \
+    V(CUT_2, "", LINKS, 0, 0)                                                 \
+    V(CUT_3, "", LINKS, 0, 0)                                                 \
+    V(CUT_4, "", LINKS, 0, 0)                                                 \
+    V(NODE, "node", NODE, 0, 0)                                               \
+    V(NODES, "nodes", NODES, 0, 0)                                            \
+    V(OUTSIDE, "outside", NODES, 0, 0)                                        \
+    V(AFTER, "after", DURATION, 0, PLAN_DURATION_MAX)                         \
+    V(DOWN, "down", DURATION, 1, PLAN_DURATION_MAX)                           \
+    V(OTHER_DOWN, "other-down", DURATION, 1, PLAN_DURATION_MAX)               \
+    V(AGAIN, "again", DURATION, 1, PLAN_DURATION_MAX)                         \
+    V(FOR, "for", DURATION, 1, PLAN_DURATION_MAX)                             \
+    V(DELAY, "delay", DURATION, 0, PLAN_DURATION_MAX)                         \
+    V(TAKES, "takes", DURATION, 1, PLAN_DURATION_MAX)                         \
+    V(STALL, "stall", DURATION, 0, PLAN_DURATION_MAX)                         \
+    V(EVERY, "every", DURATION, OCTO_MS, PLAN_DURATION_MAX)                   \
+    V(CAMPAIGN, "campaign-every", DURATION, OCTO_MS, PLAN_DURATION_MAX)       \
+    V(OFFSET, "offset", DURATION, 0, PLAN_CLOCK_MAX)                          \
+    V(STEP, "step", SHIFT, 0, PLAN_CLOCK_MAX)                                 \
+    V(DRIFT, "drift-ppm", SIGNED, 0, OCTO_SIM_DRIFT_MAX_PPM)                  \
+    V(SIZE, "size", NUMBER, 1, 65536)                                         \
+    V(SECTORS, "sectors", NUMBER, 1, 1024)                                    \
+    V(OPERATIONS, "operations", NUMBER, 1, PLAN_OPERATIONS_MAX)               \
+    V(SESSIONS, "sessions", NUMBER, 1, 1024)                                  \
+    V(FOUNDERS, vocabulary_founders, NUMBER, 1, OCTO_SIM_NODES_MAX)           \
+    V(STEPS, "steps", NUMBER, 0, 65536)                                       \
+    V(VALUE, "value", NUMBER, 0, UINT64_MAX - 1)                              \
+    V(FROM, "from", DURATION, 0, PLAN_TIME_MAX)                               \
+    V(SEED, "seed", HEX, 0, UINT64_MAX)                                       \
+    V(MAJORITY, "majority", FLAG, 0, 1)                                       \
+    V(LEADER, "leader", NODE, 0, 0)                                           \
+    V(READ, "read", FLAG, 0, 1)                                               \
+    V(NAME, "name", TEXT, 0, 64)                                              \
+    V(COMMAND, "command", TEXT, 0, PLAN_TEXT_BYTES - 1)                       \
+    V(BYTES, "bytes", BYTES, 0, PLAN_COMMAND_BYTES)                           \
+    V(MALFORMED, "malformed", CHANGE, 0, PLAN_COMMAND_BYTES)                  \
+    V(RESULT, "result", BYTES, 0, PLAN_RESULT_BYTES)                          \
+    V(REPEAT, "repeat", NUMBER, 1,                                            \
+      PLAN_OPERATIONS_MAX) /* only in the text: the reader copies the line */ \
+    V(AIM, "aim", TEXT, 0, 127)
 
 enum plan_value {
     VALUE_UNUSED = 0,

@@ -58,7 +58,7 @@ void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
 
     claim_survey(world, quorums);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (run->computers[id].stop_by != 0 || run->computers[id].command != PROGRAMS_NODE)
+        if (run->nodes[id].state == NODE_STOPPING || run->computers[id].command != PROGRAMS_NODE)
             harms_add(world, id, HARM_HINDERED, world->now);
     }
     roles_survey(world, quorums);

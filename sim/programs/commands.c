@@ -36,8 +36,8 @@ void command_variables(const struct octo_world *world, octo_node_id id, FILE *ou
         fprintf(out, "export OCTO_ROLE=%s OCTO_ROLE_INDEX=%u; ", own->name,
                 id + 1 - nodes_nth(own->nodes, 0));
     if (id != 0)
-        fprintf(out, "export OCTO_RELEASE=%d OCTO_JOINS=%d; ", 1 + run->computers[id].upgraded,
-                run->computers[id].joins);
+        fprintf(out, "export OCTO_RELEASE=%d OCTO_JOINS=%d; ", 1 + run->nodes[id].upgraded,
+                run->nodes[id].joins);
 }
 
 void command_members(const struct octo_world *world, octo_node_id id, FILE *out)
@@ -54,7 +54,6 @@ void command_reset(struct octo_world *world, uint32_t computer)
     state->last_line[0] = '\0';
     state->fatal = (struct fatal_line){.at = 0};
     state->started = world->now;
-    state->gives_up = false;
 }
 
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
@@ -166,8 +165,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
         start_item(world, item);
         return;
     case ITEM_POWER:
-        if (state->powerless)
-            node_power_cut(world, computer);
+        node_power_cut(world, computer);
         return;
     case ITEM_ENDED:
         if (item->token == state->incarnation)
@@ -176,7 +174,8 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
                                        : action_ended)(world, computer);
         return;
     case ITEM_LOOK:
-        nodes_look(world, item->token);
+        nodes_look(world);
+        search_tick(world, item->token);
         cluster_look(world);
         phase_look(world);
         world_at(world, world->now + LOOK_NS, ITEM_LOOK, 0, item->token + 1);

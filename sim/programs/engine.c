@@ -66,29 +66,6 @@ static void undecided(struct octo_world *world, const char *why)
     reason_copy(first->undecided_why, why);
 }
 
-/* A run without any fault has not tested what its scenario asks for. But a program that works alone
- * may be done before a fault with a low rate hits it, so that is only reported. */
-static void faults_judge(struct octo_world *world)
-{
-    enum octo_fault missed = OCTO_FAULT_COUNT;
-
-    if (has(world, PROGRAMS_CHECK_NODE) && !run_of(world)->computers[FIRST_CLIENT].operates)
-        return;
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (world->faults[fault] > 0)
-            return;
-        if (missed == OCTO_FAULT_COUNT && swarm_has_rate(fault) && world->swarm.on[fault] &&
-            fault != OCTO_FAULT_PAUSE && service_fault_missed(world, fault))
-            missed = fault;
-    }
-    if (missed != OCTO_FAULT_COUNT)
-        world_break(
-            world, OCTO_PROPERTY_NON_VACUOUS,
-            "no fault occurred, although the scenario turns %s on; the programs did nothing "
-            "that it could hit in the second half of the faults",
-            octo_fault_text(missed));
-}
-
 static bool check_end(struct octo_world *world, bool rests)
 {
     (void)rests;
@@ -102,23 +79,9 @@ static bool check_end(struct octo_world *world, bool rests)
     }
     if (!operations_judge(world) || !assertions_judge(world) || !census_judge(world))
         return false;
-    damage_judge(world);
-    faults_judge(world);
+steps_judge(world);
     linux_loops_judge(run_of(world)->model, false);
     return !world->over;
-}
-
-/* A run has too few windows for every kind that the seed has drawn. */
-static void healing_began(struct octo_world *world)
-{
-    const struct octo_sim_tuning *const tuning = &world->options.tuning;
-
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (world->faults[fault] == 0 && tuning->kinds[fault] != OCTO_SIM_KIND_ON)
-            world->swarm.on[fault] = false;
-    }
-    world->swarm.duplicate_ppm = 0; /* The programs may send no datagrams. */
-    sockets_retry(world);
 }
 
 static void result(const struct octo_world *world, struct octo_sim_result *out)
@@ -163,10 +126,9 @@ static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
         output_line,     command_exited,    input,           node_power_fails, service_received,
-        service_refused, service_unwatched, assertions_line, run_repeat,       moment_unlinked,
-        moment_connected};
+        service_refused, service_unwatched, assertions_line, run_repeat,       events_heard,
+        event_tell};
     struct programs_run *const run = run_of(world);
-    const enum octo_fs_profile profile = world->options.tuning.file_system;
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
                                       .shown = run->shown,
@@ -191,10 +153,9 @@ static bool create(struct octo_world *world)
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};
         settings.pool = &run->pool;
-        settings.file_system =
-            strategy_profile(world, profile == OCTO_FS_DEFAULT ? OCTO_FS_ANY : profile);
+        settings.file_system = simfs_profile_draw(world, programs_profile(&world->options));
         run->file_system = octo_fs_profile_text(settings.file_system);
-        settings.disk_guide = strategy_applies(world) ? moment_on_disk : NULL;
+        settings.disk_guide = programs_aim(&world->options) ? search_guide : NULL;
         settings.disks_fail = programs_disks_fail(&world->options);
     }
     world->items_max = ITEMS_MAX;
@@ -276,7 +237,7 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
 
 #define CHECKS_MEMBERS                                                                        \
     .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
-    .healing_began = healing_began, .result = result, .cases = cases
+    .healing_began = sockets_retry, .result = result, .cases = cases
 
 static const struct octo_engine_checks checks = {CHECKS_MEMBERS};
 static const struct octo_engine_checks claim_checks = {
@@ -289,7 +250,7 @@ static const struct octo_engine_text text = {.label = label, .dump = dump};
     .bytes = bytes, .configure = configure, .create = create, .survives = survives,             \
     .destroy = destroy, .start = node_start, .stop = node_stop, .timer_kind = LINUX_ITEM_TIMER, \
     .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,     \
-    .at_rest = at_rest, .may_crash = may_crash, .cluster = &programs_cluster_table,             \
+    .at_rest = at_rest, .may_crash = may_crash, .injector = &programs_injector,                 \
     .storage = &programs_storage, .text = &text, .copier = &programs_copier
 
 static bool configure(struct octo_world *world)

@@ -32,7 +32,7 @@ static const char *class_find(const char *line)
 }
 
 /* These are the words of Go, Rust, the JVM's own crashes and PostgreSQL. */
-static const char *panic_find(const char *line)
+const char *panic_find(const char *line)
 {
     static const char *const starts[] = {"panic: ", "fatal error: ", "#  SIG", "#  Internal Error"};
     static const char *const words[] = {"panicked at ", "PANIC: "};

@@ -24,4 +24,7 @@ bool exception_follow(struct exception *exception, const char *line, octo_time_n
  * quick series of errors, the text of the first stays, and the time of the last. */
 void logged_error_follow(struct exception *error, const char *line, octo_time_ns now);
 
+/* panic_find returns where a panic begins in a line, or NULL. */
+const char *panic_find(const char *line);
+
 #endif

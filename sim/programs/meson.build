@@ -2,8 +2,7 @@
 fatal_line_sources = files('exceptions.c', 'fatal_line.c', 'log_lines.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
-    'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'swarm.c',
-    'actions.c', 'client_faults.c', 'cluster.c', 'nodes.c', 'phases.c', 'replacements.c',
+    'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'swarm.c', 'phases.c',
     'driver.c', 'exit_report.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
     'linux/controls.c', 'linux/groups.c', 'linux/prctl.c', 'linux/refusals.c', 'linux/resources.c',
     'linux/addresses.c', 'linux/attributes.c', 'linux/calls.c', 'linux/clocks.c', 'linux/connections.c',
@@ -14,7 +13,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/signals.c', 'linux/sockets.c', 'linux/timers.c', 'linux/transfers.c', 'linux/tree.c',
     'linux/advice.c', 'linux/maps.c', 'linux/pages.c', 'linux/segments.c',
     'linux/aio.c', 'linux/inotify.c',
-    'linux/open.c', 'linux/paths.c',
+    'linux/file_events.c', 'linux/open.c', 'linux/paths.c',
     'linux/splice.c', 'linux/ipc.c', 'linux/pidfds.c', 'linux/semaphores.c', 'linux/xattrs.c',
     'linux/kill.c', 'linux/ptys.c', 'linux/waits.c',
     'inputs/bundle.c', 'inputs/host.c', 'inputs/inputs.c', 'inputs/outputs.c', 'inputs/pack.c', 'inputs/private_files.c',
@@ -25,13 +24,16 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/loader.c', 'linux/crashes.c', 'inputs/facts.c',
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',
     'linux/diagnosis_filter.c', 'linux/proc_process.c', 'linux/proc_system.c',
-    'assertions.c', 'damage.c', 'sdk_lines.c', 'linux/sdk_file.c',
+    'assertions.c', 'sdk_lines.c', 'linux/sdk_file.c',
     'linux/preemptions.c', 'linux/sites.c', 'tracer/stacks.c',
     'repeat.c', 'linux/breakpoints.c', 'linux/generated.c', 'linux/loops.c', 'linux/stacks.c',
     'tracer/atomics.c', 'tracer/loops.c', 'tracer/rewind.c',
     'start.c', 'copier.c', 'linux/copies.c', 'tracer/copies.c', 'tracer/borrowed.c', 'tracer/memo.c',
-    'aims.c', 'moments.c', 'strategies.c',
     'census.c', 'deliveries.c', 'recovery.c',
+    'faults/actions.c', 'faults/clients.c', 'faults/cluster.c', 'faults/damage.c', 'faults/events.c', 'faults/exits.c',
+    'faults/injector.c', 'faults/lines.c', 'faults/node.c', 'faults/replacements.c', 'faults/search.c',
+    'faults/steps.c', 'faults/strategies.c',
+    'faults/aims.c', 'faults/moments.c', 'faults/operator.c', 'faults/policies.c', 'faults/windows.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

@@ -7,7 +7,6 @@
 #include <stdarg.h>
 
 #define OUTPUT_MIB_MAX 256u /* in a run */
-#define LATE_EXITS_MAX 3u
 #define ESCAPE         '\033'
 
 void output_trace(const struct octo_world *world, uint32_t computer, const char *what,
@@ -120,25 +119,7 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     run->leader = computer;
     world->elections++;
     output_trace(world, computer, "leader", "is the leader");
-}
-
-/* A node that keeps giving up after the faults is not excused, because no restart will help it. */
-static void excuse_follow(struct octo_world *world, uint32_t computer, const char *text)
-{
-    struct computer_state *const state = &run_of(world)->computers[computer];
-    const char *words = run_of(world)->programs->texts[PROGRAMS_EXCUSED_EXITS];
-
-    if (words == NULL || state->command != PROGRAMS_NODE || state->late_exits == LATE_EXITS_MAX)
-        return;
-    while (*(words += strspn(words, ", \t\n")) != '\0') {
-        char wanted[ENTRIES_TEXT_BYTES];
-        size_t size = 0;
-        for (; strchr(",\n", *words) == NULL; words++) {
-            words += words[0] == '\\' && words[1] == ',';
-            wanted[size++] = *words;
-        }
-        state->gives_up |= memmem(text, strlen(text), wanted, size) != NULL;
-    }
+    event_tell(world, &(struct node_event){.kind = EVENT_LEADER, .node = computer});
 }
 
 static void sanitizer_judge(struct octo_world *world, uint32_t computer, const char *text)
@@ -185,8 +166,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     fatal_line_follow(&run->computers[computer].fatal, text, world->now);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
-    excuse_follow(world, computer, text);
-    moment_logged(world, computer, text);
+    event_tell(world, &(struct node_event){.kind = EVENT_LINE, .node = computer, .text = text});
     sanitizer_judge(world, computer, text);
     assertions_printed(world, computer, text);
 }

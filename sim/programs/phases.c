@@ -28,7 +28,7 @@ void work_begin_maybe(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!run->computers[id].set_up && !steps_affect(world, id, OCTO_SIM_STOP) &&
+        if (!node_is_set_up(world, id) && !steps_affect(world, id, OCTO_SIM_STOP) &&
             !host_is_paused(world, id) && !world->hosts[id].held)
             return;
     }
@@ -85,13 +85,7 @@ static bool nodes_checked(struct octo_world *world)
         if (!works_alone(world, id) || world->hosts[id].held)
             continue;
         run->last_check = true;
-        if (world->options.tuning.kinds[OCTO_FAULT_POWER_LOSS] == OCTO_SIM_KIND_ON &&
-            host_may_crash(world, id)) {
-            schedule_crash(world, id, true, 1);
-        } else {
-            node_kill(world, id);
-            command_start(world, id, PROGRAMS_CHECK_NODE);
-        }
+        node_check_last(world, id);
     }
     return run->last_check == checked;
 }
@@ -268,7 +262,7 @@ static void setups_look(struct octo_world *world)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct computer_state *const node = &run_of(world)->computers[id];
-        if (world->over || node->set_up || !world->hosts[id].up ||
+        if (world->over || node_is_set_up(world, id) || !world->hosts[id].up ||
             world->now - node->started <= SETUP_NS)
             continue;
         (void)snprintf(why, sizeof why, "the setup has not ended after 600 s%.*s",

@@ -24,8 +24,8 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     deliveries_sent(world, sender);
     if (sender > LINUX_CLIENT)
         return;
-    census_sent(world, sender);
-    aims_sent(world, sender);
+census_sent(world, sender);
+    aims_sent(&run_of(world)->policies, sender);
     computers[computer].heard = sender;
     computers[computer].heard_event = world->events;
 }
@@ -69,8 +69,7 @@ void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id
     octo_assert(node <= world->options.node_count);
     computers[computer].served = true;
     computers[node].served |= node != 0;
-    if (node != 0)
-        aims_succeeded(world, node);
+    event_tell(world, &(struct node_event){.kind = EVENT_OPERATION, .node = node});
 }
 
 void service_failed(struct octo_world *world, uint32_t computer, const char *error)
@@ -137,7 +136,7 @@ static void operator_observe(const struct octo_world *world, struct observations
     const struct programs_run *const run = run_of(world);
 
     for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE; fault < PROGRAMS_FAULT_COUNT; fault++) {
-        if (cluster_missed(world, fault))
+        if (cluster_lacks(world, &run->programs->cluster, &run->cluster, fault))
             observations_add(out, OBSERVED_MISSED_FAULT, programs_fault_text(fault), 1);
     }
     for (uint32_t i = 0; i < run->programs->cluster.action_count; i++) {
@@ -160,6 +159,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
         if (out->items[i].kind >= OBSERVED_FIRST_WARNING)
             out->items[i].count = 1; /* A warning counts runs. */
     }
+    search_observe(world, out);
     if (run->phase != PHASE_DONE)
         return;
     census_observe(world, out);

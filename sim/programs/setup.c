@@ -62,7 +62,7 @@ void setup_save(struct octo_world *world, octo_node_id id)
     if (!linux_image_save(run->model, id, run->programs->images, offset_of(world, id)))
         host_lacks(world);
     for (octo_node_id other = 1; other <= world->options.node_count; other++)
-        all &= run->computers[other].set_up;
+        all &= run->nodes[other].set_up;
     world->over |= all;
 }
 

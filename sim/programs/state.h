@@ -3,10 +3,10 @@
 #define OCTO_SIM_PROGRAMS_STATE_H
 
 #include "sim/faults/exempt.h"
-#include "sim/programs/aims.h"
-#include "sim/programs/cluster.h"
 #include "sim/programs/census.h"
 #include "sim/programs/deliveries.h"
+#include "sim/programs/faults/node.h"
+#include "sim/programs/faults/policies.h"
 #include "sim/programs/driver.h"
 #include "sim/programs/recovery.h"
 #include "sim/programs/fatal_line.h"
@@ -41,18 +41,9 @@ enum phase {
 
 /* What the engine knows of one computer. */
 struct computer_state {
-    bool set_up;                /* `setup` has ended on this node, or there is none. */
     enum programs_text command; /* It runs this one, or has run it last. */
     octo_time_ns started;       /* That began then. */
-    bool powerless;             /* Its power has failed at a file operation, in this instant. */
-    octo_time_ns stop_by;       /* It has got SIGTERM, and is killed then. 0: it has not. */
-    octo_time_ns down_ns;       /* It is started again after this long. */
     uint32_t incarnation;       /* This counts the commands that it has started. */
-    bool upgraded;              /* OCTO_RELEASE is 2. */
-    bool joins;                 /* It has got its disk after the start of the run. */
-    bool leaving;               /* An action has begun to take it out of service. */
-    bool gives_up;              /* Its command has printed a text of `excused-exits`. */
-    uint32_t late_exits;        /* It has given up so often after the faults. */
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
     struct fatal_line fatal;
@@ -113,9 +104,6 @@ struct sdk_state {
     } pieces[LINUX_COMPUTERS];
 };
 
-/* This says why a step `corrupt` or `truncate` has not taken place. */
-enum damage_miss { DAMAGE_NOT_MISSED, DAMAGE_WITHOUT_FILE, DAMAGE_BEYOND_BUDGET };
-
 struct programs_run {
     struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
@@ -144,13 +132,16 @@ struct programs_run {
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct computer_state computers[LINUX_COMPUTERS];
     struct cluster_run cluster;
-    struct aims aims;
+    struct node nodes[OCTO_SIM_NODES_MAX + 1];
+    struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+    struct step_run steps[OCTO_SIM_STEPS_MAX];
+    struct policies policies;
+    octo_time_ns wakes[SLOT_COUNT]; /* Items are queued for the intents of these times. */
     struct printed_history history;
     struct census census;
     struct deliveries deliveries;
     struct recovery recovery; /* with `workload` */
     struct sdk_state sdk;
-    enum damage_miss damage_misses[OCTO_SIM_STEPS_MAX];
     struct driver driver;                   /* with `workload` */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
 };
@@ -158,6 +149,17 @@ struct programs_run {
 static inline struct programs_run *run_of(const struct octo_world *world)
 {
     return world->engine_state;
+}
+
+static inline struct node *node_of(const struct octo_world *world, octo_node_id id)
+{
+    octo_assert(id <= OCTO_SIM_NODES_MAX);
+    return &run_of(world)->nodes[id];
+}
+
+static inline bool node_is_set_up(const struct octo_world *world, octo_node_id id)
+{
+    return node_of(world, id)->set_up;
 }
 
 static inline uint64_t programs_value(const struct octo_world *world, enum programs_value value)
@@ -236,27 +238,6 @@ void command_variables(const struct octo_world *world, octo_node_id id, FILE *ou
 void command_members(const struct octo_world *world, octo_node_id id, FILE *out);
 void commands_item(struct octo_world *world, const struct octo_item *item);
 void command_exited(struct octo_world *world, const struct linux_exit *exit);
-
-/* ---- nodes.c --------------------------------------------------------------------------------- */
-
-/* These two are members of the engine. node_kill ends the processes of a node that stays up. */
-void node_start(struct octo_world *world, octo_node_id id);
-void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
-void node_kill(struct octo_world *world, octo_node_id id);
-/* node_power_fails is called in a file operation, and node_power_cut handles its ITEM_POWER. */
-void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
-void node_power_cut(struct octo_world *world, octo_node_id id);
-/* node_terminate begins an orderly stop. node_stopped takes a node down now. It starts again after
- * `down` or its down_ns, unless a step keeps it down or it is a spare. */
-void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down);
-void node_stopped(struct octo_world *world, octo_node_id id, const char *how);
-/* node_works says whether `node` runs there, and is neither paused nor asked to stop. */
-bool node_works(const struct octo_world *world, octo_node_id id);
-void nodes_look(struct octo_world *world, uint64_t tick);
-/* node_exited returns whether the command has ended in a way that is allowed. If so,
- * node_command_ended follows in an item. */
-bool node_exited(struct octo_world *world, const struct linux_exit *exit);
-void node_command_ended(struct octo_world *world, octo_node_id id);
 
 /* ---- phases.c -------------------------------------------------------------------------------- */
 
@@ -339,16 +320,6 @@ __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world 
  * logs. */
 void output_keep(struct octo_world *world);
 void inspection_fail(const char *path, int error);
-
-/* ---- damage.c -------------------------------------------------------------------------------- */
-
-extern const struct octo_engine_storage programs_storage;
-/* damage_allowed says whether these nodes may lose data, besides those that have. */
-bool damage_allowed(const struct octo_world *world, uint32_t nodes);
-/* These serve the steps of OCTO_SIM_DAMAGE. damage_judge makes a run vacuous if one was missed. */
-bool damage_step_possible(struct octo_world *world, uint32_t number, uint32_t whom);
-void damage_step(struct octo_world *world, uint32_t number, octo_node_id id);
-void damage_judge(struct octo_world *world);
 
 /* ---- assertions.c ---------------------------------------------------------------------------- */
 

@@ -28,8 +28,7 @@ enum {
     ITEM_LOOK_UP,
 };
 
-/* A kind that the scenario turns on has to occur. Every second window forces one, and every window
- * forces a kind of damage to a disk. */
+/* There are enough windows to try each kind that the scenario turns on. */
 static octo_time_ns window_most(const struct octo_world *world)
 {
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
@@ -47,7 +46,7 @@ static octo_time_ns window_most(const struct octo_world *world)
         if (tuning->kinds[damages[i]] == OCTO_SIM_KIND_ON)
             damage_windows += world_required(world, damages[i]);
     }
-    if (run_of(world)->aims.strategy.outages != OUTAGES_NONE)
+    if (run_of(world)->policies.strategy.outages != OUTAGES_NONE)
         windows = octo_max_u64(2 * windows, OUTAGE_WINDOWS);
     windows = octo_max_u64(octo_max_u64(windows, damage_windows), cluster_windows(world));
     return (world->swarm.faults_to_ns - world->swarm.faults_from_ns) / windows + 1;
@@ -130,6 +129,7 @@ void programs_draw(struct octo_world *world)
     swarm->client_count = claim_made(world) ? run->clients : 1;
     swarm->clockless = false;
     swarm->whole_pauses = true;
+    swarm->aimed_lines = !programs_rules_are_old(&world->options);
     swarm->timed_clients = true;
     if (claim_made(world) && !world->start.shared)
         permanent_draw(world);

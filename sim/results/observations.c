@@ -91,3 +91,19 @@ void observations_merge(struct observations *all, const struct observations *mor
         observations_add(all, more->items[i].kind, more->items[i].name, more->items[i].count);
     assertions_merge(&all->assertions, &more->assertions);
 }
+
+bool observations_unmet(const struct observations *all, uint64_t runs, char *why, size_t size)
+{
+    for (const struct observation *item = all->items; item < all->items + all->count; item++) {
+        if ((item->kind != OBSERVED_MISSED_FAULT && item->kind != OBSERVED_MISSED_TRIGGER) ||
+            item->count < runs)
+            continue;
+        (void)snprintf(why, size,
+                       item->kind == OBSERVED_MISSED_FAULT
+                           ? "the scenario turns %s on, but it never occurred in any run"
+                           : "the trigger of %s never came in any run",
+                       item->name);
+        return true;
+    }
+    return false;
+}

@@ -5,10 +5,12 @@
 
 #include "sim/results/assertions.h"
 
+#include <stddef.h>
+
 #define OBSERVATION_NAME_BYTES 64u
-#define OBSERVED_NAMES_MAX     128u       /* of each kind */
-#define OBSERVED_FUNCTIONS_MAX 32u        /* of each outcome of operations */
-#define OBSERVATIONS_MAX       896u       /* four full kinds, functions, computers and faults */
+#define OBSERVED_NAMES_MAX     128u  /* of each kind */
+#define OBSERVED_FUNCTIONS_MAX 32u   /* of each outcome of operations */
+#define OBSERVATIONS_MAX       1152u /* five full kinds, functions, computers, faults and steps */
 #define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
@@ -20,6 +22,7 @@
     K(EXCUSE, "excused_cases", "cases that were excused") \
     K(PROBE, "probes", "probes reached") \
     K(REFUSAL, "refused_calls", "calls and options that were refused") \
+    K(SEARCH_OFF, "search_off", "parts of the search that are off") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
@@ -27,6 +30,9 @@
     K(ABSENT_NODE, "absent_nodes", "nodes that took part before the faults, but not after them") \
     K(MISSING_EVIDENCE, "missing_evidence", "evidence that is missing") \
     K(MISSED_FAULT, "missed_faults", "faults that the scenario turns on, but that never occurred") \
+    K(MISSED_TRIGGER, "missed_triggers", "triggers that never came") \
+    K(MISSED_STEP, "missed_steps", "steps that had no effect") \
+    K(KILLED_SHUTDOWN, "killed_shutdowns", "nodes that were killed, because they did not stop after SIGTERM") \
     K(FAILED_ACTION, "failed_actions", "actions that ran, but never succeeded") \
     K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor") \
     K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them")
@@ -68,6 +74,10 @@ const struct observation *observations_of(const struct observations *all,
                                           enum observation_kind kind, uint32_t *count);
 /* observations_warn says whether any of them is a warning. */
 bool observations_warn(const struct observations *all);
+
+/* observations_unmet says whether a trigger, or a kind that the scenario turns on, came in none of
+ * the `runs` runs of a search. If so, it writes that to `why`. */
+bool observations_unmet(const struct observations *all, uint64_t runs, char *why, size_t size);
 
 const char *observation_key(enum observation_kind kind);
 const char *observation_heading(enum observation_kind kind);

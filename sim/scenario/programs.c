@@ -260,6 +260,9 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return false;
     if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
         return false;
+    if (number == PROGRAMS_RESTART && strcmp(text, "always") != 0 &&
+        strcmp(text, "on-failure") != 0 && strcmp(text, "no") != 0)
+        return value_refuse(apply, "always, on-failure or no");
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;
     if (number == PROGRAMS_PREEMPTION && !value_switch(apply, &programs->preempts))
@@ -380,10 +383,12 @@ static const char *foreign_setting(const struct octo_sim_options *options)
                                                                 : NULL;
 }
 
-static bool names_leader(const struct octo_sim_tuning *tuning)
+static bool names_leader(const struct programs *programs, const struct octo_sim_tuning *tuning)
 {
     for (uint32_t i = 0; i < tuning->step_count; i++) {
-        if (((tuning->steps[i].whom | tuning->steps[i].from) &
+        const struct trigger *const trigger = &programs->cluster.steps[i].trigger;
+        if (trigger->kind == EVENT_LEADER ||
+            ((tuning->steps[i].whom | tuning->steps[i].from | trigger->rank) &
              (OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER)) != 0)
             return true;
     }
@@ -443,7 +448,7 @@ static const char *flaw(const struct octo_sim_options *options)
         !programs_any(programs, PROGRAMS_CHECK_NODE))
         return "the section 'programs' needs a 'client' or a 'check' or 'check-node', or nothing "
                "would be tested; with 'workload' and 'invoke', Octo makes the operations";
-    if (programs->texts[PROGRAMS_LEADER] == NULL && names_leader(tuning))
+    if (programs->texts[PROGRAMS_LEADER] == NULL && names_leader(programs, tuning))
         return "faults can aim at the leader or a follower only if the section 'programs' has "
                "'leader'";
     if (tuning_has(tuning, OCTO_TUNE_FAULTS_FROM) && tuning->values[OCTO_TUNE_FAULTS_FROM] >= time)

@@ -9,6 +9,7 @@
 #include "sim/scenario/settings.h"
 #include "sim/scenario.h"
 #include "sim/scenario/bundles.h"
+#include "sim/scenario/trigger.h"
 #include "sim/scenario/vary.h"
 #include "sim/plan/operation.h"
 #include "sim/results/input_log.h"
@@ -40,7 +41,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") T(MIN_SERVING, "min-serving") \
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
-    T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") \
+    T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
     T(EXCUSED_EXITS, "excused-exits")
 /* clang-format on */
 
@@ -63,6 +64,7 @@ enum programs_value {
     PROGRAMS_START, /* an enum programs_start */
     PROGRAMS_VARY,  /* This and the next have a byte for each variable; see vary_pin. */
     PROGRAMS_VARY_LAST,
+    PROGRAMS_RULES, /* a plan's header `rules`, less 1 */
 };
 
 /* A plan without the header `start` has the first of these. */
@@ -77,6 +79,17 @@ enum programs_start {
 void programs_start_choose(struct octo_sim_options *options);
 bool programs_start_is_shared(const struct octo_sim_options *options);
 uint64_t programs_start_seed(const struct octo_sim_options *options);
+
+/* A plan without `rules 2` keeps the meaning that it had up to release 0.4.0 (docs/failures.md). */
+static inline bool programs_rules_are_old(const struct octo_sim_options *options)
+{
+    return options->tuning.engine_values[PROGRAMS_RULES] == 0;
+}
+
+/* programs_aim says whether seeds aim faults. programs_profile returns the profile of the file
+ * system, or OCTO_FS_ANY if the run draws it. */
+bool programs_aim(const struct octo_sim_options *options);
+enum octo_fs_profile programs_profile(const struct octo_sim_options *options);
 
 /* ---- Roles and actions (docs/clusters.md). A set of nodes has bit n for node n. ---- */
 
@@ -147,7 +160,9 @@ struct programs_step {
     uint32_t action;
     char files[PROGRAMS_PATTERN_BYTES]; /* the pattern of `corrupt` or `truncate` */
     bool truncates;
-    uint64_t size; /* that is left; UINT64_MAX: the seed chooses */
+    uint64_t size;          /* that is left; UINT64_MAX: the seed chooses */
+    struct trigger trigger; /* With one, the times of the step count from when it is due. */
+    char name[OBSERVATION_NAME_BYTES]; /* of the trigger, in reports */
 };
 
 struct programs_cluster {
@@ -159,6 +174,7 @@ struct programs_cluster {
     struct programs_computers targets[TARGET_FAMILIES]; /* empty: the target is no list */
     uint32_t faulted;                                   /* `fault-target`; 0: all nodes */
     struct programs_step steps[OCTO_SIM_STEPS_MAX];
+    uint32_t awaited; /* the kinds of their triggers, as bits of enum event_kind */
 };
 
 /* This is what sim/plan/folder.c knows of a plan. Each text may be NULL. */

@@ -8,8 +8,9 @@
 #define LETTERS       "abcdefghijklmnopqrstuvwxyz"
 
 /* A role can have these texts of its own. */
-static const enum programs_text role_texts[] = {PROGRAMS_NODE, PROGRAMS_SETUP, PROGRAMS_SETUP_ONCE,
-                                                PROGRAMS_CHECK_NODE, PROGRAMS_ROOT};
+static const enum programs_text role_texts[] = {PROGRAMS_NODE,       PROGRAMS_SETUP,
+                                                PROGRAMS_SETUP_ONCE, PROGRAMS_CHECK_NODE,
+                                                PROGRAMS_ROOT,       PROGRAMS_RESTART};
 #define ROLE_TEXTS (sizeof role_texts / sizeof role_texts[0])
 
 const char *const count_keys[3] = {"spares", "erase-budget", "stop-budget"};

@@ -88,13 +88,13 @@ static bool precedes_name(const char *verb)
            strcasecmp(verb, "truncate") == 0;
 }
 
-static void split(struct sentence *sentence)
+static void split(struct sentence *sentence, size_t from)
 {
     uint32_t count = 0;
     char *rest = sentence->text;
 
-    for (char *word = strtok_r(sentence->text, " ,", &rest); word != NULL && count < WORDS_MAX;
-         word = strtok_r(NULL, " ,", &rest)) {
+    for (char *word = strtok_r(sentence->text + from, " ,", &rest);
+         word != NULL && count < WORDS_MAX; word = strtok_r(NULL, " ,", &rest)) {
         if (!says_nothing(word) || (count > 0 && precedes_name(sentence->words[count - 1])))
             sentence->words[count++] = word;
     }
@@ -174,11 +174,13 @@ static bool take_whom(struct sentence *sentence, uint32_t allowed, const char *w
     uint32_t *const whom = from ? &step->from : &step->whom;
     uint64_t *const clients = from ? &sentence->step.from_clients : &sentence->step.clients;
 
-    allowed |= STEP_OF_ENGINE;
+    allowed |= STEP_OF_ENGINE | STEP_IT;
     for (octo_node_id id = 1; id <= sentence->nodes; id++)
         allowed |= OCTO_SIM_NODE(id);
     for (*whom = 0; next(sentence) != NULL; sentence->at++) {
-        uint32_t one = who(next(sentence));
+        const bool it =
+            sentence->step.trigger.kind != EVENT_NONE && strcasecmp(next(sentence), "it") == 0;
+        uint32_t one = it ? STEP_IT : who(next(sentence));
         if ((one & allowed) == 0 && sentence->programs != NULL) {
             const uint32_t own = who_of_programs(sentence, step->action == OCTO_SIM_START, clients);
             one = own != 0 ? own : one;
@@ -273,6 +275,9 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
             sentence->entries, sentence->line,
             "start, restart, upgrade, erase log, heal and step clock are over at once: they go "
             "without 'for' and 'until'");
+    if (!length && sentence->step.trigger.kind != EVENT_NONE)
+        return entries_refuse(sentence->entries, sentence->line,
+                              "a step with a trigger ends with 'for', not 'until'");
     if (!take_time(sentence, OCTO_SIM_STEP_MAX_NS, &step->until))
         return refuse(sentence, "'for' and 'until' want a time up to 10m, as '2s' or '500ms'");
     step->until += length ? step->at : 0;
@@ -392,6 +397,32 @@ static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
     return (!sentence->step.truncates || take_size(sentence)) && take_end(sentence, step);
 }
 
+/* Reads the time or the trigger of a sentence, and splits the rest into words. */
+static bool beginning_take(struct sentence *sentence, octo_time_ns *at)
+{
+    const char *const first = sentence->text + strspn(sentence->text, " "), *rest = first;
+    struct programs_step *const step = &sentence->step;
+
+    if (!trigger_begins(first)) {
+        split(sentence, 0);
+        (void)take(sentence, "at");
+        return take_time(sentence, OCTO_SIM_STEP_MAX_NS, at) ||
+               refuse(sentence, "a step begins with its time, up to 10m: 'at 3s stop n2'");
+    }
+    if (sentence->programs == NULL)
+        return entries_refuse(sentence->entries, sentence->line,
+                              "a step begins with its time; a trigger needs 'host: programs'");
+    const char *const wants = trigger_parse(sentence->options, &rest, &step->trigger);
+    int size = (int)octo_min_u64((size_t)(rest - first), sizeof step->name - sizeof "step 64 ()");
+    while (size > 0 && (strchr(" ,", first[size - 1]) != NULL || (first[size] & 0xc0) == 0x80))
+        size--;
+    (void)snprintf(step->name, sizeof step->name, "step %u (%.*s)",
+                   sentence->options->tuning.step_count + 1, size, first);
+    sentence->programs->cluster.awaited |= 1u << step->trigger.kind;
+    split(sentence, (size_t)(rest - sentence->text));
+    return wants == NULL || refuse(sentence, wants);
+}
+
 bool steps_read(const struct entries *entries, const struct entry *entry,
                 struct octo_sim_options *options)
 {
@@ -404,13 +435,12 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
     octo_time_ns at = 0;
 
     (void)snprintf(sentence.text, sizeof sentence.text, "%s %s", entry->key, entry->value);
-    split(&sentence);
-    (void)take(&sentence, "at");
-    if (!take_time(&sentence, OCTO_SIM_STEP_MAX_NS, &at))
-        return refuse(&sentence, "a step begins with its time, up to 10m: 'at 3s stop n2'");
+    if (!beginning_take(&sentence, &at))
+        return false;
+    const struct programs_step beginning = sentence.step;
     do {
         struct octo_sim_step step = {.at = at};
-        sentence.step = (struct programs_step){.clients = 0};
+        sentence.step = beginning;
         if (!take_step(&sentence, &step))
             return false;
         const char *const flaw = sentence.programs != NULL ? programs_flaw(&sentence, &step) : NULL;

@@ -11,6 +11,7 @@
 /* In `whom` or `from` of a step, this stands for clients or an action that only the engine knows.
  */
 #define STEP_OF_ENGINE (1u << 14)
+#define STEP_IT        (1u << 15) /* the node at which its trigger has fired */
 
 /* A scenario can give each of these families of faults a target. */
 enum target_family { TARGET_CRASH, TARGET_PARTITION, TARGET_PAUSE, TARGET_DISK, TARGET_FAMILIES };

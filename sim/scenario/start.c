@@ -1,5 +1,6 @@
 /* This chooses how a seed of programs starts (docs/checkpoints.md). */
 #include "sim/scenario/programs.h"
+#include "sim/scenario/settings.h"
 
 /* A start is shared only if the scenario shows that its test comes later. Programs that work alone,
  * such as tests of threads, do all that matters as soon as they run. */
@@ -30,6 +31,7 @@ void programs_start_choose(struct octo_sim_options *options)
 
     if (programs_of(options) == NULL)
         return;
+    options->tuning.engine_values[PROGRAMS_RULES] = 1;
     options->tuning.engine_values[PROGRAMS_START] = !has_warm_phase(options) ? PROGRAMS_START_OWN
                                                     : last                   ? PROGRAMS_START_FAULTY
                                                            : PROGRAMS_START_SHARED;
@@ -46,4 +48,43 @@ uint64_t programs_start_seed(const struct octo_sim_options *options)
     return programs_start_is_shared(options)
                ? programs_start_group(options->seed) * PROGRAMS_GROUP_SEEDS + 1
                : options->seed;
+}
+
+/* Under the old rules, such a scenario has other draws, and its plans rely on them. */
+static bool states_schedule(const struct octo_sim_tuning *tuning)
+{
+    bool limited = false;
+
+    for (uint32_t kind = OCTO_FAULT_PARTITION_SYMMETRIC; kind <= OCTO_FAULT_PAUSE; kind++)
+        limited |= tuning->most_faults[kind] != 0 && kind != OCTO_FAULT_CRASH_IN_RECOVERY;
+    return limited || tuning_has(tuning, OCTO_TUNE_WINDOW) ||
+           tuning_has(tuning, OCTO_TUNE_CRASH_RATE) || tuning_has(tuning, OCTO_TUNE_CRASH_COUNT) ||
+           tuning_has(tuning, OCTO_TUNE_PARTITION_RATE) ||
+           tuning->rates_ppm[OCTO_FAULT_PAUSE] != 0 ||
+           tuning->crash_target != OCTO_SIM_TARGET_DRAWN ||
+           tuning->partition_target != OCTO_SIM_TARGET_DRAWN;
+}
+
+bool programs_aim(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+
+    return (programs->aims || programs->texts[PROGRAMS_AIM] == NULL) &&
+           !(programs_rules_are_old(options) && states_schedule(&options->tuning));
+}
+
+/* A group has one profile, so groups take them in turn. btrfs allows nearly all states of the other
+ * two, and gets half of the groups. */
+enum octo_fs_profile programs_profile(const struct octo_sim_options *options)
+{
+    static const enum octo_fs_profile turns[] = {OCTO_FS_BTRFS, OCTO_FS_EXT4, OCTO_FS_BTRFS,
+                                                 OCTO_FS_XFS};
+    const enum octo_fs_profile stated = options->tuning.file_system;
+
+    if (stated != OCTO_FS_DEFAULT && stated != OCTO_FS_ANY)
+        return stated;
+    if (!programs_start_is_shared(options) || !programs_aim(options))
+        return OCTO_FS_ANY;
+    return turns[programs_rules_are_old(options) ? programs_start_group(options->seed) % 4
+                                                 : vary_turn(options, 4)];
 }

@@ -101,9 +101,9 @@ static uint64_t common_divisor(uint64_t a, uint64_t b)
  * before it repeat their combinations after `period` groups, and `shift` makes each of those meet
  * every value within period * N groups. Any function of their combination may be added without
  * harm to that. `scatter` is one, which keeps two late variables from moving in step for long. */
-static uint32_t choice_of_group(const struct vary *vary, uint32_t variable, uint64_t group)
+static uint32_t choice_of_group(const struct vary *vary, uint32_t variable, uint64_t values,
+                                uint64_t group)
 {
-    const uint64_t values = vary->variables[variable].count;
     uint64_t period = 1;
 
     for (uint32_t i = 0; i < variable && period <= UINT64_MAX >> 16; i++)
@@ -123,7 +123,15 @@ uint32_t vary_choice(const struct octo_sim_options *options, uint32_t variable)
     const uint8_t pinned =
         (uint8_t)(options->tuning.engine_values[PROGRAMS_VARY + variable / 8] >> variable % 8 * 8);
     return pinned != 0 ? pinned - 1u
-                       : choice_of_group(vary, variable, programs_start_group(options->seed));
+                       : choice_of_group(vary, variable, vary->variables[variable].count,
+                                         programs_start_group(options->seed));
+}
+
+uint32_t vary_turn(const struct octo_sim_options *options, uint32_t values)
+{
+    const struct vary *const vary = vary_of(options);
+
+    return choice_of_group(vary, vary->count, values, programs_start_group(options->seed));
 }
 
 void vary_pin(struct octo_sim_options *options, uint32_t variable, uint32_t choice)

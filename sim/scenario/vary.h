@@ -32,4 +32,8 @@ const char *vary_value(const char *setting);
 /* vary_quote writes a setting as a shell would take it, such as TTL=8 or FLAGS='-a -b'. */
 void vary_quote(const char *setting, FILE *out);
 
+/* vary_turn returns the choice of one more variable with so many values, so that each of them meets
+ * every combination of the scenario's. */
+uint32_t vary_turn(const struct octo_sim_options *options, uint32_t values);
+
 #endif

@@ -117,32 +117,15 @@ struct octo_engine_storage {
     bool (*has_data)(const struct octo_world *world, octo_node_id id);
 };
 
-/* An engine whose operator and clients are programs performs some faults and steps itself. The
- * world decides when, and keeps them in plans. A `family` is ACTION, RELEASE or CLIENT_FAULT. */
-struct octo_engine_cluster {
-    /* draws says whether this seed has any of a family. If so, `draw` is called once in each window
-     * of the faults, and may inject one. It is also called for a drawn DISK_WIPE, with DAMAGE. */
-    bool (*draws)(const struct octo_world *world, enum octo_decision family);
-    void (*draw)(struct octo_world *world, enum octo_decision family, uint64_t bits);
-    /* hit_client gives a client a crash, partition or pause of the schedule. False: it could not.
-     */
-    bool (*hit_client)(struct octo_world *world, enum target_family family, uint64_t bits);
-    /* inject does the same as `draw` for a timed line. Both call plan_injected for an effect. */
-    void (*inject)(struct octo_world *world, const struct octo_plan_line *line);
-
-    /* A step waits until step_possible returns true. step_begin returns false if the world has to
-     * apply the step to the nodes of `whom`. step_end follows one that lasted for a given time. */
-    bool (*step_possible)(struct octo_world *world, uint32_t number, uint32_t whom);
-    bool (*step_begin)(struct octo_world *world, uint32_t number, uint32_t whom);
-    void (*step_end)(struct octo_world *world, uint32_t number);
-    /* heal ends the faults of clients, when the world has ended those of links and nodes. */
-    void (*heal)(struct octo_world *world);
-
-    /* `window` is called as each window begins, and returns true if that is to have no crash,
-     * partition or pause. `aimed` injects the fault of schedule_aimed_queue, or returns false if
-     * none is due now. */
-    bool (*window)(struct octo_world *world);
-    bool (*aimed)(struct octo_world *world);
+/* An engine that has this decides and injects the faults of windows, steps and timed lines itself.
+ * The world still queues the first window, the steps and the lines. */
+struct world_injector {
+    /* item handles OCTO_ITEM_SCHEDULE, OCTO_ITEM_STEP and OCTO_ITEM_START. */
+    void (*item)(struct octo_world *world, const struct octo_item *item);
+    /* line injects a timed line, or returns a static text that says why it cannot. */
+    const char *(*line)(struct octo_world *world, const struct octo_plan_line *line);
+    /* heal ends the faults, except that nodes outside of the set stay down. */
+    void (*heal)(struct octo_world *world, uint32_t nodes);
 };
 
 /* These supply the engine's text for the trace. Every member is optional. */
@@ -251,8 +234,8 @@ struct world_engine {
     /* unmet names something that the scenario asks of the engine and that did not happen in this
      * run, or returns NULL. */
     const char *(*unmet)(const struct octo_world *world);
-    const struct octo_engine_cluster *cluster;
 
+    const struct world_injector *injector; /* optional */
     const struct octo_engine_checks *checks;
     const struct octo_engine_storage *storage;
     const struct octo_engine_text *text;

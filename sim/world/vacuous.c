@@ -283,7 +283,8 @@ static bool did_something(struct octo_world *world)
     }
     if (refused)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
-    else if (missing != OCTO_FAULT_COUNT)
+    else if (world->engine->injector == NULL /* That warns instead. */ &&
+             missing != OCTO_FAULT_COUNT)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "the fault %s is " SAY_REWORDED("enabled in this run, but was never injected",
                                                     "on in this drawing, but never struck"),

@@ -13,7 +13,9 @@ void vacuous_chances_follow(struct octo_world *world);
  * forced in the second half of the faults, until it has occurred as often as is required. */
 static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_fault fault)
 {
-    return world->options.host == OCTO_SIM_HOST_PROGRAMS && world_owed(world, fault) > 0 &&
+    return world->engine->injector != NULL &&
+           world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON &&
+           world->faults[fault] < world_required(world, fault) &&
            2 * world->now >= world->swarm.faults_from_ns + world->swarm.faults_to_ns;
 }
 

@@ -176,6 +176,18 @@ static void lifecycle_dispatch(struct octo_world *world, const struct octo_item 
     }
 }
 
+static void fault_dispatch(struct octo_world *world, const struct octo_item *item)
+{
+    if (world->engine->injector != NULL)
+        world->engine->injector->item(world, item);
+    else if (item->kind == OCTO_ITEM_SCHEDULE)
+        schedule_item(world, item->subject, item->token);
+    else if (item->kind == OCTO_ITEM_STEP)
+        steps_item(world, item->subject, item->token);
+    else
+        lifecycle_dispatch(world, item);
+}
+
 static void world_dispatch(struct octo_world *world, const struct octo_item *item)
 {
     switch (item->kind) {
@@ -188,19 +200,17 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     case OCTO_ITEM_DISK:
         host_disk(world, item);
         return;
-    case OCTO_ITEM_START:
     case OCTO_ITEM_RESUME:
     case OCTO_ITEM_CRASH:
         lifecycle_dispatch(world, item);
         return;
+    case OCTO_ITEM_START:
     case OCTO_ITEM_SCHEDULE:
-        schedule_item(world, item->subject, item->token);
+    case OCTO_ITEM_STEP:
+        fault_dispatch(world, item);
         return;
     case OCTO_ITEM_FINISH:
         finish_look(world);
-        return;
-    case OCTO_ITEM_STEP:
-        steps_item(world, item->subject, item->token);
         return;
     default:
         world->engine->item(world, item);

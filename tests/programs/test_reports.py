@@ -86,7 +86,9 @@ class Untested(Reports):
 
     def test_a_fault_that_cannot_occur(self):
         self.scenario(client=WORKS, clients=1, more="faults:\n  connection-reset: on\n")
-        self.assertIn("no fault occurred, although the scenario turns connection-reset on", self.report(status=1))
+        self.assertIn("but that never occurred: connection-reset\n", self.report())
+        search = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", status=1)
+        self.assertIn("turns connection-reset on, but it never occurred in any run", search.stdout)
         self.scenario(client=WORKS, clients=1, more="faults:\n  message-duplicated: on\n  kill: on\n")
         self.assertIn("but that never occurred: message-duplicated\n", self.report())
 

@@ -69,6 +69,12 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
     for (uint32_t i = 0; i < summary->scenario_count; i++) {
         farm_observations_of(store, summary->scenarios[i].name, NULL, &one);
         observations_merge(&summary->observations, &one);
+        struct farm_scenario *const scenario = &summary->scenarios[i];
+        if (summary->finished && observations_unmet(&one, scenario->tally.runs, scenario->unmet,
+                                                    sizeof scenario->unmet)) {
+            scenario->sums = true;
+            summary->status = SIM_EXIT_BROKEN;
+        }
         for (enum observation_kind kind = OBSERVED_FIRST_WARNING;
              out != NULL && kind < OBSERVATION_KIND_COUNT; kind++) {
             uint32_t count;

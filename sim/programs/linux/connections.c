@@ -247,8 +247,11 @@ static void on_accept(struct octo_world *world, struct socket *end)
 
     port_accept(socket, dialer->remote, dialer->local);
     stream_attach(socket, end);
-    dialer->computer->model->settings.observer->connected(
-        world, computer_of(world, end)->number, dialer->computer->number, dialer->remote.port);
+    dialer->computer->model->settings.observer->event(
+        world, &(struct node_event){.kind = EVENT_CONNECTION,
+                                    .node = computer_of(world, end)->number,
+                                    .peer = dialer->computer->number,
+                                    .port = dialer->remote.port});
 }
 
 static uint32_t window(const struct socket *end)

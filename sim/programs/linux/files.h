@@ -529,4 +529,19 @@ void disk_acknowledge(const struct file *file);
 
 extern const struct file_kind directory_kind;
 
+/* ---- file_events.c --------------------------------------------------------------------------- */
+
+/* An operation concerns an inode, or else one or two names. */
+struct file_event {
+    enum event_kind kind;
+    const struct inode *inode;
+    const struct place *place, *target;
+};
+
+/* file_event_begin tells the observer of an operation that has passed its checks. If it returns
+ * false, the call has to return an error at once, and is made again. file_event_end follows an
+ * operation that has succeeded. */
+bool file_event_begin(struct thread *thread, const struct file_event *event);
+void file_event_end(const struct thread *thread, const struct file_event *event);
+
 #endif

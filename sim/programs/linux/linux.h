@@ -11,6 +11,7 @@
 
 #include "sim/files/volume.h"
 #include "sim/programs/inputs/inputs.h"
+#include "sim/scenario/trigger.h"
 #include "sim/world/world.h"
 
 #define LINUX_CLIENTS_MAX   64u
@@ -81,10 +82,10 @@ struct linux_observer {
                      bool ended);
     /* In a copy of the simulator, this makes the same run again, with linux_repeats. */
     void (*repeat)(const struct octo_world *world);
-    /* A file or directory has lost this name, because it was renamed or deleted. */
-    void (*unlinked)(struct octo_world *world, uint32_t computer, const char *name);
-    /* A TCP connection from `dialer` has reached a port. */
-    void (*connected)(struct octo_world *world, uint32_t computer, uint32_t dialer, uint16_t port);
+    /* A computer makes a file operation, or gets a TCP connection. It need not be told unless that
+     * kind is `heard`. */
+    bool (*heard)(const struct octo_world *world, enum event_kind kind, bool before);
+    void (*event)(struct octo_world *world, const struct node_event *event);
 };
 
 struct linux_settings {
@@ -128,6 +129,9 @@ void linux_loops_judge(const struct linux_model *model, bool all);
 
 /* linux_item handles one of the model's items. */
 void linux_item(struct linux_model *model, const struct octo_item *item);
+/* linux_interrupt ends the turn of the thread that runs, after its present call. If the observer
+ * has been told that the call is about to be made, it is made in the thread's next turn instead. */
+void linux_interrupt(struct linux_model *model);
 /* linux_clocks_look lets nodes whose threads all wait notice a step of their wall clock. */
 void linux_clocks_look(struct linux_model *model);
 

@@ -285,6 +285,8 @@ struct thread {
     bool retry;
     bool found_nothing; /* It polls in vain, or only reads a timer or its CPU time. */
     bool continued;     /* Its process has been stopped and continued during the call. */
+    bool put_back;      /* Its call ends without effect, and is made again. */
+    bool announced;     /* The observer has heard that it is about to make that call. */
     enum wait wait;
     uint64_t deadline; /* on its computer's clock, or OCTO_NEVER */
     bool deadline_is_wall;
@@ -318,6 +320,7 @@ struct linux_model {
     char path[PATH_BYTES]; /* the latest that the present call has read */
     bool path_is_lacked;   /* It has a name that /proc or /sys may have on another Linux. */
     alignas(8) uint8_t scratch[SCRATCH_BYTES];
+    bool interrupted; /* See linux_interrupt. */
 };
 
 static inline struct linux_model *model_of(const struct thread *thread)

@@ -44,7 +44,13 @@ static int removal_check(const struct place *place, bool directory)
 static int names_change(struct thread *thread, enum octo_fs_op op, struct inode *inode,
                         const struct place *from, const struct place *to)
 {
-    const int error = name_change(model_of(thread), op, inode, from, to);
+    const struct file_event event = {from == NULL ? EVENT_CREATE
+                                     : to == NULL ? EVENT_DELETE
+                                                  : EVENT_RENAME,
+                                     NULL, from != NULL ? from : to, to};
+    const int error = file_event_begin(thread, &event)
+                          ? name_change(model_of(thread), op, inode, from, to)
+                          : -EINTR;
 
     if (error != 0)
         return error;
@@ -56,9 +62,7 @@ static int names_change(struct thread *thread, enum octo_fs_op op, struct inode 
     if (to != NULL && to->inode != NULL)
         to->inode->changed = inode->changed;
     notify_names(thread->computer, inode, from, to);
-    if (from != NULL)
-        model_of(thread)->settings.observer->unlinked(model_of(thread)->world,
-                                                      thread->computer->number, from->name);
+    file_event_end(thread, &event);
     return 0;
 }
 
@@ -71,6 +75,9 @@ int place_create(struct thread *thread, struct place *place, uint32_t mode, cons
     octo_assert(S_ISLNK(mode) == (target != NULL));
     if (error != 0)
         return error;
+    const struct file_event event = {.kind = EVENT_CREATE, .place = place};
+    if (!file_event_begin(thread, &event))
+        return -EINTR;
     struct inode *const inode = inode_own(thread->computer, place->directory,
                                           S_ISLNK(mode) ? mode : mode & ~thread->process->umask);
     if (S_ISDIR(mode))
@@ -84,6 +91,7 @@ int place_create(struct thread *thread, struct place *place, uint32_t mode, cons
     inode_touch(thread->computer, place->directory);
     notify_names(thread->computer, inode, NULL, place);
     place->inode = inode;
+    file_event_end(thread, &event);
     return 0;
 }
 

@@ -165,7 +165,6 @@ static octo_time_ns stall_record(struct computer *computer, octo_time_ns delay)
 
     if (until <= world->now + DELAY_MOST_NS)
         return octo_min_u64(delay, DELAY_MOST_NS);
-    world->faults[OCTO_FAULT_PAUSE]++;
     harms_add(world, computer->node, HARM_PAUSE, until);
     computer->stalls_from = until + STALL_EVERY_NS;
     return until - world->now;

@@ -312,7 +312,8 @@ int64_t call_readahead(struct thread *thread, int descriptor)
 
 int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count)
 {
-    int64_t result = 0;
+    const struct file_event event = {.kind = EVENT_SYNC, .inode = count > 0 ? syncs->inode : NULL};
+    int64_t result = thread->retry || file_event_begin(thread, &event) ? 0 : -EINTR;
 
     for (size_t i = 0; i < count && result == 0 && !thread->retry; i++)
         result = disk_sync_begin(thread->computer, &syncs[i], &thread->progress);
@@ -322,6 +323,8 @@ int64_t sync_wait(struct thread *thread, const struct sync *syncs, size_t count)
     result = thread_wait(thread, WAIT_SLEEP, INTERRUPT_NEVER, 0);
     for (size_t i = 0; i < count && result == 0; i++)
         result = disk_sync_end(thread->computer, &syncs[i], thread->progress);
+    if (result == 0)
+        file_event_end(thread, &event);
     return result;
 }
 

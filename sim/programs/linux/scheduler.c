@@ -318,7 +318,9 @@ static void thread_step(struct thread *thread)
     thread->retry = result == CALL_WAITS;
     if (thread->retry)
         return;
-    call_finish(thread, result);
+    const bool put_back = thread->put_back;
+    thread->put_back = false;
+    call_finish(thread, put_back ? CALL_RESTARTS : result);
     if (thread->process == NULL)
         return;
     if (!waited)
@@ -326,9 +328,15 @@ static void thread_step(struct thread *thread)
     call_pace(thread, result, waited);
 }
 
+void linux_interrupt(struct linux_model *model)
+{
+    model->interrupted = true;
+}
+
 static void thread_run(struct thread *thread)
 {
-    struct octo_world *const world = model_of(thread)->world;
+    struct linux_model *const model = model_of(thread);
+    struct octo_world *const world = model->world;
 
     thread->wake = OCTO_NEVER;
     thread->late_wakes -= thread->late_wakes > 0;
@@ -337,7 +345,8 @@ static void thread_run(struct thread *thread)
     thread->computer->clock->budget =
         thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;
     thread->computer->clock->until_slow = TRACER_SLOW_PERIOD;
-    for (uint32_t steps = 0; steps < STREAK_STEPS; steps++) {
+    model->interrupted = false;
+    for (uint32_t steps = 0; steps < STREAK_STEPS && !model->interrupted; steps++) {
         if (thread->process->stopped)
             return;
         thread_step(thread);

@@ -6,8 +6,6 @@
 #define MORE_PPM     250000u
 #define LONE_DOWN_NS (200 * OCTO_MS)
 
-enum { ITEM_SELECTED = 235, ITEM_SELECTION, ITEM_DISK };
-
 /* Those that find the most come first. The last one starts alone. */
 static const struct strategy STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
     {MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER},
@@ -28,18 +26,9 @@ static const struct strategy STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
     {.moments = MOMENTS_MANY},
 };
 
-bool strategy_applies(const struct octo_world *world)
+static bool can_have_outage(const struct octo_world *world, enum target_family family)
 {
-    const struct octo_sim_tuning *const tuning = &world->options.tuning;
-    const struct programs *const programs = run_of(world)->programs;
-    const bool stated =
-        tuning_has(tuning, OCTO_TUNE_WINDOW) || tuning_has(tuning, OCTO_TUNE_CRASH_RATE) ||
-        tuning_has(tuning, OCTO_TUNE_CRASH_COUNT) || tuning_has(tuning, OCTO_TUNE_PARTITION_RATE) ||
-        tuning->rates_ppm[OCTO_FAULT_PAUSE] != 0 || tuning->crash_target != OCTO_SIM_TARGET_DRAWN ||
-        tuning->partition_target != OCTO_SIM_TARGET_DRAWN ||
-        tuning->most_faults[OCTO_FAULT_CRASH_AT_IO] != 0 || aims_are_limited(world);
-
-    return !stated && (programs->aims || programs->texts[PROGRAMS_AIM] == NULL);
+    return outage_possible(&run_of(world)->policies, world, family);
 }
 
 static bool time_is_open(const struct octo_world *world)
@@ -63,10 +52,10 @@ static void kinds_ensure(struct octo_world *world, const struct strategy *strate
     if (world->options.faults != OCTO_SIM_FAULTS_SWARM || world->options.node_count == 1 ||
         !programs_start_is_shared(&world->options))
         return;
-    if (!aims_outage_possible(world, strategy->family) &&
+    if (!can_have_outage(world, strategy->family) &&
         tuning->kinds[kinds[strategy->family]] == OCTO_SIM_KIND_DRAWN)
         world->swarm.on[kinds[strategy->family]] = true;
-    if (strategy->victim == VICTIM_ALL && aims_outage_possible(world, TARGET_CRASH) &&
+    if (strategy->victim == VICTIM_ALL && can_have_outage(world, TARGET_CRASH) &&
         tuning->kinds[OCTO_FAULT_MAJORITY_CRASH] == OCTO_SIM_KIND_DRAWN)
         world->swarm.on[OCTO_FAULT_MAJORITY_CRASH] = true;
 }
@@ -78,12 +67,12 @@ static void strategy_adapt(struct octo_world *world, struct strategy *strategy)
     static const enum target_family families[] = {TARGET_PARTITION, TARGET_PAUSE, TARGET_CRASH};
 
     if (strategy->victim == VICTIM_ALL &&
-        !(world->swarm.on[OCTO_FAULT_MAJORITY_CRASH] && aims_outage_possible(world, TARGET_CRASH)))
+        !(world->swarm.on[OCTO_FAULT_MAJORITY_CRASH] && can_have_outage(world, TARGET_CRASH)))
         *strategy = (struct strategy){.moments = MOMENTS_FEW};
-    if (strategy->outages == OUTAGES_NONE || aims_outage_possible(world, strategy->family))
+    if (strategy->outages == OUTAGES_NONE || can_have_outage(world, strategy->family))
         return;
     for (size_t i = 0; i < sizeof families / sizeof families[0]; i++) {
-        if (!aims_outage_possible(world, families[i]))
+        if (!can_have_outage(world, families[i]))
             continue;
         strategy->family = families[i];
         if (families[i] == TARGET_CRASH && strategy->outages == OUTAGES_LONG)
@@ -96,23 +85,25 @@ static void strategy_adapt(struct octo_world *world, struct strategy *strategy)
 
 octo_time_ns strategy_draw(struct octo_world *world)
 {
-    struct aims *const aims = &run_of(world)->aims;
-    struct strategy *const strategy = &aims->strategy;
+    struct policies *const policies = &run_of(world)->policies;
+    struct strategy *const strategy = &policies->strategy;
     const bool alone =
         has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs);
 
-    aims->on = strategy_applies(world) && !alone;
-    if (!strategy_applies(world) || world->start.shared)
+    policies->decider = world;
+    policies->aims = programs_aim(&world->options) && !alone;
+    if (!programs_aim(&world->options) || world->start.shared)
         return 0;
     *strategy = STRATEGIES[(world->options.seed - 1) % PROGRAMS_GROUP_SEEDS];
-    if (aims->on && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
+    if (policies->aims && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
         kinds_ensure(world, strategy);
     strategy_adapt(world, strategy);
     if (strategy->moments != MOMENTS_NONE) {
         const uint32_t part = strategy->moments == MOMENTS_MANY ? 1 : 4;
-        aims->selected_ppm = (uint32_t)swarm_scaled(world, ITEM_SELECTED, 250000, 999999) / part;
-        aims->selection = swarm_bits(world, ITEM_SELECTION, 0);
-        aims->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / part;
+        policies->selected_ppm =
+            (uint32_t)swarm_scaled(world, ITEM_SELECTED, 250000, 999999) / part;
+        policies->selection = swarm_bits(world, ITEM_SELECTION, 0);
+        policies->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / part;
     }
     return strategy->outages == OUTAGES_LATE && time_is_open(world) ? OVERTIME_NS : 0;
 }
@@ -121,13 +112,13 @@ octo_time_ns strategy_draw(struct octo_world *world)
  * Nothing notices that a single node is down, and its moments come from its work. */
 void strategy_rates(struct octo_world *world)
 {
-    const struct aims *const aims = &run_of(world)->aims;
+    const struct policies *const policies = &run_of(world)->policies;
     struct octo_swarm *const swarm = &world->swarm;
 
-    if (!aims->on)
+    if (!policies->aims)
         return;
-    if (aims->strategy.moments == MOMENTS_NONE) {
-        if (aims->strategy.outages != OUTAGES_NONE)
+    if (policies->strategy.moments == MOMENTS_NONE) {
+        if (policies->strategy.outages != OUTAGES_NONE)
             swarm->crash_ppm = swarm->partition_ppm = swarm->pause_ppm = 0;
     } else if (world->options.node_count == 1) {
         swarm->down_ns = LONE_DOWN_NS;
@@ -135,16 +126,4 @@ void strategy_rates(struct octo_world *world)
         swarm->crash_ppm += MORE_PPM;
         swarm->partition_ppm += MORE_PPM;
     }
-}
-
-/* A group has one profile, so groups take them in turn. btrfs allows nearly all states of the other
- * two, and gets every second group. */
-enum octo_fs_profile strategy_profile(struct octo_world *world, enum octo_fs_profile profile)
-{
-    static const enum octo_fs_profile turns[] = {OCTO_FS_BTRFS, OCTO_FS_EXT4, OCTO_FS_BTRFS,
-                                                 OCTO_FS_XFS};
-
-    return profile == OCTO_FS_ANY && world->start.shared && strategy_applies(world)
-               ? turns[programs_start_group(world->options.seed) % 4]
-               : simfs_profile_draw(world, profile);
 }

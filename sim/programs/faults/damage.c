@@ -3,10 +3,6 @@
 #include "sim/files/volume.h"
 #include "sim/programs/state.h"
 
-#include <inttypes.h>
-
-enum { ITEM_STEP_DAMAGE = 250 }; /* the detail of a DRAWING decision */
-
 /* A node gets a new volume whenever its disk is emptied, so the aim is set at each use. */
 static struct fs_volume *volume_of(const struct octo_world *world, uint64_t node)
 {
@@ -29,40 +25,37 @@ bool damage_allowed(const struct octo_world *world, uint32_t nodes)
 
 /* ---- At random ------------------------------------------------------------------------------- */
 
-static bool has_data(const struct octo_world *world, octo_node_id id)
-{
-    return simfs_has_data(world, id, volume_of);
-}
-
 /* The seed has chosen a minority, but steps and empty disks use the same budget. */
-static void rot(struct octo_world *world, enum octo_fault fault, uint64_t bits)
+const char *damage_draw(struct octo_world *world, const struct fault *fault)
 {
+    const uint64_t before = world->hash;
     const bool shared = programs_steps_have(&world->options, OCTO_SIM_DAMAGE) ||
                         programs_steps_have(&world->options, OCTO_SIM_ERASE_LOG) ||
                         run_of(world)->cluster.erased != 0;
     const bool targeted = world->options.tuning.disk_target != OCTO_SIM_TARGET_DRAWN ||
                           world->roles.listed[TARGET_DISK];
 
+    if (fault_obstacle(world, fault) != NULL)
+        return fault_obstacle(world, fault);
     for (octo_node_id id = 1; !targeted && id <= world->options.node_count; id++) {
         struct fs_volume *const volume = volume_of(world, id);
         volume->rots = (shared || volume->rots) && damage_allowed(world, 1u << id);
     }
-    simfs_rot(world, fault, bits, volume_of);
+    simfs_rot(world, fault->kind, fault->bits, volume_of);
+    return world->hash != before ? NULL : "no node within the budget had synced data";
 }
 
+/* simfs_rot passes the sector that it has drawn to this. */
 static void rot_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
-    if (line->key.actor < 1 || line->key.actor > world->options.node_count ||
-        !programs_survive(&world->options, (enum octo_fault)line->fault) ||
-        !linux_rot(run_of(world)->model, line))
-        return;
-    plan_injected(world, line);
-    plan_note_affected(world, line->key.actor);
-    aims_rotted(world, line->key.actor);
+    (void)fault_inject(world, &(struct fault){.origin = FROM_POLICY,
+                                              .action = OCTO_SIM_DAMAGE,
+                                              .kind = (enum octo_fault)line->fault,
+                                              .node = line->key.actor,
+                                              .sector = line});
 }
 
-const struct octo_engine_storage programs_storage = {
-    .rot = rot, .rot_inject = rot_inject, .has_data = has_data};
+const struct octo_engine_storage programs_storage = {.rot_inject = rot_inject};
 
 /* ---- By steps -------------------------------------------------------------------------------- */
 
@@ -93,7 +86,7 @@ static bool files_visit(struct octo_world *world, uint32_t number, octo_node_id 
     bool found = false;
 
     for (const struct fs_inode *inode = &volume_of(world, id)->fs.root;
-         run->computers[id].set_up && inode != NULL; inode = inode->next) {
+         node_is_set_up(world, id) && inode != NULL; inode = inode->next) {
         struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, OCTO_FAULT_DISK_ROT, id);
         if (line_make(world, &run->programs->cluster.steps[number], inode, bits, &line))
             found |= !acts || linux_rot(run->model, &line);
@@ -101,37 +94,19 @@ static bool files_visit(struct octo_world *world, uint32_t number, octo_node_id 
     return found;
 }
 
-bool damage_step_possible(struct octo_world *world, uint32_t number, uint32_t whom)
+const char *damage_obstacle(struct octo_world *world, uint32_t number, uint32_t whom)
 {
-    enum damage_miss *const miss = &run_of(world)->damage_misses[number];
-
-    *miss = damage_allowed(world, whom) ? DAMAGE_NOT_MISSED : DAMAGE_BEYOND_BUDGET;
-    for (octo_node_id id = 1; id <= world->options.node_count && *miss == DAMAGE_NOT_MISSED; id++) {
-        if ((whom >> id & 1) != 0 && !files_visit(world, number, id, false))
-            *miss = DAMAGE_WITHOUT_FILE;
+    if (!damage_allowed(world, whom))
+        return "more than a minority would have been damaged";
+    for (; whom != 0; whom &= whom - 1) {
+        if (!files_visit(world, number, nodes_nth(whom, 0), false))
+            return "no synced file matched";
     }
-    return *miss == DAMAGE_NOT_MISSED;
+    return NULL;
 }
 
-void damage_step(struct octo_world *world, uint32_t number, octo_node_id id)
+bool damage_apply(struct octo_world *world, const struct fault *fault)
 {
-    if (!files_visit(world, number, id, true))
-        run_of(world)->damage_misses[number] = DAMAGE_WITHOUT_FILE;
-}
-
-void damage_judge(struct octo_world *world)
-{
-    const struct programs_run *const run = run_of(world);
-
-    for (uint32_t i = 0; i < world->options.tuning.step_count && !world->over; i++) {
-        if (run->damage_misses[i] != DAMAGE_NOT_MISSED)
-            world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                        "a step could not damage files, because %s; it is the one at %" PRIu64
-                        " ms for '%s'",
-                        run->damage_misses[i] == DAMAGE_WITHOUT_FILE
-                            ? "no synced file matched"
-                            : "more than a minority would have been damaged",
-                        world->options.tuning.steps[i].at / (uint64_t)OCTO_MS,
-                        run->programs->cluster.steps[i].files);
-    }
+    return fault->origin == FROM_STEP ? files_visit(world, fault->number, fault->node, true)
+                                      : linux_rot(run_of(world)->model, fault->sector);
 }

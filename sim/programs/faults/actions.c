@@ -1,16 +1,9 @@
 /* This runs the actions of the operator, each on its own computer or on its target. */
-#include "sim/faults/schedule.h"
-#include "sim/decisions/table.h"
 #include "sim/programs/state.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
-#define LEADER_PPM 400000u
-#define FORCED_RUNS \
-    3u /* An action that the scenario turns on is tried so often, until it succeeds. */
-
-enum { ITEM_STEP_TARGET = 247 }; /* the detail of a DRAWING decision */
+#define LEAVING_NS (10 * OCTO_SECOND) /* A removal that fails may take effect for this long. */
 
 static const struct programs_action *action_of(const struct octo_world *world, uint32_t number)
 {
@@ -48,7 +41,7 @@ static bool may_leave(const struct octo_world *world, octo_node_id id, bool budg
     uint32_t left = 0;
 
     for (uint32_t rest = roles_peers(world, id) & ~(1u << id); rest != 0; rest &= rest - 1)
-        left += !run_of(world)->computers[nodes_nth(rest, 0)].leaving;
+        left += node_of(world, nodes_nth(rest, 0))->leaves_until == 0;
     return left >= 1 && (!budgeted || left + counts.stop_budget >= began);
 }
 
@@ -59,7 +52,7 @@ static bool target_fits(const struct octo_world *world, enum action_effect effec
 
     switch (effect) {
     case ACTION_RUNS_THERE:
-        return node_works(world, id) && !run_of(world)->computers[id].powerless;
+        return node_works(world, id) && node_of(world, id)->computer == COMPUTER_ON;
     case ACTION_STARTS_BEFORE:
     case ACTION_STARTS_AFTER:
         return host->held && !host->up;
@@ -83,29 +76,17 @@ static uint32_t usual_targets(const struct octo_world *world, const struct progr
                                           : roles_peers(world, leader) & ~(1u << leader);
 }
 
-/* Returns one of `nodes` that the action can have as its target now, or 0. */
-static octo_node_id target_pick(const struct octo_world *world, uint32_t number, uint32_t nodes,
-                                bool budgeted, uint64_t bits)
+uint32_t action_targets(const struct octo_world *world, uint32_t number, uint32_t nodes,
+                        bool budgeted)
 {
-    const octo_node_id leader = host_leader(world);
+    const struct programs_action *const action = action_of(world, number);
     uint32_t fitting = 0;
 
+    if (budgeted ? actions_run(world) : state_of(world, number)->target != 0)
+        return 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        fitting |= (uint32_t)target_fits(world, action_of(world, number)->effect, id, budgeted)
-                   << id;
-    fitting &= state_of(world, number)->target == 0 ? nodes : 0;
-    return (fitting >> leader & 1) != 0 && octo_strikes(bits, LEADER_PPM)
-               ? leader
-               : nodes_pick(fitting, octo_mix(bits));
-}
-
-octo_node_id action_step_target(struct octo_world *world, uint32_t step, uint32_t whom)
-{
-    const uint32_t number = run_of(world)->programs->cluster.steps[step].action;
-
-    return target_pick(world, number,
-                       whom != 0 ? whom : usual_targets(world, action_of(world, number)), false,
-                       swarm_bits(world, ITEM_STEP_TARGET, step));
+        fitting |= (uint32_t)target_fits(world, action->effect, id, budgeted) << id;
+    return fitting & (nodes != 0 ? nodes : usual_targets(world, action));
 }
 
 /* ---- Running --------------------------------------------------------------------------------- */
@@ -141,7 +122,8 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     state->succeeded = false;
     state->runs++;
     output_trace(world, target, "action", "%s begins", action->name);
-    run->computers[target].leaving |= action->effect == ACTION_STOPS_AFTER;
+    if (action->effect == ACTION_STOPS_AFTER)
+        node_of(world, target)->leaves_until = OCTO_NEVER;
     if (action->effect == ACTION_STARTS_BEFORE)
         spare_start(world, target);
     command_reset(world, computer);
@@ -151,6 +133,8 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     else
         linux_start(run->model, computer, text);
     free(text);
+    event_tell(world,
+               &(struct node_event){.kind = EVENT_ACTION, .node = target, .text = action->name});
 }
 
 bool action_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -160,6 +144,9 @@ bool action_exited(struct octo_world *world, const struct linux_exit *exit)
 
     if (!exit->first)
         return false;
+    struct node *const target = node_of(world, state_of(world, number)->target);
+    if (action_of(world, number)->effect == ACTION_STOPS_AFTER && target->leaves_until != 0)
+        target->leaves_until = world->now + LEAVING_NS;
     state_of(world, number)->succeeded = exit->status == 0;
     exit_describe(world, exit, "it", why, sizeof why);
     output_trace(world, state_of(world, number)->target, "action", "%s %s%s",
@@ -214,61 +201,5 @@ void actions_look(struct octo_world *world)
         const octo_time_ns lasted = world->now - run_of(world)->computers[FIRST_ACTION + i].started;
         if (state_of(world, i)->target != 0 && lasted >= action_of(world, i)->timeout_ns)
             action_abort(world, i, "it is killed after its 'timeout'");
-    }
-}
-
-/* ---- Seeds and plans ------------------------------------------------------------------------- */
-
-static void action_schedule(struct octo_world *world, uint32_t number, octo_node_id target)
-{
-    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_ACTION, 0, 0);
-    struct octo_plan *const recorder = plan_recorder();
-    const char *const name = action_of(world, number)->name;
-
-    plan_line_set(&line, VALUE_NODE, target);
-    const bool stored = recorder == NULL || plan_line_set_bytes(recorder, &line, VALUE_NAME, name,
-                                                                (uint32_t)strlen(name));
-    octo_assert(stored); /* out of memory: an incomplete recording would mislead */
-    plan_injected(world, &line);
-    action_begin(world, number, target);
-}
-
-/* An operator does one thing at a time, and first what the scenario turns on. */
-void action_draw(struct octo_world *world, uint64_t bits)
-{
-    const uint32_t count = action_count(world);
-    const uint64_t first = octo_range(schedule_part(bits, PART_KIND), count);
-
-    octo_assert(count > 0);
-    for (uint32_t i = 0; i < 2 * count && !actions_run(world); i++) {
-        const uint32_t number = (uint32_t)((first + i) % count);
-        const struct programs_action *const action = action_of(world, number);
-        const struct action_state *const state = state_of(world, number);
-        const uint64_t own = schedule_part(bits, PART_MEMBER + number);
-        if (i < count ? action->request.kind != OCTO_SIM_KIND_ON || state->successes > 0 ||
-                            state->runs >= FORCED_RUNS
-                      : !octo_strikes(own, state->ppm))
-            continue;
-        const octo_node_id target =
-            target_pick(world, number, usual_targets(world, action), true, octo_mix(own));
-        if (target != 0)
-            action_schedule(world, number, target);
-    }
-}
-
-void action_inject(struct octo_world *world, const struct octo_plan_line *line)
-{
-    const struct plan_bytes name = plan_line_bytes(world->plan->data, line, VALUE_NAME);
-
-    for (uint32_t i = 0; i < action_count(world) && !actions_run(world); i++) {
-        const struct programs_action *const action = action_of(world, i);
-        if (strlen(action->name) != name.size || memcmp(action->name, name.bytes, name.size) != 0)
-            continue;
-        const uint32_t nodes = plan_line_has(line, VALUE_NODE)
-                                   ? 1u << plan_line_value(line, VALUE_NODE)
-                                   : usual_targets(world, action);
-        const octo_node_id target = target_pick(world, i, nodes, true, 0);
-        if (target != 0)
-            action_schedule(world, i, target);
     }
 }

@@ -1,14 +1,10 @@
-/* This tells the world the roles, draws how often an operator acts, and passes the world's
- * decisions and steps on to the files that perform them. */
+/* This tells the world the roles, draws how often an operator acts, and counts what it does. */
 #include "sim/programs/state.h"
 
 #define ACTION_PPM   750000u /* This share of the seeds has a given action. */
 #define SURVIVED_PPM 500000u
 #define RATE_LEAST   200000u
 #define RATE_MOST    900000u
-#define RESTART_NS   (100 * OCTO_MS)
-
-enum { ITEM_FAULT = 245, ITEM_ACTION }; /* details of DRAWING decisions */
 
 void cluster_create(struct octo_world *world)
 {
@@ -29,7 +25,7 @@ void cluster_create(struct octo_world *world)
             (uint16_t)(roles->spared | (roles->listed[family] ? ~named->nodes & ~1u : 0));
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        world->hosts[id].held = run_of(world)->computers[id].joins = (roles->off >> id & 1) != 0;
+        world->hosts[id].held = node_of(world, id)->joins = (roles->off >> id & 1) != 0;
 }
 
 /* ---- The swarm configuration ----------------------------------------------------------------- */
@@ -109,16 +105,6 @@ void cluster_count(struct octo_world *world, enum programs_fault fault)
         probe_count(run_of(world), programs_fault_text(fault));
 }
 
-bool cluster_missed(const struct octo_world *world, enum programs_fault fault)
-{
-    const struct programs_run *const run = run_of(world);
-
-    return run->programs->cluster.faults[fault].kind == OCTO_SIM_KIND_ON && !plan_calm(world) &&
-           run->cluster.counts[fault] < (fault == PROGRAMS_CLIENT_CRASH
-                                             ? world_required(world, OCTO_FAULT_CLIENT_CRASH)
-                                             : 1);
-}
-
 void cluster_result(const struct octo_world *world, struct octo_sim_result *result)
 {
     const struct cluster_run *const own = &run_of(world)->cluster;
@@ -135,10 +121,12 @@ bool cluster_busy(const struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
     bool busy = actions_run(world) || run->cluster.rolling != 0 ||
-                (run->cluster.waiting[0] | run->cluster.waiting[1]) != 0;
+                (run->cluster.to_upgrade | run->cluster.to_roll_back) != 0;
 
     for (uint32_t i = 0; i < run->clients; i++)
         busy |= client_is_harmed(world, i);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        busy |= node_is_restarting(world, id);
     return busy;
 }
 
@@ -149,95 +137,3 @@ void cluster_look(struct octo_world *world)
     actions_look(world);
     release_look(world);
 }
-
-/* ---- The world's calls ----------------------------------------------------------------------- */
-
-static bool draws(const struct octo_world *world, enum octo_decision family)
-{
-    const struct cluster_run *const own = &run_of(world)->cluster;
-    uint32_t ppm = 0;
-
-    if (family == OCTO_DECIDE_RELEASE)
-        return own->ppm[PROGRAMS_UPGRADE] != 0;
-    if (family == OCTO_DECIDE_CLIENT_FAULT)
-        return world->swarm.kinds_of_clients != 0;
-    for (uint32_t i = 0; i < PROGRAMS_ACTIONS_MAX; i++)
-        ppm |= own->actions[i].ppm;
-    return ppm != 0;
-}
-
-/* Nobody operates a cluster that does not serve yet. */
-static void draw(struct octo_world *world, enum octo_decision family, uint64_t bits)
-{
-    if (run_of(world)->phase == PHASE_WORK)
-        (family == OCTO_DECIDE_ACTION    ? action_draw
-         : family == OCTO_DECIDE_RELEASE ? release_draw
-         : family == OCTO_DECIDE_DAMAGE  ? erase_draw
-                                         : client_fault_draw)(world, bits);
-}
-
-static void inject(struct octo_world *world, const struct octo_plan_line *line)
-{
-    const uint8_t family = line->key.purpose;
-
-    if (run_of(world)->phase == PHASE_WORK)
-        (family == OCTO_DECIDE_ACTION    ? action_inject
-         : family == OCTO_DECIDE_RELEASE ? release_inject
-         : family == OCTO_DECIDE_DAMAGE  ? erase_inject
-                                         : client_fault_inject)(world, line);
-}
-
-static bool step_possible(struct octo_world *world, uint32_t number, uint32_t whom)
-{
-    const uint8_t action = world->options.tuning.steps[number].action;
-
-    if (action == OCTO_SIM_DAMAGE)
-        return damage_step_possible(world, number, whom);
-    return action == OCTO_SIM_RUN ? action_step_target(world, number, whom) != 0
-                                  : action != OCTO_SIM_ERASE_LOG || erase_allowed(world, whom);
-}
-
-static bool step_begin(struct octo_world *world, uint32_t number, uint32_t whom)
-{
-    const struct octo_sim_step *const step = &world->options.tuning.steps[number];
-    const uint8_t action = step->action;
-
-    client_faults_step(world, number);
-    if (action == OCTO_SIM_RUN)
-        action_begin(world, run_of(world)->programs->cluster.steps[number].action,
-                     action_step_target(world, number, whom));
-    else if (action == OCTO_SIM_UPGRADE || action == OCTO_SIM_ROLL_BACK)
-        release_step(world, whom, action == OCTO_SIM_UPGRADE);
-    for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
-        if ((whom >> id & 1) == 0)
-            continue;
-        if (action == OCTO_SIM_START && (step->whom & OCTO_SIM_NODE(id)) != 0) {
-            spare_start(world, id);
-        } else if (action == OCTO_SIM_ERASE_LOG && !world->hosts[id].held) {
-            node_erase(world, id, RESTART_NS);
-        } else if (action == OCTO_SIM_DAMAGE) {
-            damage_step(world, number, id);
-        } else if (action == OCTO_SIM_TERMINATE && world->hosts[id].up) {
-            record_fault(world, OCTO_FAULT_TERMINATE, id, 0, world->hosts[id].incarnation);
-            node_terminate(world, id, 1);
-        }
-    }
-    return action == OCTO_SIM_UPGRADE || action == OCTO_SIM_ERASE_LOG;
-}
-
-static void step_end(struct octo_world *world, uint32_t number)
-{
-    run_of(world)->cluster.steps[number] = (struct programs_step){.clients = 0};
-    client_faults_look(world);
-}
-
-const struct octo_engine_cluster programs_cluster_table = {.draws = draws,
-                                                           .draw = draw,
-                                                           .hit_client = client_fault_hit,
-                                                           .inject = inject,
-                                                           .step_possible = step_possible,
-                                                           .step_begin = step_begin,
-                                                           .step_end = step_end,
-                                                           .heal = client_faults_heal,
-                                                           .window = aims_window,
-                                                           .aimed = aims_inject};

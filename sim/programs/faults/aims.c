@@ -1,0 +1,324 @@
+/* The policy of outages, and the choice of the fault that follows a moment.
+ *
+ * An outage takes one node away for a large part of the run. The windows meanwhile start no crash,
+ * partition or pause, because that would restart the programs' timers. */
+#include "sim/programs/faults/policies.h"
+
+#define NEXT_OUTAGE_PPM 600000u /* for each window */
+#define LEADER_PPM      900000u /* The guess of the leader may be wrong. */
+#define SAME_NODE_PPM   600000u
+#define SENT_MAX        64u
+#define RELAY_NS        (256 * OCTO_MS) /* The two halves of a relay overlap by up to this. */
+#define ANY_FAMILY      ((1u << TARGET_FAMILIES) - 1)
+
+/* ---- Choosing a kind ------------------------------------------------------------------------- */
+
+/* An aimed `majority-crash` hits every node. */
+static const struct {
+    enum octo_fault kind;
+    uint8_t weight, outage_weight;
+} AIMS[] = {
+    {OCTO_FAULT_KILL, 6, 2},
+    {OCTO_FAULT_POWER_LOSS, 6, 1},
+    {OCTO_FAULT_MAJORITY_CRASH, 4, 0},
+    {OCTO_FAULT_PAUSE, 3, 2},
+    {OCTO_FAULT_PARTITION_SYMMETRIC, 2, 4},
+    {OCTO_FAULT_PARTITION_LEADER, 2, 4},
+    {OCTO_FAULT_PARTITION_MINORITY, 2, 4},
+    {OCTO_FAULT_PARTITION_ONE_WAY, 1, 1},
+    {OCTO_FAULT_PARTITION_BRIDGE, 1, 1},
+};
+
+const char *outage_obstacle(const struct octo_world *world, enum target_family family)
+{
+    static const enum octo_tune tunes[] = {OCTO_TUNE_DOWN, OCTO_TUNE_CUT, OCTO_TUNE_PAUSE};
+    static const char *const keys[] = {"down", "cut", "pause"};
+
+    octo_assert(family < TARGET_DISK);
+    return tuning_has(&world->options.tuning, tunes[family]) ? keys[family] : NULL;
+}
+
+/* `families` has a bit for each that is wanted. Returns OCTO_FAULT_COUNT if no kind is possible. */
+static enum octo_fault kind_pick(const struct octo_world *world, const bool *on, uint32_t families,
+                                 bool outage, uint64_t bits)
+{
+    enum octo_fault picked = OCTO_FAULT_COUNT;
+    uint32_t total = 0;
+
+    for (size_t i = 0; i < sizeof AIMS / sizeof AIMS[0]; i++) {
+        const enum octo_fault kind = AIMS[i].kind;
+        const enum target_family family = family_of(kind);
+        const uint32_t weight = outage ? AIMS[i].outage_weight : AIMS[i].weight;
+        if (!on[kind] || (families >> family & 1) == 0 || roles_allowed(world, family) == 0 ||
+            (outage && outage_obstacle(world, family) != NULL))
+            continue;
+        total += weight;
+        if (octo_range(octo_mix(schedule_part(bits, PART_KIND) + i), total) < weight)
+            picked = kind;
+    }
+    return picked;
+}
+
+/* An outage needs another node that can notice it. */
+bool outage_possible(const struct policies *policies, const struct octo_world *world,
+                     enum target_family family)
+{
+    return policies->aims && world->options.node_count > 1 &&
+           kind_pick(world, world->swarm.on, 1u << family, true, 0) != OCTO_FAULT_COUNT;
+}
+
+/* ---- Choosing a node ------------------------------------------------------------------------- */
+
+void aims_sent(struct policies *policies, octo_node_id id)
+{
+    if (++policies->nodes[id].sent < SENT_MAX)
+        return;
+    for (octo_node_id other = 1; other <= OCTO_SIM_NODES_MAX; other++)
+        policies->nodes[other].sent /= 2;
+}
+
+/* Returns the node of the set that has sent most of late, or 0 if none of them has. */
+static octo_node_id busiest(const struct policies *policies, uint32_t set)
+{
+    octo_node_id best = 0;
+
+    for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++) {
+        if ((set >> id & 1) != 0 && policies->nodes[id].sent > policies->nodes[best].sent)
+            best = id;
+    }
+    return best;
+}
+
+/* A leader sends more than the other nodes of the role that serves. Returns 0 if none is known. */
+static octo_node_id leader_guess(const struct policies *policies, const struct run_view *view)
+{
+    const octo_node_id leader = host_leader(view->world);
+
+    return leader != 0 ? leader
+                       : busiest(policies, view->up & roles_peers(view->world, policies->server));
+}
+
+/* The busiest follower is often the only one that could take over. */
+static octo_node_id follower_pick(const struct policies *policies, const struct run_view *view,
+                                  uint32_t victims, uint64_t bits)
+{
+    const octo_node_id leader = leader_guess(policies, view);
+    const uint32_t others = victims & ~(1u << leader);
+
+    return node_pick(others != 0 ? others : victims,
+                     busiest(policies, others & view->up & roles_peers(view->world, leader)),
+                     500000, bits);
+}
+
+/* ---- Proposing ------------------------------------------------------------------------------- */
+
+/* A crash is often over before any timeout, so that the others take the node for the same. */
+static octo_time_ns length_draw(const struct octo_world *world, enum target_family family,
+                                uint64_t bits)
+{
+    if (outage_obstacle(world, family) != NULL ||
+        (family == TARGET_CRASH && world->options.node_count == 1))
+        return time_usual(world, family, bits);
+    return family == TARGET_CRASH ? time_scaled(bits, 20 * OCTO_MS, 4 * OCTO_SECOND)
+                                  : time_scaled(bits, 200 * OCTO_MS, 8 * OCTO_SECOND);
+}
+
+/* After a power loss of all nodes, only what they have synced is left. The `first` total outage of
+ * a run is therefore one, if that kind is on. */
+static void all_propose(const struct run_view *view, bool first, uint64_t bits,
+                        struct proposals *out)
+{
+    const bool power_loss =
+        !view->on[OCTO_FAULT_KILL] ||
+        (view->on[OCTO_FAULT_POWER_LOSS] && (first || schedule_part(bits, PART_POWER) % 3 != 0));
+
+    for (uint32_t rest = roles_allowed(view->world, TARGET_CRASH) & view->up; rest != 0;
+         rest &= rest - 1) {
+        const octo_node_id id = nodes_nth(rest, 0);
+        propose(out, power_loss ? OCTO_FAULT_POWER_LOSS : OCTO_FAULT_KILL, id,
+                length_draw(view->world, TARGET_CRASH, schedule_part(bits, PART_MEMBER_DOWN + id)))
+            ->majority = true;
+    }
+}
+
+static void one_propose(const struct octo_world *world, const struct intent *aimed,
+                        octo_time_ns length, struct proposals *out)
+{
+    if (aimed->node == 0)
+        return;
+    struct fault *const fault = family_of(aimed->kind) == TARGET_PARTITION
+                                    ? propose_cut(out, world, aimed->kind, aimed->node,
+                                                  schedule_part(aimed->bits, PART_SCOPE))
+                                    : propose(out, aimed->kind, aimed->node, 0);
+    if (fault != NULL)
+        fault->length_ns = octo_min_u64(length, world->swarm.faults_end_ns - world->now);
+}
+
+/* An intent that has a kind is meant for its own node. */
+void moment_wake(const struct policies *policies, const struct run_view *view,
+                 const struct intent *intent, struct proposals *out)
+{
+    const struct octo_world *const world = view->world;
+    const uint64_t bits = intent->bits, target = schedule_part(bits, PART_TARGET);
+    const bool open = intent->kind == OCTO_FAULT_COUNT;
+    const bool parted =
+        policies->strategy.family == TARGET_PARTITION && world->now < policies->outage_ends_ns;
+    struct intent aimed = *intent;
+
+    if (open)
+        aimed.kind = kind_pick(world, view->on,
+                               ANY_FAMILY & ~((uint32_t)parted << TARGET_PARTITION), false, bits);
+    if (aimed.kind == OCTO_FAULT_COUNT || !view->on[aimed.kind])
+        return;
+    const uint32_t victims = victims_of(policies, view, aimed.kind, bits);
+    if (intent->peer != 0 && target % 2 == 0)
+        aimed.node = intent->peer;
+    if (open &&
+        ((victims >> aimed.node & 1) == 0 || !octo_strikes(octo_mix(target), SAME_NODE_PPM)))
+        aimed.node = node_pick(victims, leader_guess(policies, view), 500000,
+                               schedule_part(bits, PART_MEMBER));
+    if (aimed.kind == OCTO_FAULT_MAJORITY_CRASH)
+        all_propose(view, false, bits, out);
+    else if ((victims >> aimed.node & 1) != 0)
+        one_propose(world, &aimed,
+                    length_draw(world, family_of(aimed.kind), schedule_part(bits, PART_LENGTH)),
+                    out);
+    for (uint32_t i = 0; i < out->count; i++)
+        memcpy(out->faults[i].aim, intent->aim, sizeof intent->aim);
+}
+
+/* ---- Outages --------------------------------------------------------------------------------- */
+
+static octo_time_ns faults_span(const struct octo_world *world)
+{
+    return world->swarm.faults_to_ns - world->swarm.faults_from_ns;
+}
+
+/* Returns true if the next outage is the first or the second half of a relay. */
+static bool relay_is_at(const struct policies *policies, uint32_t half)
+{
+    return policies->strategy.outages == OUTAGES_RELAY && policies->outage_count % 2 == half;
+}
+
+static enum octo_fault outage_kind(const struct policies *policies, const struct run_view *view,
+                                   uint64_t bits)
+{
+    if (policies->strategy.victim == VICTIM_ALL)
+        return view->on[OCTO_FAULT_MAJORITY_CRASH] ? OCTO_FAULT_MAJORITY_CRASH : OCTO_FAULT_COUNT;
+    return kind_pick(view->world, view->on,
+                     relay_is_at(policies, 1) ? ANY_FAMILY : 1u << policies->strategy.family, true,
+                     bits);
+}
+
+/* A node that wakes just before the clients' timeout still gets their requests, and has missed as
+ * much as it can. */
+static octo_time_ns outage_length(const struct policies *policies, const struct run_view *view,
+                                  enum octo_fault kind, uint64_t bits)
+{
+    const octo_time_ns span = faults_span(view->world), timeout = view->timeout_ns;
+
+    if (relay_is_at(policies, 0))
+        return time_scaled(bits, span / 32 + 1, span / 4 + 1);
+    if (policies->strategy.outages == OUTAGES_LATE)
+        return span - octo_range(bits, span / 4);
+    if (kind == OCTO_FAULT_PAUSE && timeout != 0 && bits % 3 != 0)
+        return timeout - timeout / 64 - octo_range(bits, timeout / 16);
+    if (policies->strategy.outages == OUTAGES_LONG)
+        return span - octo_range(bits, span / 8);
+    if (policies->strategy.outages == OUTAGES_RELAY)
+        return span - octo_range(bits, span / 4 * 3);
+    return time_scaled(bits, span / 4 + 1, span / 2 + 2);
+}
+
+/* The second half of a relay mostly begins before the first is over. */
+static octo_time_ns outage_start(const struct policies *policies, const struct octo_world *world,
+                                 uint64_t bits)
+{
+    const octo_time_ns shift = time_scaled(schedule_part(bits, PART_OFFSET), OCTO_MS, RELAY_NS);
+    const octo_time_ns end = policies->outage_ends_ns;
+
+    if (!relay_is_at(policies, 1))
+        return world->now + 1 + schedule_offset(world, bits) / 4;
+    return octo_max_u64(bits % 3 == 0 ? end + shift : end - octo_min_u64(end, shift),
+                        world->now + 1);
+}
+
+/* `ready` may pass before the first election, and then there is no leader to take away. A late
+ * outage also leaves a cluster time to finish its start, such as the first copy to a replica. */
+static bool outage_is_early(const struct policies *policies, const struct run_view *view)
+{
+    const octo_time_ns passed = view->world->now - view->world->swarm.faults_from_ns;
+
+    if (view->timeout_ns != 0 && policies->server == 0)
+        return passed < faults_span(view->world) / 2;
+    return policies->strategy.outages == OUTAGES_LATE && passed < faults_span(view->world) / 8;
+}
+
+bool outages_window(struct policies *policies, const struct run_view *view)
+{
+    const struct octo_world *const world = view->world;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_AIMED,
+                                 .identity = {0, world->schedule.window}};
+    struct intent *const next = &policies->intents[SLOT_OUTAGE];
+    const bool relieves = relay_is_at(policies, 1);
+    const octo_time_ns ahead = relieves ? world->swarm.window_ns + RELAY_NS : 0;
+
+    if (policies->strategy.outages == OUTAGES_NONE)
+        return false;
+    if (outage_is_early(policies, view))
+        return true;
+    if (next->at_ns == 0 && world->now + ahead >= policies->outage_ends_ns &&
+        outage_kind(policies, view, 0) != OCTO_FAULT_COUNT &&
+        policies_decide(policies, key, &next->bits) &&
+        (policies->outage_count == 0 || relieves || octo_strikes(next->bits, NEXT_OUTAGE_PPM)))
+        next->at_ns = outage_start(policies, world, next->bits);
+    return next->at_ns != 0 || world->now < policies->outage_ends_ns;
+}
+
+/* Moves a companion to the side of the node, if the shape allows that and enough nodes stay. */
+static void companion_join(const struct octo_world *world, octo_node_id id, octo_node_id companion,
+                           struct fault *fault)
+{
+    const uint32_t peers = host_count(roles_peers(world, id));
+    const uint16_t bit = (uint16_t)(1u << companion);
+
+    if (companion == 0 || (!(fault->kind == OCTO_FAULT_PARTITION_SYMMETRIC && peers >= 4) &&
+                           !(fault->kind == OCTO_FAULT_PARTITION_MINORITY && peers >= 5)))
+        return;
+    fault->links[companion] = fault->links[id] &= (uint16_t)~bit;
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        if ((fault->links[id] >> other & 1) != 0)
+            fault->links[other] |= bit;
+    }
+}
+
+void outage_wake(struct policies *policies, const struct run_view *view, uint64_t bits,
+                 struct proposals *out)
+{
+    const struct octo_world *const world = view->world;
+    const enum outage_victim victim = policies->strategy.victim;
+    const uint64_t whom = schedule_part(bits, PART_MEMBER);
+    struct intent aimed = {.bits = bits, .kind = outage_kind(policies, view, bits)};
+
+    if (aimed.kind == OCTO_FAULT_COUNT)
+        return;
+    const uint32_t victims = victims_of(policies, view, aimed.kind, bits);
+    const octo_time_ns length =
+        outage_length(policies, view, aimed.kind, schedule_part(bits, PART_LENGTH));
+    aimed.node = victim == VICTIM_FOLLOWER || relay_is_at(policies, 0)
+                     ? follower_pick(policies, view, victims, whom)
+                     : node_pick(victims, leader_guess(policies, view), LEADER_PPM, whom);
+    if (victim == VICTIM_ALL)
+        all_propose(view, policies->outage_count == 0, bits, out);
+    else
+        one_propose(world, &aimed, length, out);
+    if (out->count == 0)
+        return;
+    if (victim == VICTIM_PAIR)
+        companion_join(world, aimed.node,
+                       nodes_pick(victims & roles_peers(world, aimed.node) & ~(1u << aimed.node),
+                                  octo_mix(whom + 1)),
+                       &out->faults[0]);
+    policies->outage_count++;
+    policies->outage_ends_ns = world->now + length;
+}

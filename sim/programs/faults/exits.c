@@ -1,0 +1,162 @@
+/* This judges how the processes of a node end. The report of a sanitizer is a crash by itself. */
+#include "common/command/entries.h"
+#include "sim/programs/state.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#define PANIC_NS (5 * OCTO_SECOND) /* An exit is due to a panic this long before it. */
+
+enum ending {
+    ENDS_CLEANLY,
+    ENDS_WITH_STATUS, /* also after an uncaught exception */
+    ENDS_BY_SIGNAL,   /* such as SIGTERM, SIGKILL or SIGPIPE */
+    ENDS_IN_PANIC,
+    ENDS_BY_ABORT,   /* also SIGBUS, SIGILL, SIGTRAP and those of `excused-signals` */
+    ENDS_BY_SIGSEGV, /* or SIGFPE: no program gives up like that */
+    ENDINGS,
+};
+
+enum ruling { CRASH, FAILED, ALLOWED, EXCUSED };
+
+/* clang-format off */
+static const enum ruling RULINGS[EXIT_UNASKED + 1][ENDINGS] = {
+    /*                           cleanly  status   signal   panic    abort    SIGSEGV */
+    [EXIT_ANNOUNCED] =          {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
+    [EXIT_DISK_ERROR] =         {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
+    [EXIT_IN_SETUP] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
+    [EXIT_IN_SHUTDOWN] =        {ALLOWED, ALLOWED, ALLOWED, CRASH,   CRASH,   CRASH},
+    [EXIT_IN_CHECK] =           {ALLOWED, FAILED,  FAILED,  FAILED,  CRASH,   CRASH},
+    [EXIT_IN_REMOVAL] =         {ALLOWED, ALLOWED, ALLOWED, CRASH,   CRASH,   CRASH},
+    [EXIT_ROTTEN_DISK] =        {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
+    [EXIT_RESTART_ALWAYS] =     {EXCUSED, EXCUSED, CRASH,   CRASH,   CRASH,   CRASH},
+    [EXIT_RESTART_ON_FAILURE] = {CRASH,   EXCUSED, CRASH,   CRASH,   CRASH,   CRASH},
+    [EXIT_UNASKED] =            {CRASH,   CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
+};
+/* clang-format on */
+
+void exits_listen(struct octo_world *world, octo_node_id id, const char *line)
+{
+    const char *words = run_of(world)->programs->texts[PROGRAMS_EXCUSED_EXITS];
+    const octo_time_ns now = octo_max_u64(world->now, 1);
+
+    if (line[0] != ' ' && panic_find(line) != NULL)
+        node_of(world, id)->panicked_at = now;
+    if (words == NULL || run_of(world)->computers[id].command != PROGRAMS_NODE)
+        return;
+    while (*(words += strspn(words, ", \t\n")) != '\0') {
+char wanted[ENTRIES_TEXT_BYTES];
+size_t size = 0;
+for (; strchr(",\n", *words) == NULL; words++) {
+words += words[0] == '\\' && words[1] == ',';
+wanted[size++] = *words;
+}
+if (memmem(line, strlen(line), wanted, size) != NULL)
+node_of(world, id)->announced_at = now;
+    }
+}
+
+/* A supervisor gives up when `recovery` ends. A rotten disk explains a panic at any time. */
+static enum exit_context context_of(const struct octo_world *world, octo_node_id id,
+                                    enum ending ending)
+{
+    const struct node *const node = node_of(world, id);
+    const char *const restart = programs_text(run_of(world)->programs, id, PROGRAMS_RESTART);
+    const bool supervised =
+        !world->quiet || world->now < octo_max_u64(world->quiet_since, host_late(world)) +
+                                          programs_value(world, PROGRAMS_RECOVERY);
+    const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);
+
+    if (node->announced_at != 0 && supervised)
+        return EXIT_ANNOUNCED;
+    if (node->set_up && linux_disk_failed(run_of(world)->model, id))
+        return EXIT_DISK_ERROR;
+    if (node->state == NODE_SETTING_UP)
+        return EXIT_IN_SETUP;
+    if (node->state == NODE_STOPPING && !explained)
+        return EXIT_IN_SHUTDOWN;
+    if (node->state == NODE_CHECKING)
+        return EXIT_IN_CHECK;
+    if (world->now < node->leaves_until && !explained)
+        return EXIT_IN_REMOVAL;
+    if (is_rotten(world, id))
+        return EXIT_ROTTEN_DISK;
+    if (restart == NULL || !supervised || strcmp(restart, "no") == 0)
+        return EXIT_UNASKED;
+    return strcmp(restart, "always") == 0 ? EXIT_RESTART_ALWAYS : EXIT_RESTART_ON_FAILURE;
+}
+
+/* A script may hide the status of a server that has panicked. Where an end is `expected`, though,
+ * status 0 and SIGTERM show that the program has survived. */
+static enum ending ending_of(const struct octo_world *world, const struct linux_exit *exit,
+                             bool expected)
+{
+    const struct programs *const programs = run_of(world)->programs;
+    const octo_time_ns panicked_at = node_of(world, exit->computer)->panicked_at;
+    const int signal = WIFSIGNALED(exit->status) ? WTERMSIG(exit->status) : 0;
+    const bool orderly =
+        exit->status == 0 || signal == SIGTERM || WEXITSTATUS(exit->status) == 128 + SIGTERM;
+
+    if (signal == SIGSEGV || signal == SIGFPE)
+        return (signal == SIGSEGV ? programs->excuses_sigsegv : programs->excuses_sigfpe)
+                   ? ENDS_BY_ABORT
+                   : ENDS_BY_SIGSEGV;
+    if (signal == SIGABRT || signal == SIGBUS || signal == SIGILL || signal == SIGTRAP)
+        return ENDS_BY_ABORT;
+    if (panicked_at != 0 && world->now <= panicked_at + PANIC_NS && !(expected && orderly))
+        return ENDS_IN_PANIC;
+    if (signal != 0)
+        return ENDS_BY_SIGNAL;
+    return exit->status != 0 ? ENDS_WITH_STATUS : ENDS_CLEANLY;
+}
+
+/* Says whether the whole command ends with this process. `node` may leave a daemon behind. */
+static bool ends_command(const struct octo_world *world, const struct linux_exit *exit,
+                         enum exit_context context)
+{
+    const bool failed = exit->first && exit->status != 0;
+
+    if (context == EXIT_IN_SHUTDOWN || context == EXIT_IN_REMOVAL)
+        return exit->last;
+    if (run_of(world)->computers[exit->computer].command != PROGRAMS_NODE)
+        return exit->first;
+    return failed ||
+           (exit->last && (context <= EXIT_DISK_ERROR || !works_alone(world, exit->computer)));
+}
+
+static const char *command_name(const struct octo_world *world, octo_node_id id)
+{
+    const struct programs_run *const run = run_of(world);
+
+    if (run->computers[id].command == PROGRAMS_SETUP)
+        return run->programs->makes_images ? "the command 'setup-once'" : "the command 'setup'";
+    return run->computers[id].command == PROGRAMS_NODE ? "the command 'node'"
+                                                       : "the command 'check-node'";
+}
+
+bool node_exited(struct octo_world *world, const struct linux_exit *exit)
+{
+    const octo_node_id id = exit->computer;
+    struct node *const node = node_of(world, id);
+    const bool stops = node->state == NODE_STOPPING ||
+                       (node->state == NODE_RUNNING && world->now < node->leaves_until);
+    const bool expected = stops || node->state != NODE_RUNNING || works_alone(world, id);
+    const enum ending ending = ending_of(world, exit, expected);
+    const enum exit_context context = context_of(world, id, ending);
+    const bool fatal = ending >= ENDS_BY_ABORT || (stops && ending == ENDS_IN_PANIC);
+    const bool ends = ends_command(world, exit, context) || (fatal && context == EXIT_ROTTEN_DISK);
+    const enum ruling ruling = ends || fatal ? RULINGS[context][ending] : ALLOWED;
+
+    if (ruling == EXCUSED && (fatal || !(stops || (expected && ending == ENDS_CLEANLY))))
+        case_exempted(world, CHECK_EXIT);
+    else if (exit->first || ruling == CRASH)
+        case_judged(world, CHECK_EXIT);
+    if (ruling == CRASH || ruling == FAILED) {
+        exit_break(world, exit, ruling == CRASH ? OCTO_PROPERTY_CRASH : OCTO_PROPERTY_ALWAYS,
+                   ending >= ENDS_BY_ABORT ? exit->name : command_name(world, id));
+        return false;
+    }
+    if (ends)
+        node->excuse = context;
+    return ends;
+}

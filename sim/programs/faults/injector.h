@@ -1,0 +1,139 @@
+/* The one way for a fault of programs. Private to sim/programs/.
+ *
+ *     programs --> events --> policies (seeds) --+
+ *                     |                          +--> injector --> nodes, links, disks, clients
+ *                     +-----> triggers, steps ---+       |
+ *                             lines of a plan ---+       +--> the plan, the counts, the exemptions
+ *
+ * Who proposes. The policies (policies.h), the steps of the scenario (steps.c) and the timed lines
+ * of a plan (lines.c) each describe a `struct fault`. None of them touches a node. Faults with a
+ * rate for each message or file operation are decided where that happens; of those, a power loss
+ * also comes here.
+ *
+ * Who wins. Nobody: a link is cut, and a node is down or paused, for as long as any fault says so.
+ * Only the steps `start` and `heal`, and the healing phase, end a fault early.
+ *
+ * What becomes of a fault. It is applied, or it has an obstacle, which is a reason in words:
+ *
+ *     origin    deferred                        missed
+ *     policy    a required kind is tried again  a line of the trace; a warning if it never comes
+ *     step      until its end, or for 10 s      a warning, or a vacuous run if it had no target
+ *     plan      never                           the plan is stale
+ *
+ * What is recorded. A fault of a policy or a plan becomes one timed line. A step or another
+ * decision has a line of its own. */
+#ifndef OCTO_SIM_PROGRAMS_FAULTS_INJECTOR_H
+#define OCTO_SIM_PROGRAMS_FAULTS_INJECTOR_H
+
+#include "sim/scenario/programs.h"
+#include "sim/world/world.h"
+
+#define FAULT_RESTART_NS (100 * OCTO_MS) /* the downtime of a restart */
+
+/* These are the details of the DRAWING decisions of this folder. Plans rely on the numbers. */
+enum {
+    ITEM_SELECTED = 235,
+    ITEM_SELECTION,
+    ITEM_DISK,
+    ITEM_FAULT = 245,
+    ITEM_ACTION,
+    ITEM_STEP_TARGET,
+    ITEM_STEP_DAMAGE = 250,
+};
+
+enum fault_origin { FROM_POLICY, FROM_PLAN, FROM_STEP, FROM_DECISION };
+
+struct fault {
+    enum fault_origin origin;
+    enum octo_sim_action action;
+    enum octo_fault kind; /* It counts as this, unless that is OCTO_FAULT_COUNT. */
+    octo_node_id node;    /* A partition may have none. */
+    uint32_t client;      /* From 1. If it is not 0, the fault hits that client and no node. */
+    octo_time_ns length_ns;
+    bool held;     /* A step ends it, so its length is only reported, and may be 0. */
+    bool majority; /* It is a part of a `majority-crash`. */
+    uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* links[a]: the set that cannot receive from a */
+    uint32_t number;                        /* of the action for RUN, and otherwise of the step */
+    const struct octo_plan_line *sector;    /* for DAMAGE that is no step */
+    uint64_t bits;                          /* With these, a policy leaves the sector open. */
+    char aim[TRIGGER_TEXT_BYTES];           /* the event that it follows, or "" */
+};
+
+/* A directed link is cut until a time, and also in every second period of a flapping. */
+struct link_faults {
+    octo_time_ns until, flaps_from, flaps_until, period_ns;
+};
+
+/* ---- injector.c ------------------------------------------------------------------------------ */
+
+/* fault_obstacle returns why a fault cannot be applied now, as a static text, or NULL.
+ * fault_inject applies and records it, or returns that text. It may start and end processes, so it
+ * must not be called during a system call. */
+const char *fault_obstacle(const struct octo_world *world, const struct fault *fault);
+const char *fault_inject(struct octo_world *world, const struct fault *fault);
+/* fault_is_used_up says whether one more of a kind could exceed its limit under `require`. */
+bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind);
+/* links_update follows the end of a partition or of a period. injector_heal ends all faults, except
+ * that nodes outside of the set stay down, and that pauses last for their whole time. */
+void links_update(struct octo_world *world);
+void injector_heal(struct octo_world *world, uint32_t nodes);
+
+/* ---- lines.c --------------------------------------------------------------------------------- */
+
+/* line_inject is fault_inject for a timed line. line_record adds a fault to the recording, if there
+ * is one, and line_aim_record adds an event to its last line. */
+const char *line_inject(struct octo_world *world, const struct octo_plan_line *line);
+void line_record(const struct octo_world *world, const struct fault *fault);
+void line_aim_record(const char *aim);
+/* line_terminate injects a released plan's line `engine what=restart` for this tick. */
+void line_terminate(struct octo_world *world, uint64_t tick);
+
+/* ---- steps.c --------------------------------------------------------------------------------- */
+
+enum step_state { STEP_AWAITED, STEP_DUE, STEP_DONE };
+
+struct step_run {
+    enum step_state state;
+    uint32_t matches;             /* of its trigger */
+    octo_node_id it;              /* The trigger fired at this node, */
+    char aim[TRIGGER_TEXT_BYTES]; /* and this event. */
+    octo_time_ns due;
+    const char *obstacle; /* why it has not taken place, or NULL */
+};
+
+/* steps_listen counts an event for the triggers, and step_item handles OCTO_ITEM_STEP. steps_judge
+ * reports the steps that have not taken place, at the end of a run. */
+void steps_listen(struct octo_world *world, const struct node_event *event);
+void step_item(struct octo_world *world, const struct octo_item *item);
+void steps_judge(struct octo_world *world);
+/* steps_ahead returns the most faults of a kind that the remaining steps may count. */
+uint64_t steps_ahead(const struct octo_world *world, enum octo_fault kind);
+
+/* ---- events.c -------------------------------------------------------------------------------- */
+
+/* events_heard says whether a kind has a listener. event_tell passes an event to its listeners, and
+ * ignores computers that are no nodes. It may be called during a system call. */
+bool events_heard(const struct octo_world *world, enum event_kind kind, bool before);
+void event_tell(struct octo_world *world, const struct node_event *event);
+
+/* ---- search.c: the policies in a run --------------------------------------------------------- */
+
+extern const struct world_injector programs_injector;
+
+/* search_tick is called every 100 ms, and search_listen for an event. */
+void search_tick(struct octo_world *world, uint64_t tick);
+void search_listen(struct octo_world *world, const struct node_event *event);
+/* search_guide is `guide` of struct fs_volume. */
+struct fs_volume;
+uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
+/* search_observe names the parts of the search that are off, and why. */
+void search_observe(const struct octo_world *world, struct observations *out);
+
+/* ---- strategies.c: what a seed does. Plans rely on these draws. ------------------------------ */
+
+/* strategy_draw follows the drawing of the kinds of fault. It returns how much longer than `time`
+ * the faults of this seed last. strategy_rates follows the drawing of the windows' rates. */
+octo_time_ns strategy_draw(struct octo_world *world);
+void strategy_rates(struct octo_world *world);
+
+#endif

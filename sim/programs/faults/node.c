@@ -1,0 +1,306 @@
+/* This leads a node through its states (node.h). */
+#include "sim/programs/state.h"
+
+#include <signal.h>
+
+#define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
+#define EXCUSED_NS       (500 * OCTO_MS)    /* after a disk error or a text of `excused-exits` */
+#define BACK_OFF_NS      (100 * OCTO_MS)    /* A supervisor doubles this at each restart, */
+#define BACK_OFF_MOST_NS (5 * OCTO_SECOND)
+#define STABLE_NS        (10 * OCTO_SECOND) /* unless the command has run for this long. */
+
+/* ---- Starts and stops ------------------------------------------------------------------------ */
+
+/* Returns false if the run has ended. */
+static bool directory_prepare(struct octo_world *world, octo_node_id id)
+{
+    struct programs_run *const run = run_of(world);
+
+    if (run->phase == PHASE_SETUP)
+        world->swarm.faults_from_ns = world->swarm.faults_to_ns;
+    linux_wipe(run->model, id); /* A step may have interrupted an earlier attempt. */
+    if (node_has(world, id, PROGRAMS_SETUP_ONCE) && !setup_load(world, id))
+        return false;
+    if (!node_has(world, id, PROGRAMS_SETUP)) {
+        node_of(world, id)->set_up = true;
+        linux_sync(run->model, id);
+    }
+    return true;
+}
+
+static void first_line_trace(const struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+    const struct programs_cluster *const cluster = &run->programs->cluster;
+    struct text_line roles = {.size = 0};
+
+    for (uint32_t i = 0; i < cluster->role_count; i++)
+        text_add(&roles, "%s%s:%u", i == 0 ? " roles=" : ",", cluster->roles[i].name,
+                 cluster->roles[i].count);
+    text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s%s",
+                 world->options.node_count, run->clients, run->file_system, roles.text);
+}
+
+static void command_begin(struct octo_world *world, octo_node_id id, enum node_state state)
+{
+    static const enum programs_text commands[] = {[NODE_SETTING_UP] = PROGRAMS_SETUP,
+                                                  [NODE_CHECKING] = PROGRAMS_CHECK_NODE,
+                                                  [NODE_RUNNING] = PROGRAMS_NODE};
+    struct node *const node = node_of(world, id);
+
+    node->state = state;
+    node->announced_at = node->panicked_at = 0;
+    command_start(world, id, commands[state]);
+    if (state == NODE_RUNNING)
+        event_tell(world, &(struct node_event){.kind = EVENT_START, .node = id});
+    if (run_of(world)->phase == PHASE_SETUP)
+        work_begin_maybe(world);
+}
+
+void node_start(struct octo_world *world, octo_node_id id)
+{
+    struct node *const node = node_of(world, id);
+    const bool checks = node_has(world, id, PROGRAMS_CHECK_NODE) && node->set_up;
+
+    octo_assert(node->state == NODE_DOWN);
+    if (world->events++ == 0)
+        first_line_trace(world);
+    world->hosts[id].ready_seen = true;
+    output_trace(world, id, "boot", "incarnation=%u", world->hosts[id].incarnation);
+    /* A node that has lost its power resets no connection, so its clients would wait out their
+     * timeout. Seeds with many faults have no time for that. */
+    if (node->set_up && run_of(world)->policies.strategy.moments == MOMENTS_MANY &&
+        generates(world))
+        driver_give_up(world, id, node->power_lost_at);
+    node->computer = COMPUTER_ON;
+    node->state = NODE_SETTING_UP;
+    node->down_until = node->waits_until = node->down_ns = 0;
+    node->set_up |= !node_has(world, id, PROGRAMS_SETUP) &&
+                    !node_has(world, id, PROGRAMS_SETUP_ONCE) && !node->joins;
+    if (node->set_up || directory_prepare(world, id))
+        command_begin(world, id,
+                      !node->set_up ? NODE_SETTING_UP
+                      : checks      ? NODE_CHECKING
+                                    : NODE_RUNNING);
+}
+
+static void processes_end(struct octo_world *world, octo_node_id id)
+{
+    linux_kill(run_of(world)->model, id);
+    actions_node_killed(world, id);
+}
+
+void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
+{
+    struct node *const node = node_of(world, id);
+
+    node->state = NODE_DOWN;
+    if (power_loss || node->computer == COMPUTER_FAILING) {
+        linux_unplug(run_of(world)->model, id);
+        node->computer = COMPUTER_OFF;
+        node->power_lost_at = world->now;
+    }
+    processes_end(world, id);
+    operations_holder_ended(world, id);
+    if (node->computer == COMPUTER_OFF)
+        linux_power_off(run_of(world)->model, id);
+}
+
+void node_keep_down(struct octo_world *world, octo_node_id id, octo_time_ns down)
+{
+    struct node *const node = node_of(world, id);
+
+    octo_assert(node->state == NODE_DOWN);
+node->down_until = octo_max_u64(node->down_until, world->now + down);
+world_at(world, world->now + down, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+}
+
+void node_start_if_due(struct octo_world *world, octo_node_id id)
+{
+    const struct node *const node = node_of(world, id);
+
+    if (world->now >= octo_max_u64(node->down_until, node->waits_until) &&
+        !steps_affect(world, id, OCTO_SIM_STOP))
+        host_start(world, id);
+}
+
+void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down)
+{
+    node_of(world, id)->computer = COMPUTER_FAILING;
+    node_of(world, id)->down_ns = down;
+    world_at(world, world->now, ITEM_POWER, id, run_of(world)->computers[id].incarnation);
+}
+
+static void power_cut(struct octo_world *world, octo_node_id id, enum octo_fault kind,
+                      octo_time_ns down)
+{
+    const char *const obstacle = fault_inject(world, &(struct fault){.origin = FROM_DECISION,
+                                                                     .action = OCTO_SIM_POWER_LOSS,
+                                                                     .kind = kind,
+                                                                     .node = id,
+                                                                     .length_ns = down});
+
+    octo_assert(obstacle == NULL);
+}
+
+void node_power_cut(struct octo_world *world, octo_node_id id)
+{
+    if (node_of(world, id)->computer == COMPUTER_FAILING)
+        power_cut(world, id, OCTO_FAULT_CRASH_AT_IO, node_of(world, id)->down_ns);
+}
+
+void node_check_last(struct octo_world *world, octo_node_id id)
+{
+    if (world->options.tuning.kinds[OCTO_FAULT_POWER_LOSS] == OCTO_SIM_KIND_ON &&
+        host_may_crash(world, id)) {
+        power_cut(world, id, OCTO_FAULT_POWER_LOSS, 1);
+    } else {
+        processes_end(world, id);
+        command_begin(world, id, NODE_CHECKING);
+    }
+}
+
+void node_stopped(struct octo_world *world, octo_node_id id, octo_time_ns down, const char *how)
+{
+    output_trace(world, id, "exit", "%s", how);
+    host_end(world, id, false);
+    node_keep_down(world, id, world->quiet ? 0 : down);
+}
+
+void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down)
+{
+    struct node *const node = node_of(world, id);
+
+    if (node->state == NODE_DOWN || node->computer == COMPUTER_FAILING)
+        return;
+    node->down_ns =
+        programs_rules_are_old(&world->options) ? down : octo_max_u64(node->down_ns, down);
+    if (node->state == NODE_SETTING_UP || !linux_runs(run_of(world)->model, id)) {
+        node_stopped(world, id, node->down_ns, "it has been stopped");
+    } else if (node->state != NODE_STOPPING) {
+        node->state = NODE_STOPPING;
+        node->stop_by = world->now + NODE_STOP_NS;
+        linux_signal(run_of(world)->model, id, SIGTERM);
+    }
+}
+
+/* ---- The state ------------------------------------------------------------------------------- */
+
+bool node_works(const struct octo_world *world, octo_node_id id)
+{
+    const enum node_state state = node_of(world, id)->state;
+
+    return (state == NODE_RUNNING || state == NODE_FINISHED) && !host_is_paused(world, id);
+}
+
+bool node_can_terminate(const struct octo_world *world, octo_node_id id)
+{
+    return node_works(world, id) ||
+           (node_of(world, id)->state == NODE_CHECKING && !host_is_paused(world, id));
+}
+
+bool node_is_restarting(const struct octo_world *world, octo_node_id id)
+{
+    return node_of(world, id)->back_off_ns != 0 &&
+           world->now <
+               run_of(world)->computers[id].started + programs_value(world, PROGRAMS_SETTLE);
+}
+
+void nodes_look(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct node *const node = node_of(world, id);
+        if (node->state != NODE_STOPPING || world->now < node->stop_by)
+            continue;
+        observations_add(&run->reached, OBSERVED_KILLED_SHUTDOWN, linux_name(run->model, id), 1);
+        node_stopped(world, id, node->down_ns,
+                     "it is killed, because it has not stopped after SIGTERM");
+    }
+    linux_clocks_look(run->model);
+}
+
+void nodes_check(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct node *const node = node_of(world, id);
+        octo_assert(world->hosts[id].up == (node->state != NODE_DOWN));
+        octo_assert(node->computer != COMPUTER_OFF || node->state == NODE_DOWN);
+        octo_assert(node->state != NODE_DOWN || !linux_runs(run_of(world)->model, id));
+        octo_assert(node->set_up || node->state <= NODE_SETTING_UP);
+    }
+}
+
+/* ---- The end of a command -------------------------------------------------------------------- */
+
+static void setup_ended(struct octo_world *world, octo_node_id id)
+{
+    node_of(world, id)->set_up = true;
+    if (run_of(world)->programs->makes_images) {
+        setup_save(world, id);
+        return;
+    }
+    linux_sync(run_of(world)->model, id);
+    command_begin(world, id, NODE_RUNNING);
+}
+
+static void check_ended(struct octo_world *world, octo_node_id id)
+{
+    output_trace(world, id, "exit", "the command 'check-node' passes");
+    check_passed(world, PROGRAMS_CHECKED_NODE);
+    run_of(world)->computers[id].command = PROGRAMS_NODE;
+    node_of(world, id)->state = NODE_FINISHED;
+    if (!run_of(world)->last_check || has(world, PROGRAMS_CHECK))
+        command_begin(world, id, NODE_RUNNING);
+}
+
+/* Its wait is no fault, so the healing phase does not shorten it. */
+static void supervisor_restart(struct octo_world *world, octo_node_id id)
+{
+    struct programs_run *const run = run_of(world);
+    struct node *const node = node_of(world, id);
+    char name[OBSERVATION_NAME_BYTES];
+
+    if (node->excuse == EXIT_ANNOUNCED)
+        node->back_off_ns = EXCUSED_NS;
+    else if (node->back_off_ns == 0 || world->now >= run->computers[id].started + STABLE_NS)
+        node->back_off_ns = BACK_OFF_NS;
+    else
+        node->back_off_ns = octo_min_u64(2 * node->back_off_ns, BACK_OFF_MOST_NS);
+    (void)snprintf(name, sizeof name, "restarts of %s", linux_name(run->model, id));
+    observations_add(&run->reached, OBSERVED_EXCUSE, name, 1);
+    node_stopped(world, id, 0, "it has given up");
+    node->waits_until = world->now + node->back_off_ns;
+    world_at(world, node->waits_until, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+}
+
+/* What a command has left running ends with it. */
+void node_command_ended(struct octo_world *world, octo_node_id id)
+{
+    struct node *const node = node_of(world, id);
+    const enum node_state state = node->state;
+
+    if (state == NODE_DOWN || state == NODE_FINISHED || node->computer == COMPUTER_FAILING)
+        return;
+    processes_end(world, id);
+    if (run_of(world)->computers[id].command == PROGRAMS_NODE)
+        event_tell(world, &(struct node_event){.kind = EVENT_EXIT, .node = id});
+    if (state == NODE_SETTING_UP) {
+        setup_ended(world, id);
+    } else if (state == NODE_STOPPING) {
+        node_stopped(world, id, node->down_ns, "it has stopped in good order");
+    } else if (node->excuse == EXIT_IN_CHECK) {
+        check_ended(world, id);
+    } else if (state == NODE_RUNNING && world->now < node->leaves_until) {
+        node_stopped(world, id, 0, "it has ended, as an action takes it out of service");
+        spare_stop(world, id);
+    } else if (state == NODE_RUNNING && is_rotten(world, id) && world->quiet) {
+        output_trace(world, id, "exit", "it has ended on a rotten disk, and stays down");
+        node->state = NODE_FINISHED;
+    } else if (node->excuse == EXIT_DISK_ERROR || node->excuse == EXIT_ROTTEN_DISK) {
+        node_stopped(world, id, EXCUSED_NS, "it has ended after a disk error");
+    } else {
+        supervisor_restart(world, id);
+    }
+}

@@ -1,0 +1,98 @@
+/* The life of a node: the state of its computer, that of its command, and the exits that are
+ * allowed. Private to sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_FAULTS_NODE_H
+#define OCTO_SIM_PROGRAMS_FAULTS_NODE_H
+
+#include "sim/programs/linux/linux.h"
+
+enum node_computer {
+    COMPUTER_OFF,
+    COMPUTER_ON,      /* It keeps its page cache, even while its command is down. */
+    COMPUTER_FAILING, /* Its power has failed at a file operation, in this instant. */
+};
+
+/*     DOWN --> [SETTING_UP | CHECKING] --> RUNNING --> [STOPPING] --> DOWN
+ *
+ * A fault leads from any state to DOWN. */
+enum node_state {
+    NODE_DOWN,
+    NODE_SETTING_UP,
+    NODE_CHECKING,
+    NODE_RUNNING,
+    NODE_STOPPING, /* It has got SIGTERM. */
+    NODE_FINISHED, /* It has passed its last check, or has given up on a rotten disk. */
+};
+
+/* These say why a command may end. The first that applies is its row in the table of exits.c. */
+enum exit_context {
+    EXIT_ANNOUNCED, /* It has printed a text of `excused-exits`. */
+    EXIT_DISK_ERROR,
+    EXIT_IN_SETUP,
+    EXIT_IN_SHUTDOWN,
+    EXIT_IN_CHECK,
+    EXIT_IN_REMOVAL,
+    EXIT_ROTTEN_DISK,
+    EXIT_RESTART_ALWAYS,
+    EXIT_RESTART_ON_FAILURE,
+    EXIT_UNASKED,
+};
+
+struct node {
+    enum node_computer computer;
+    enum node_state state;
+    octo_time_ns down_until;    /* DOWN: faults keep it so until then, */
+    octo_time_ns waits_until;   /* and its supervisor until then. */
+    octo_time_ns stop_by;       /* STOPPING: it is killed then. */
+    octo_time_ns down_ns;       /* STOPPING or FAILING: it will be down for this long. */
+    octo_time_ns leaves_until;  /* An action takes it out of service. 0: none has tried. */
+    octo_time_ns power_lost_at; /* most recently */
+
+    bool set_up;   /* Its disk has been through `setup`, or needs none. */
+    bool joins;    /* It has got that disk after the start of the run. */
+    bool upgraded; /* OCTO_RELEASE is 2. */
+
+    /* Its command has printed a text of `excused-exits`, or a panic, then. 0: it has not. */
+    octo_time_ns announced_at, panicked_at;
+    enum exit_context excuse; /* of its latest exit */
+    octo_time_ns back_off_ns; /* Its supervisor has last waited this long. */
+};
+
+/* ---- node.c ---------------------------------------------------------------------------------- */
+
+/* These two are members of the engine. node_stop also cuts the power of a node that is down. */
+void node_start(struct octo_world *world, octo_node_id id);
+void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
+/* node_keep_down adds a downtime to a node that is down. node_start_if_due starts it unless a
+ * fault, a step or its supervisor holds it back, or it is a spare. */
+void node_keep_down(struct octo_world *world, octo_node_id id, octo_time_ns down);
+void node_start_if_due(struct octo_world *world, octo_node_id id);
+/* node_power_fails is called in a file operation, and node_power_cut handles its ITEM_POWER. */
+void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
+void node_power_cut(struct octo_world *world, octo_node_id id);
+/* node_terminate begins an orderly stop. node_stopped takes a node that is up down now. */
+void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down);
+void node_stopped(struct octo_world *world, octo_node_id id, octo_time_ns down, const char *how);
+/* node_check_last ends a node that works alone, for its last `check-node`. */
+void node_check_last(struct octo_world *world, octo_node_id id);
+/* node_command_ended follows node_exited in an item. */
+void node_command_ended(struct octo_world *world, octo_node_id id);
+
+/* node_works says whether `node` runs there, and is neither paused nor asked to stop.
+ * node_can_terminate says whether SIGTERM would reach a command other than `setup` now.
+ * node_is_restarting says whether it has yet to run for `settle` after a supervisor's restart. */
+bool node_works(const struct octo_world *world, octo_node_id id);
+bool node_can_terminate(const struct octo_world *world, octo_node_id id);
+bool node_is_restarting(const struct octo_world *world, octo_node_id id);
+
+/* nodes_look is called periodically. nodes_check asserts that the states agree with the world. */
+void nodes_look(struct octo_world *world);
+void nodes_check(const struct octo_world *world);
+
+/* ---- exits.c --------------------------------------------------------------------------------- */
+
+/* exits_listen reads a line of a node. node_exited judges the end of one of its processes, and
+ * returns whether the command has thereby ended in a way that is allowed. */
+void exits_listen(struct octo_world *world, octo_node_id id, const char *line);
+bool node_exited(struct octo_world *world, const struct linux_exit *exit);
+
+#endif

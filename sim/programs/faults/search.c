@@ -1,0 +1,179 @@
+/* This shows a run to the policies, and takes what they propose to the injector. */
+#include "sim/programs/state.h"
+
+static void view_take(const struct octo_world *world, struct run_view *view)
+{
+    const struct programs_run *const run = run_of(world);
+
+    *view = (struct run_view){.world = world,
+                              .scenario = &run->programs->cluster,
+                              .cluster = &run->cluster,
+                              .serves = run->phase == PHASE_WORK,
+                              .timeout_ns =
+                                  generates(world) ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
+                              .exposed = clients_exposed(world)};
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        view->on[kind] = world->swarm.on[kind] && !fault_is_used_up(world, kind);
+    view->on[OCTO_FAULT_MAJORITY_CRASH] &=
+        view->on[OCTO_FAULT_KILL] || view->on[OCTO_FAULT_POWER_LOSS];
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        view->up |= (uint32_t)world->hosts[id].up << id;
+        view->awake |= (uint32_t)(world->hosts[id].up && !host_is_paused(world, id)) << id;
+        view->terminable |= (uint32_t)node_can_terminate(world, id) << id;
+        view->erasable |= (uint32_t)erase_allowed(world, 1u << id) << id;
+        view->changeable |= (uint32_t)release_may_change(world, id) << id;
+        view->upgraded |= (uint32_t)node_of(world, id)->upgraded << id;
+    }
+    for (uint32_t i = 0; i < view->scenario->action_count; i++)
+        view->action_targets[i] = action_targets(world, i, 0, true);
+    for (uint32_t i = 0; i < run->clients; i++)
+        view->clients |= (uint64_t)client_can_suffer(world, i) << i;
+}
+
+/* The item equals that of a timed line, so a replay has the same order within the instant. */
+static void wake_queue(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+
+    for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
+        const octo_time_ns at = run->policies.intents[slot].at_ns;
+        if (at != 0 && at != run->wakes[slot])
+            world_at(world, at, OCTO_ITEM_SCHEDULE, 0, WHAT_AIMED);
+        run->wakes[slot] = at;
+    }
+}
+
+static void wake(struct octo_world *world, uint32_t slot)
+{
+    struct proposals proposals;
+    struct run_view view;
+    bool majority = false;
+
+    view_take(world, &view);
+    policies_wake(&run_of(world)->policies, &view, slot, &proposals);
+    for (uint32_t i = 0; i < proposals.count && !world->over; i++) {
+        const struct fault *const fault = &proposals.faults[i];
+        const char *const obstacle = fault->action == OCTO_SIM_DAMAGE ? damage_draw(world, fault)
+                                                                      : fault_inject(world, fault);
+        if (obstacle != NULL)
+            text_request(world, fault->node, "missed", "%s (%s)",
+                         fault->kind < OCTO_FAULT_COUNT ? octo_fault_text(fault->kind) : "a fault",
+                         obstacle);
+        majority |= fault->majority && obstacle == NULL;
+    }
+    if (majority)
+        crash_majority_count(world);
+}
+
+static void window_begin(struct octo_world *world, uint32_t number)
+{
+    struct run_view view;
+
+    world->schedule.window = number;
+    if (!world->quiet)
+        world_at(world, world->now + world->swarm.window_ns, OCTO_ITEM_SCHEDULE, number + 1,
+                 WHAT_WINDOW);
+    if (world_faults_off(world))
+        return;
+    view_take(world, &view);
+    policies_window(&run_of(world)->policies, &view);
+    if (view.serves)
+        places_await(&run_of(world)->policies, world);
+}
+
+/* The world has decided this at time 0, for the first directory entries (crash_format_begin). */
+static void early_loss_inject(struct octo_world *world, octo_node_id id)
+{
+if (world->hosts[id].up && !world_faults_off(world))
+(void)fault_inject(world, &(struct fault){.origin = FROM_DECISION, .action = OCTO_SIM_POWER_LOSS, .kind = OCTO_FAULT_POWER_LOSS, .node = id, .length_ns = world->schedule.format[id]});
+}
+
+static void item_handle(struct octo_world *world, const struct octo_item *item)
+{
+    if (item->kind == OCTO_ITEM_STEP) {
+        step_item(world, item);
+    } else if (item->kind == OCTO_ITEM_START) {
+        if (item->token == world->hosts[item->subject].incarnation)
+            node_start_if_due(world, item->subject);
+    } else if (item->token == WHAT_WINDOW) {
+        window_begin(world, item->subject);
+    } else if ((uint8_t)item->token == WHAT_FORMAT) {
+early_loss_inject(world, (uint8_t)(item->token >> 8));
+} else if (item->token == WHAT_HEAL) {
+        links_update(world);
+    } else {
+        schedule_timed_inject(world);
+        for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
+            if (run_of(world)->policies.intents[slot].at_ns == world->now && world->now != 0)
+                wake(world, slot);
+        }
+    }
+    wake_queue(world);
+}
+
+const struct world_injector programs_injector = {item_handle, line_inject, injector_heal};
+
+void search_tick(struct octo_world *world, uint64_t tick)
+{
+    line_terminate(world, tick);
+    if (world_faults_off(world) || world->start.shared)
+        return;
+    windows_tick(&run_of(world)->policies, world, tick);
+    if (run_of(world)->phase == PHASE_WORK)
+        places_await(&run_of(world)->policies, world);
+    wake_queue(world);
+}
+
+void search_listen(struct octo_world *world, const struct node_event *event)
+{
+    moments_listen(&run_of(world)->policies, world, event);
+    wake_queue(world);
+}
+
+uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm)
+{
+    if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO))
+        return 0;
+    return moment_on_disk(&run_of(volume->world)->policies, volume, detail, path, ppm);
+}
+
+static void part_off(struct observations *out, const char *part, const char *why, const char *key)
+{
+    char name[OBSERVATION_NAME_BYTES];
+
+    (void)snprintf(name, sizeof name, "%s: %s '%s'", part, why, key);
+    observations_add(out, OBSERVED_SEARCH_OFF, name, 1);
+}
+
+void search_observe(const struct octo_world *world, struct observations *out)
+{
+    static const char *const outages[] = {"outages by crash", "outages by partition",
+                                          "outages by pause"};
+    const bool at_io = world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
+    uint32_t families = 0;
+
+    if (plan_calm(world))
+        return;
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        if (!world->swarm.on[kind] ||
+            (family_of(kind) == TARGET_FAMILIES && kind != OCTO_FAULT_CRASH_AT_IO))
+            continue;
+        families |= family_of(kind) < TARGET_DISK ? 1u << family_of(kind) : 0;
+        if (fault_is_used_up(world, kind))
+            part_off(out, octo_fault_text(kind), "at its limit in", "require");
+    }
+    if (!programs_aim(&world->options)) {
+        if (families != 0 || at_io)
+            part_off(out, "outages and moments", "turned off by", "aim");
+        return;
+    }
+    if (at_io && world->options.tuning.rates_ppm[OCTO_FAULT_CRASH_AT_IO] != 0)
+        part_off(out, "aimed power losses", "there is a rate for", "crash-at-io");
+    if (families != 0 && !run_of(world)->policies.aims)
+        part_off(out, "outages and moments", "no client, and", "check-node");
+    for (enum target_family family = 0; family < TARGET_DISK; family++) {
+        if ((families >> family & 1) != 0 && outage_obstacle(world, family) != NULL)
+            part_off(out, outages[family], "their length is set by",
+                     outage_obstacle(world, family));
+    }
+}
