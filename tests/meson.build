@@ -152,6 +152,7 @@ if posixdisk_sources.length() > 0
 endif
 
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
+  unit_tests += {'policies': [programs_engine]}
   unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
     '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c') + elf_sources)]}
 endif
@@ -177,7 +178,7 @@ endforeach
 
 # Every test file on disk is listed above, or the build fails.
 listed = ['unit/test_quic.c', 'unit/test_quic_service.c'] # These depend on the option quic.
-listed += 'unit/test_sites.c' # It depends on the processor.
+listed += ['unit/test_sites.c', 'unit/test_policies.c'] # They depend on the processor.
 foreach name, needs : unit_tests
   listed += 'unit/test_@0@.c'.format(name)
 endforeach
@@ -375,6 +376,10 @@ test('programs-disks', python, args: [runner, files('programs/test_disks.py'), m
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-faults', python, args: [runner, files('programs/test_faults.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-random-faults', python, args: [runner, files('programs/test_random_faults.py'), meson.project_build_root()],
+  depends: octo_sim, suite: 'cli', kwargs: usual)
 test('programs-aims', python, args: [runner, files('programs/test_aims.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-clusters', python, args: [runner, files('programs/test_clusters.py'), meson.project_build_root()],

@@ -58,6 +58,8 @@ void assertions_printed(struct octo_world *world, uint32_t computer, const char 
         message[strcspn(message, "\\")] = '\0';
         if (message[0] != '\0')
             probe_count(run_of(world), message);
+        event_tell(world,
+                   &(struct node_event){.kind = EVENT_PROBE, .node = computer, .text = message});
     }
     if (!message_find(text, "octo: violated", message))
         return;

@@ -79,7 +79,7 @@ static bool check_end(struct octo_world *world, bool rests)
     }
     if (!operations_judge(world) || !assertions_judge(world) || !census_judge(world))
         return false;
-steps_judge(world);
+    steps_judge(world);
     linux_loops_judge(run_of(world)->model, false);
     return !world->over;
 }

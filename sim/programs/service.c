@@ -24,7 +24,7 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     deliveries_sent(world, sender);
     if (sender > LINUX_CLIENT)
         return;
-census_sent(world, sender);
+    census_sent(world, sender);
     aims_sent(&run_of(world)->policies, sender);
     computers[computer].heard = sender;
     computers[computer].heard_event = world->events;

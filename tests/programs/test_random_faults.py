@@ -12,7 +12,8 @@ import unittest
 from scenario import Case
 
 FIRST, LAST = map(int, os.environ.get("CASES", "1..24").split(".."))
-NODE = "echo opening; echo a > f.tmp; sync f.tmp; echo $$ >> log; echo serving; exec sleep 999"
+# It starts no other program, because that is most of the cost of a run.
+NODE = "echo opening; echo a > f$$.tmp; echo $$ >> log; echo serving; read line </dev/ptmx"
 # Each kind needs this many nodes.
 KINDS = {"kill": 1, "power-loss": 1, "pause": 1, "terminate": 1, "disk-slow": 1, "partition-clients": 1,
          "partition-symmetric": 2, "partition-one-way": 2, "partition-flapping": 2, "partition-bridge": 3,
@@ -20,7 +21,7 @@ KINDS = {"kill": 1, "power-loss": 1, "pause": 1, "terminate": 1, "disk-slow": 1,
 PLACED = list(KINDS)[:11]
 SCHEDULES = ["down: 30s", "cut: 5s", "pause: 20s", "window: 300ms", "window: 10s", "crash-rate: 90%", "crash-count: 2",
              "crash-target: same", "crash-target: turn", "crash-target: n1", "partition-target: same", "from: 0s", "to: 2s"]
-TRIGGERS = ["when any node prints serving", "before {node} syncs *.tmp", "when {node} creates log", "when {node} exits",
+TRIGGERS = ["when any node prints serving", "before {node} creates *.tmp", "when {node} creates log", "when {node} exits",
             "3ms after any node starts for the 2nd time", 'when {node} prints "no such line"', "before any node creates f*"]
 VERBS = ["stop {node}", "stop {node} for {length}", "power off {node}", "power off {node} for {length}", "start", "heal",
          "start {node}", "restart {node}", "terminate {node} for {length}", "pause {node} for {length}", "upgrade {node}",
@@ -31,8 +32,8 @@ LINES = ["crash by={node} fault=kill down={length}", "crash by={node} fault=powe
          "partition fault=partition-flapping cut={node}>clients for={length}", "crash by={node} fault=kill down=1s again=1ms",
          "damage by={node} fault=disk-full for={length}", "damage by={node} fault=disk-slow for={length}",
          "damage by={node} fault=disk-wipe down={length}", "damage by={node} to=n1 fault=disk-swap down=1s other-down=1s",
-         "damage by={node} fault=disk-rot path=f.tmp how=truncate", "damage by={node} fault=disk-rot-double file=main.1 how=old",
-         "damage by={node} fault=disk-unreadable path=f.tmp sector=99999999999", 'action name="note" node={node}',
+         "damage by={node} fault=disk-rot path=data how=truncate", "damage by={node} fault=disk-rot-double file=main.1 how=old",
+         "damage by={node} fault=disk-unreadable path=data sector=99999999999", 'action name="note" node={node}',
          'action name="other"', "release by={node} how=upgrade", "client-fault by=c1 how=kill for={length}"]
 
 
@@ -54,7 +55,7 @@ class Scenario:
                     "schedule": [f"{key}: {value}" for key, value in schedule.items()], "actions": ["note: echo noted"],
                     "require": [f"pause: ..{self.most_pauses}"] * bool(self.most_pauses),
                     "programs": [f"node: {NODE}", "check: 'true'", "time: 3s"] +
-                    dice.choice([[], ["ready: 'true'"], ["ready: 'true'", "setup: echo 0 > log"]])}
+                    dice.choice([[], ["ready: 'true'"], ["ready: 'true'", "setup: echo 0 > data"]])}
         self.text = f"name: test\nsummary: a test\nhost: programs\nnodes: {self.nodes}\nmix: {self.mix}\n" + "".join(
             f"{name}:\n" + "".join(f"  {line}\n" for line in lines) for name, lines in sections.items() if lines)
 

@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """The section `vary`: which values a seed gets, where they arrive, and how failures are traced to them.
 
+The values follow from the number of a seed's group, as docs/vary.md states. No test here depends on a draw.
+
 Usage: test_vary.py BUILD [TEST...]
 """
 import json
+import re
 import sqlite3
 import unittest
 
@@ -24,6 +27,15 @@ class Values(Case):
         self.scenario(more="vary:\n  A: [1, 2]\n", check="true",
                       **{"setup-once": "echo $A > once", "node": 'test "$(cat once)" = $A && exec sleep 9'})
         self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "16..17", status=0)
+
+    def test_each_value_meets_each_file_system(self):
+        for size in 2, 4:
+            self.scenario(more=f"faults:\n  power-loss: on\nvary:\n  A: {list(range(size))}\n", ready="true", check="true")
+            pairs = set()
+            for group in range(4 * size):
+                run = self.run_seed("--until", 1, "--trace", "trace", seed=16 * group + 1)
+                pairs.add((run["vary"]["A"], re.search(r"file-system=(\w+)", (self.folder / "trace").read_text())[1]))
+            self.assertEqual(len(pairs), 3 * size)
 
     def test_a_plan_holds_them(self):
         self.scenario(more="vary:\n  A: ['x # 5% ', y]\n", check='test "$A" = y')

@@ -17,7 +17,7 @@ bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind)
 /* Under the old rules, a step extends no pause, and its end starts the node in any case. */
 static bool is_old_step(const struct octo_world *world, const struct fault *fault)
 {
-return fault->origin == FROM_STEP && programs_rules_are_old(&world->options);
+    return fault->origin == FROM_STEP && programs_rules_are_old(&world->options);
 }
 
 static const char *stop_obstacle(const struct octo_world *world, const struct fault *fault)
@@ -31,13 +31,18 @@ static const char *stop_obstacle(const struct octo_world *world, const struct fa
         return NULL;
     if (world->hosts[fault->node].held)
         return "the node is a spare";
-    const bool covered = world->now + fault->length_ns <= node->down_until && !is_old_step(world, fault);
-return covered || (fault->origin == FROM_STEP && steps_affect(world, fault->node, OCTO_SIM_STOP)) ? "the node was already down" : NULL;
+    const bool covered =
+        world->now + fault->length_ns <= node->down_until && !is_old_step(world, fault);
+    return covered ||
+                   (fault->origin == FROM_STEP && steps_affect(world, fault->node, OCTO_SIM_STOP))
+               ? "the node was already down"
+               : NULL;
 }
 
 static const char *pause_obstacle(const struct octo_world *world, const struct fault *fault)
 {
-    const bool extends = world->now + fault->length_ns > world->hosts[fault->node].paused_until && !is_old_step(world, fault);
+    const bool extends = world->now + fault->length_ns > world->hosts[fault->node].paused_until &&
+                         !is_old_step(world, fault);
 
     if (node_of(world, fault->node)->state == NODE_DOWN)
         return "the node was already down";
@@ -205,8 +210,8 @@ static void stop_apply(struct octo_world *world, const struct fault *fault)
     }
     if (!fault->held)
         node_keep_down(world, id, fault->length_ns);
-if (is_old_step(world, fault))
-node_of(world, id)->down_until = 0;
+    if (is_old_step(world, fault))
+        node_of(world, id)->down_until = 0;
 }
 
 /* The world reads the links and disks that steps hold from world->steps. */

@@ -111,8 +111,8 @@ void node_keep_down(struct octo_world *world, octo_node_id id, octo_time_ns down
     struct node *const node = node_of(world, id);
 
     octo_assert(node->state == NODE_DOWN);
-node->down_until = octo_max_u64(node->down_until, world->now + down);
-world_at(world, world->now + down, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+    node->down_until = octo_max_u64(node->down_until, world->now + down);
+    world_at(world, world->now + down, OCTO_ITEM_START, id, world->hosts[id].incarnation);
 }
 
 void node_start_if_due(struct octo_world *world, octo_node_id id)

@@ -84,8 +84,12 @@ static void window_begin(struct octo_world *world, uint32_t number)
 /* The world has decided this at time 0, for the first directory entries (crash_format_begin). */
 static void early_loss_inject(struct octo_world *world, octo_node_id id)
 {
-if (world->hosts[id].up && !world_faults_off(world))
-(void)fault_inject(world, &(struct fault){.origin = FROM_DECISION, .action = OCTO_SIM_POWER_LOSS, .kind = OCTO_FAULT_POWER_LOSS, .node = id, .length_ns = world->schedule.format[id]});
+    if (world->hosts[id].up && !world_faults_off(world))
+        (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
+                                                  .action = OCTO_SIM_POWER_LOSS,
+                                                  .kind = OCTO_FAULT_POWER_LOSS,
+                                                  .node = id,
+                                                  .length_ns = world->schedule.format[id]});
 }
 
 static void item_handle(struct octo_world *world, const struct octo_item *item)
@@ -98,8 +102,8 @@ static void item_handle(struct octo_world *world, const struct octo_item *item)
     } else if (item->token == WHAT_WINDOW) {
         window_begin(world, item->subject);
     } else if ((uint8_t)item->token == WHAT_FORMAT) {
-early_loss_inject(world, (uint8_t)(item->token >> 8));
-} else if (item->token == WHAT_HEAL) {
+        early_loss_inject(world, (uint8_t)(item->token >> 8));
+    } else if (item->token == WHAT_HEAL) {
         links_update(world);
     } else {
         schedule_timed_inject(world);

@@ -226,7 +226,7 @@ static void step_end(struct octo_world *world, uint32_t number)
     client_faults_look(world);
     for (uint32_t rest = stopped & ~(uint32_t)world->steps.affected[OCTO_SIM_STOP]; rest != 0;
          rest &= rest - 1)
-node_start_if_due(world, nodes_nth(rest, 0));
+        node_start_if_due(world, nodes_nth(rest, 0));
 }
 
 /* A pause of one node waits until that is up. */

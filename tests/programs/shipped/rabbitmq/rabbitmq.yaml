@@ -8,6 +8,7 @@ faults:
   kill: on
   partition-minority: on
 programs:
+  aim: off
   node: |
     export RABBITMQ_CONFIG_FILE=$OCTO_FILES/rabbitmq.conf RABBITMQ_MNESIA_BASE=$PWD/data RABBITMQ_LOGS=-
     export RABBITMQ_LOG_BASE=$PWD RABBITMQ_ENABLED_PLUGINS_FILE=$PWD/plugins RABBITMQ_CONF_ENV_FILE=/dev/null

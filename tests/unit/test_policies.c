@@ -1,0 +1,224 @@
+/* The policies for programs, in a world that has no process: only times, counts and downtimes. */
+#include "sim/programs/faults/policies.h"
+
+#include <criterion/criterion.h>
+
+#define SEEDS   200u
+#define FROM_NS (2 * OCTO_SECOND)
+#define TO_NS   (20 * OCTO_SECOND)
+#define LEADER  2u
+
+static struct octo_world world;
+static struct policies policies;
+static struct programs_cluster scenario;
+static struct cluster_run cluster;
+static struct {
+    octo_time_ns down_until[OCTO_SIM_NODES_MAX + 1], paused_until[OCTO_SIM_NODES_MAX + 1];
+    uint32_t count, upgraded;
+    struct fault faults[512];
+    octo_time_ns times[512];
+} seen;
+
+static octo_node_id leader(const struct octo_world *asked)
+{
+    return asked->options.node_count >= LEADER ? LEADER : 0;
+}
+
+static void begin(uint64_t seed, uint32_t nodes, enum octo_fault kind, struct strategy strategy)
+{
+    static const struct world_engine engine = {.leader = leader};
+
+    world = (struct octo_world){.engine = &engine,
+                                .options = {.seed = seed, .node_count = nodes},
+                                .now = FROM_NS,
+                                .faults_until = TO_NS,
+                                .swarm = {.window_ns = OCTO_SECOND,
+                                          .down_ns = 30 * OCTO_SECOND,
+                                          .cut_ns = 8 * OCTO_SECOND,
+                                          .pause_ns = 30 * OCTO_SECOND,
+                                          .crash_count = 1,
+                                          .faults_from_ns = FROM_NS,
+                                          .faults_to_ns = TO_NS,
+                                          .faults_end_ns = TO_NS}};
+    world.swarm.on[kind] = true;
+    policies = (struct policies){
+        .decider = &world, .aims = true, .strategy = strategy, .selected_ppm = 1000000};
+    memset(&seen, 0, sizeof seen);
+}
+
+static struct run_view view_now(void)
+{
+    struct run_view view = {.world = &world,
+                            .scenario = &scenario,
+                            .cluster = &cluster,
+                            .serves = true,
+                            .upgraded = seen.upgraded};
+
+    memcpy(view.on, world.swarm.on, sizeof view.on);
+    for (octo_node_id id = 1; id <= world.options.node_count; id++) {
+        view.up |= (uint32_t)(world.now >= seen.down_until[id]) << id;
+        view.awake |= view.up & (uint32_t)(world.now >= seen.paused_until[id]) << id;
+    }
+    view.terminable = view.changeable = view.awake;
+    return view;
+}
+
+static void wake(uint32_t slot)
+{
+    static struct octo_world before;
+    struct proposals out;
+
+    cr_assert_geq(policies.intents[slot].at_ns, world.now);
+    world.now = policies.intents[slot].at_ns;
+    const struct run_view view = view_now();
+    memcpy(&before, &world, sizeof world);
+    policies_wake(&policies, &view, slot, &out);
+    cr_assert(memcmp((const char *)&before, (const char *)&world, sizeof world) == 0,
+              "a policy only proposes");
+    world.faults[OCTO_FAULT_MAJORITY_CRASH] += out.count > 0 && out.faults[0].majority;
+    for (const struct fault *fault = out.faults; fault < out.faults + out.count; fault++) {
+        cr_assert(fault->length_ns > 0 && world.now < TO_NS);
+        cr_assert(fault->action == OCTO_SIM_CUT || (view.up >> fault->node & 1) != 0);
+        if (fault->kind != OCTO_FAULT_COUNT)
+            world.faults[fault->kind]++;
+        if (family_of(fault->kind) == TARGET_CRASH)
+            seen.down_until[fault->node] = world.now + fault->length_ns;
+        if (fault->kind == OCTO_FAULT_PAUSE)
+            seen.paused_until[fault->node] = world.now + fault->length_ns;
+        seen.upgraded |= (uint32_t)(fault->action == OCTO_SIM_UPGRADE) << fault->node;
+        seen.times[seen.count] = world.now;
+        seen.faults[seen.count++] = *fault;
+    }
+}
+
+static void advance(octo_time_ns until)
+{
+    for (;;) {
+        uint32_t first = 0; /* Less 1, a time of 0 is the latest. */
+        for (uint32_t slot = 1; slot < SLOT_COUNT; slot++)
+            first =
+                policies.intents[slot].at_ns - 1 < policies.intents[first].at_ns - 1 ? slot : first;
+        if (policies.intents[first].at_ns - 1 >= until)
+            break;
+        wake(first);
+    }
+    world.now = until;
+}
+
+static void run(void)
+{
+    while (world.now < TO_NS) {
+        const struct run_view view = view_now();
+        world.schedule.window++;
+        policies_window(&policies, &view);
+        places_await(&policies, &world);
+        advance(world.now + world.swarm.window_ns);
+    }
+}
+
+Test(policies, required_kinds_occur_despite_long_downtimes)
+{
+    static const enum octo_fault kinds[] = {
+        OCTO_FAULT_KILL,      OCTO_FAULT_POWER_LOSS,     OCTO_FAULT_PAUSE,
+        OCTO_FAULT_TERMINATE, OCTO_FAULT_MAJORITY_CRASH, OCTO_FAULT_PARTITION_CLIENTS};
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 1 + seed % 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 5});
+        world.swarm.crash_ppm = world.swarm.pause_ppm = 900000;
+        for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+            world.swarm.on[kinds[i]] = true;
+            world.options.tuning.required_faults[kinds[i]] = octo_mix(seed << 8 | i) % 4;
+        }
+        run();
+        for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+            if (world.faults[kind] < world.options.tuning.required_faults[kind])
+                cr_assert_fail("seed %u lacks %s", (unsigned)seed, octo_fault_text(kind));
+        }
+    }
+}
+
+Test(policies, a_long_outage_is_undisturbed_and_mostly_hits_the_busiest_node)
+{
+    static const struct world_engine unled = {.leader = NULL};
+    uint32_t hits = 0;
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 5, OCTO_FAULT_PAUSE,
+              (struct strategy){.outages = OUTAGES_LONG, .family = TARGET_PAUSE});
+        world.engine = &unled;
+        world.swarm.pause_ppm = 1000000;
+        for (uint32_t i = 0; i < 200; i++)
+            aims_sent(&policies, i % 3 == 0 ? 1 : 4);
+        run();
+        cr_assert_geq(seen.faults[0].length_ns, 15 * OCTO_SECOND);
+        cr_assert(seen.count == 1 || seen.times[1] >= seen.times[0] + seen.faults[0].length_ns);
+        hits += seen.faults[0].node == 4;
+    }
+    cr_assert_geq(hits, SEEDS * 3 / 4);
+}
+
+Test(policies, a_relay_begins_with_a_follower_and_goes_on_as_that_returns)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_RELAY});
+        run();
+        const octo_time_ns returns = seen.times[0] + seen.faults[0].length_ns;
+        cr_assert_neq(seen.faults[0].node, LEADER);
+        cr_assert(seen.times[1] + 256 * OCTO_MS >= returns &&
+                  seen.times[1] < returns + OCTO_SECOND);
+    }
+}
+
+Test(policies, a_target_narrows_every_policy)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 5});
+        world.options.tuning.crash_target = OCTO_SIM_TARGET_LEADER;
+        moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 3, .text = "rare"});
+        run();
+        cr_assert_geq(seen.count, 1);
+        for (uint32_t i = 0; i < seen.count; i++)
+            cr_assert_eq(seen.faults[i].node, LEADER);
+    }
+}
+
+Test(policies, partitions_of_windows_do_not_pile_up)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 3, OCTO_FAULT_PARTITION_SYMMETRIC, (struct strategy){.outages = OUTAGES_NONE});
+        world.swarm.partition_ppm = 700000;
+        run();
+        cr_assert_geq(seen.count, 2);
+        for (uint32_t i = 1; i < seen.count; i++)
+            cr_assert_leq(seen.times[i - 1] + seen.faults[i - 1].length_ns, seen.times[i]);
+    }
+}
+
+Test(policies, a_new_line_gets_its_fault_although_the_table_is_full)
+{
+    begin(1, 1, OCTO_FAULT_KILL, (struct strategy){.moments = MOMENTS_MANY});
+    world.now = OCTO_SECOND;
+    for (uint32_t i = 0; i < 4 * MOMENT_SLOTS; i++) {
+        const char word[] = {(char)('a' + i % 26), (char)('a' + i / 26 % 26), (char)('a' + i / 676),
+                             0};
+        moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 1, .text = word});
+    }
+    advance(FROM_NS);
+    moments_listen(&policies, &world,
+                   &(struct node_event){EVENT_LINE, 1, .text = "12:00 sending snapshot 7"});
+    advance(FROM_NS + OCTO_MS);
+    cr_assert_eq(seen.count, 1);
+    cr_assert_str_eq(seen.faults[0].aim, "n1 prints 'sending snapshot'");
+}
+
+Test(policies, an_upgrade_that_is_on_reaches_each_node_that_is_not_spared)
+{
+    scenario.faults[PROGRAMS_UPGRADE].kind = OCTO_SIM_KIND_ON;
+    cluster.ppm[PROGRAMS_UPGRADE] = 1;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 4, OCTO_FAULT_MESSAGE_LOST, (struct strategy){.outages = OUTAGES_NONE});
+        world.roles.spared = 1u << 1;
+        run();
+        cr_assert(seen.count == 3 && seen.upgraded == 0x1c);
+    }
+}
