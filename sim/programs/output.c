@@ -1,5 +1,4 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
-#include "common/command/command.h"
 #include "sim/programs/state.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* This judges how the processes of a node end. The report of a sanitizer is a crash by itself. */
-#include "common/command/entries.h"
+#include "common/command/command.h"
 #include "sim/programs/state.h"
 
 #include <signal.h>
@@ -45,14 +45,14 @@ void exits_listen(struct octo_world *world, octo_node_id id, const char *line)
     if (words == NULL || run_of(world)->computers[id].command != PROGRAMS_NODE)
         return;
     while (*(words += strspn(words, ", \t\n")) != '\0') {
-char wanted[ENTRIES_TEXT_BYTES];
-size_t size = 0;
-for (; strchr(",\n", *words) == NULL; words++) {
-words += words[0] == '\\' && words[1] == ',';
-wanted[size++] = *words;
-}
-if (memmem(line, strlen(line), wanted, size) != NULL)
-node_of(world, id)->announced_at = now;
+        char wanted[ENTRIES_TEXT_BYTES];
+        size_t size = 0;
+        for (; strchr(",\n", *words) == NULL; words++) {
+            words += words[0] == '\\' && words[1] == ',';
+            wanted[size++] = *words;
+        }
+        if (memmem(line, strlen(line), wanted, size) != NULL)
+            node_of(world, id)->announced_at = now;
     }
 }
 
