@@ -128,7 +128,8 @@ void oracle_change_available(struct octo_oracles *oracles, const struct oracle_s
         return;
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
         const octo_time_ns at = node->answered[id];
-        heard |= at != 0 && event->now - at <= oracles->config.election_ns ? 1u << id : 0;
+        heard |=
+            at != 0 && event->now - at <= oracle_election_ns(oracles, step->node) ? 1u << id : 0;
     }
     if (!oracle_majority(members, heard))
         oracle_break(oracles, OCTO_PROPERTY_AVAILABILITY,

@@ -13,6 +13,7 @@ bool oracle_table_init(struct octo_oracles *oracles, struct oracle_table *table,
                        uint32_t item_bytes, uint64_t items_max)
 {
     table->chunks_max = (uint32_t)((items_max + ORACLE_CHUNK_ITEMS - 1) / ORACLE_CHUNK_ITEMS);
+    table->first = 0;
     table->chunk_count = 0;
     table->item_bytes = item_bytes;
     table->chunks = octo_arena_alloc(oracles->arena, table->chunks_max * sizeof *table->chunks);
@@ -22,7 +23,7 @@ bool oracle_table_init(struct octo_oracles *oracles, struct oracle_table *table,
 __attribute__((noinline)) bool oracle_table_grow(struct octo_oracles *oracles,
                                                  struct oracle_table *table, uint64_t count)
 {
-    while ((uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS < count) {
+    while (table->first + (uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS < count) {
         if (!oracle_space(oracles, &table->chunks, &table->chunks_max, table->chunk_count + 1ull,
                           sizeof *table->chunks))
             return false;

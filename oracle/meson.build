@@ -1,6 +1,7 @@
 oracle_sources = files(
   'availability.c',
   'backup/backup.c',
+  'cluster/cluster.c',
   'chains.c',
   'convergence.c',
   'hash.c',

@@ -21,6 +21,7 @@
 #ifndef OCTO_ORACLE_ORACLE_STATE_H
 #define OCTO_ORACLE_ORACLE_STATE_H
 
+#include "oracle/cluster/cluster.h"
 #include "oracle/image/image.h"
 #include "oracle/history/linearizable.h"
 #include "oracle/raft/lease.h"
@@ -60,6 +61,8 @@ struct oracle_node {
     bool stray;                         /* It wrongly believes that it is a founding member. */
     bool solicited;                     /* It was asked for its vote since it last had a leader. */
     bool ready;                         /* READY was seen in this incarnation */
+
+    octo_time_ns election_ns; /* its own timeout; 0: that of the configuration */
 
     /* The state of this incarnation, as of the last step. */
     octo_term term;
@@ -252,6 +255,8 @@ struct octo_oracles {
     struct octo_arena *arena;
     struct octo_oracles_config config;
     struct octo_limits limits; /* in force before the first entry */
+    struct octo_limits limits_committed;
+    struct octo_past past;
     struct octo_verdict verdict;
     bool asking;        /* oracle_machine_steady is running, so replays report no violations */
     size_t replay_used; /* A running replay uses the arena up to here; 0 if none is running. */
@@ -276,7 +281,7 @@ struct octo_oracles {
     octo_index position_count;
     struct oracle_table committed; /* struct oracle_committed by index - 1 */
     octo_index committed_count;
-    octo_index inherited; /* The entries up to here come from the clusters before a restore. */
+    octo_index inherited;               /* The entries up to here precede the run or a restore. */
     octo_index committed_before;        /* committed_count at the start of the current step */
     const struct oracle_reply *replies; /* from nodes that had applied nothing */
     struct oracle_clients clients;
@@ -334,24 +339,37 @@ static inline struct oracle_committed *oracle_committed_at(const struct octo_ora
     return oracle_table_at(&oracles->committed, index - 1);
 }
 
+static inline octo_time_ns oracle_election_ns(const struct octo_oracles *oracles,
+                                              const struct oracle_node *node)
+{
+    return node->election_ns != 0 ? node->election_ns : oracles->config.election_ns;
+}
+
 /* oracle_version_at returns the state machine's version in force after a committed entry, or before
  * the first entry if `index` is 0. */
 static inline uint32_t oracle_version_at(const struct octo_oracles *oracles, octo_index index)
 {
     const struct octo_oracles_config *config = &oracles->config;
 
-    if (index != 0)
+    if (index > oracles->past.index)
         return oracle_committed_at(oracles, index)->version;
     return octo_machine_oldest(config->previous != NULL ? config->previous : config->machine);
 }
 
-/* oracle_version_set fills in the version of an entry that has just been added as committed. */
-static inline void oracle_version_set(const struct octo_oracles *oracles, octo_index index)
+/* oracle_version_set notes the version and the limits after an entry that has just been added as
+ * committed. */
+static inline void oracle_version_set(struct octo_oracles *oracles, octo_index index)
 {
     struct oracle_committed *entry = oracle_committed_at(oracles, index);
 
     entry->version = entry->kind == OCTO_ENTRY_VERSION ? octo_get_u32(entry->command)
                                                        : oracle_version_at(oracles, index - 1);
+    if (entry->kind == OCTO_ENTRY_LIMITS)
+        oracles->limits_committed =
+            (struct octo_limits){.sessions_max = octo_get_u32(entry->command),
+                                 .result_bytes_max = octo_get_u32(entry->command + 4),
+                                 .machine_memory_bytes = octo_get_u32(entry->command + 8),
+                                 .session_idle_ns = octo_get_u64(entry->command + 16)};
 }
 
 /* oracle_committed_is returns true if a log with this chain hash at `index` equals the committed
@@ -361,7 +379,8 @@ static inline bool oracle_committed_is(const struct octo_oracles *oracles, octo_
 {
     if (index == 0)
         return chain == 0;
-    return index <= oracles->committed_count && oracle_committed_at(oracles, index)->chain == chain;
+    return index >= oracles->past.index && index <= oracles->committed_count &&
+           oracle_committed_at(oracles, index)->chain == chain;
 }
 
 /* Returns true if the entries that the node acknowledged can never be committed, because a later

@@ -37,7 +37,7 @@ uint32_t octo_oracles_version(const struct octo_oracles *oracles, octo_index ind
 
 octo_index octo_oracles_versioned(const struct octo_oracles *oracles)
 {
-    for (octo_index index = 1; index <= oracles->committed_count; index++) {
+    for (octo_index index = oracles->past.index + 1; index <= oracles->committed_count; index++) {
         const uint32_t kind = oracle_committed_at(oracles, index)->kind;
         if (kind == OCTO_ENTRY_VERSION)
             return index;

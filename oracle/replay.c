@@ -23,7 +23,7 @@ struct replay {
     uint32_t *operations; /* open addressing by (client, sequence): number + 1 */
     uint32_t operations_capacity;
     octo_index *effects;  /* by operation: the index at which it first took effect, or 0 */
-    uint32_t *reads;      /* by index, 0 .. committed_count: the first read answered there, + 1 */
+    uint32_t *reads;      /* by reads_slot: the first read answered there, + 1 */
     uint32_t *reads_next; /* by operation: the next read at the same index, + 1 */
     uint32_t *order;      /* the operations in the order of their effects, without stale reads */
     uint32_t order_count;
@@ -116,11 +116,17 @@ static void machine_end(struct replay *replay, uint64_t *digest)
     replay->oracles->replay_used = replay->outer_used;
 }
 
+static uint64_t reads_slot(const struct octo_oracles *oracles, octo_index index)
+{
+    return index - octo_min_u64(index, oracles->committed.first);
+}
+
 /* Groups the reads by the index at which they were answered. */
 static bool reads_make(struct replay *replay, struct octo_arena *scratch)
 {
     const struct octo_oracles *oracles = replay->oracles;
-    const size_t bytes = (size_t)(oracles->committed_count + 1) * sizeof *replay->reads;
+    const size_t bytes =
+        (size_t)(reads_slot(oracles, oracles->committed_count) + 1) * sizeof *replay->reads;
 
     replay->reads = octo_arena_alloc(scratch, bytes);
     replay->reads_next =
@@ -133,8 +139,8 @@ static bool reads_make(struct replay *replay, struct octo_arena *scratch)
         if (operation->read == NULL || operation->outcome != ORACLE_RETURNED)
             continue;
         octo_assert(operation->read_state.index <= oracles->committed_count);
-        replay->reads_next[i] = replay->reads[operation->read_state.index];
-        replay->reads[operation->read_state.index] = i + 1;
+        replay->reads_next[i] = replay->reads[reads_slot(oracles, operation->read_state.index)];
+        replay->reads[reads_slot(oracles, operation->read_state.index)] = i + 1;
     }
     return true;
 }
@@ -143,7 +149,7 @@ static uint32_t opened_count(const struct octo_oracles *oracles)
 {
     uint32_t count = 0;
 
-    for (octo_index i = 1; i <= oracles->committed_count; i++)
+    for (octo_index i = oracles->committed.first + 1; i <= oracles->committed_count; i++)
         count += oracle_committed_at(oracles, i)->kind == OCTO_ENTRY_OPEN;
     return count;
 }
@@ -309,7 +315,8 @@ static bool scan_was_cramped(const struct oracle_operation *operation)
 /* Checks that clients received the answers that the state at `index` gives. */
 static void reads_judge(struct replay *replay, octo_index index)
 {
-    for (uint32_t next = replay->reads[index]; next != 0; next = replay->reads_next[next - 1]) {
+    for (uint32_t next = replay->reads[reads_slot(replay->oracles, index)]; next != 0;
+         next = replay->reads_next[next - 1]) {
         const struct oracle_operation *operation = oracle_operation_at(replay->oracles, next - 1);
         const struct octo_kv_argument read = {operation->read, operation->read_size};
         const octo_time_ns time = operation->read_state.time;
@@ -353,8 +360,10 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
     struct octo_oracles *oracles = replay->oracles;
     uint32_t snapshot = 0;
 
+    replay->sessions.stream = replay->sessions.kept_from = oracles->past.result_bytes;
     answers_judge(replay, 0);
-    for (octo_index i = 1; i <= oracles->committed_count && !oracles->stopped; i++) {
+    for (octo_index i = oracles->committed.first + 1;
+         i <= oracles->committed_count && !oracles->stopped; i++) {
         const struct oracle_committed *command = oracle_committed_at(oracles, i);
         if (replay->model != NULL && replay->model->why[0] == '\0')
             replay->modelled = i;

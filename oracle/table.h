@@ -9,6 +9,7 @@
 
 /* A growing array whose items never move. New items are not initialized. */
 struct oracle_table {
+    uint64_t first; /* The items before this one do not exist. */
     void **chunks;
     uint32_t chunk_count;
     uint32_t chunks_max;
@@ -17,6 +18,7 @@ struct oracle_table {
 
 static inline void *oracle_table_at(const struct oracle_table *table, uint64_t item)
 {
+    item -= table->first;
     return (uint8_t *)table->chunks[item / ORACLE_CHUNK_ITEMS] +
            (item % ORACLE_CHUNK_ITEMS) * table->item_bytes;
 }
@@ -32,7 +34,7 @@ bool oracle_table_grow(struct octo_oracles *oracles, struct oracle_table *table,
 OCTO_MUST_USE static inline bool oracle_table_reserve(struct octo_oracles *oracles,
                                                       struct oracle_table *table, uint64_t count)
 {
-    return (uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS >= count ||
+    return table->first + (uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS >= count ||
            oracle_table_grow(oracles, table, count);
 }
 

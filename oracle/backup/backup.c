@@ -73,7 +73,8 @@ void octo_prefix_members(const struct octo_oracles *oracles,
 bool octo_prefix_has_limits(const struct octo_oracles *oracles,
                             const struct octo_history_prefix *prefix)
 {
-    for (octo_index index = 1; index <= prefix->shared + prefix->count; index++)
+    for (octo_index index = oracles->past.index + 1; index <= prefix->shared + prefix->count;
+         index++)
         if (prefix_at(oracles, prefix, index)->kind == OCTO_ENTRY_LIMITS)
             return true;
     return false;
@@ -88,7 +89,8 @@ static struct octo_oracles *heir_create(const struct octo_oracles *oracles,
 {
     struct octo_oracles *heir = octo_oracles_create(arena, &oracles->config);
 
-    if (heir == NULL || !oracle_table_reserve(heir, &heir->committed, backup->index) ||
+    if (heir == NULL || !octo_oracles_begin_after(heir, &oracles->past) ||
+        !oracle_table_reserve(heir, &heir->committed, backup->index) ||
         !oracle_table_reserve(heir, &heir->positions, backup->index))
         return NULL;
     heir->limits = oracles->limits;
@@ -96,7 +98,7 @@ static struct octo_oracles *heir_create(const struct octo_oracles *oracles,
     heir->lease_drift_ppm = oracles->lease_drift_ppm;
     heir->inherited = heir->committed_count = heir->position_count = backup->index;
     heir->unjudged_count = ORACLE_UNJUDGED_MAX + 1; /* No key is known to begin absent. */
-    for (octo_index index = 1; index <= backup->index; index++) {
+    for (octo_index index = oracles->past.index + 1; index <= backup->index; index++) {
         struct oracle_committed *entry = oracle_committed_at(heir, index);
         *entry = *prefix_at(oracles, &backup->prefix, index);
         entry->commit_term = 0;
@@ -236,7 +238,8 @@ void octo_backup_judge(struct octo_oracles *oracles, uint64_t event,
 
     if (oracles->stopped)
         return;
-    if (backup->index > 0 && backup->index <= backup->prefix.shared + backup->prefix.count) {
+    if (backup->index > oracles->committed.first &&
+        backup->index <= backup->prefix.shared + backup->prefix.count) {
         struct octo_oracles *heir = heir_create(oracles, backup, &scratch);
         defect = heir != NULL ? file_defect(heir, backup) : NULL;
         if (heir == NULL || heir->verdict.undecided) {

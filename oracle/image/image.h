@@ -50,8 +50,10 @@ struct oracle_log {
 static inline struct oracle_slot *oracle_slot(const struct oracle_log *log, octo_index index)
 {
     octo_assert(index > log->base.index);
-    struct oracle_slot *chunk = log->slots.chunks[(index - 1) / ORACLE_CHUNK_ITEMS];
-    return &chunk[(index - 1) % ORACLE_CHUNK_ITEMS];
+    octo_assert(index > log->slots.first);
+    const uint64_t item = index - 1 - log->slots.first;
+    struct oracle_slot *chunk = log->slots.chunks[item / ORACLE_CHUNK_ITEMS];
+    return &chunk[item % ORACLE_CHUNK_ITEMS];
 }
 
 /* oracle_log_chain and oracle_log_term take an index from base to last. */

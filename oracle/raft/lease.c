@@ -2,7 +2,8 @@
  * the rules are checked directly. Each uses one node's own clock, and holds under any drift.
  *
  * - A node gives no vote or pre-vote before its promise ends. It cannot know for how long it was
- *   down, so the promise begins again at each boot.
+ *   down, so the promise begins again at each boot, whatever its settings are then, until one
+ *   incarnation has outlasted it.
  * - The exception is a candidate to which the leader of the term before has sent TIMEOUT_NOW. No
  *   other candidate may claim that.
  * - A leader reads by lease only within the promises of a majority, counted from its
@@ -75,6 +76,8 @@ static void promise_judge(struct octo_oracles *oracles, const struct oracle_step
         promise->until = step->seen->input->now + promise->length_ns;
         promise->restarted = true;
     }
+    if (promise->restarted && step->seen->input->now >= promise->until)
+        promise->length_ns = 0;
     if (!bound(step))
         return;
     const bool votes = view->vote != 0 && (view->vote != node->voted || view->term != node->term);
@@ -159,8 +162,12 @@ static void message_follow(struct octo_oracles *oracles, const struct oracle_ste
             led->successors |= 1u << effect->send.to;
     } else if (type == OCTO_MESSAGE_LEASE_RESPONSE) {
         const octo_time_ns length = octo_get_u64(bytes + AT_PROMISE);
-        node->lease_promise = (struct oracle_promise){
-            .length_ns = length, .until = now + length, .term = term, .event = step->seen->event};
+        node->lease_promise.term = term;
+        if (now + length >= node->lease_promise.until)
+            node->lease_promise = (struct oracle_promise){.length_ns = length,
+                                                          .until = now + length,
+                                                          .term = term,
+                                                          .event = step->seen->event};
     } else if (type == OCTO_MESSAGE_PRE_VOTE_RESPONSE) {
         if (bytes[ORACLE_RESPONSE_GRANTED] != 0 && bound(step))
             promise_broken(oracles, step, "would vote", effect->send.to, term);

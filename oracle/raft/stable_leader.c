@@ -22,7 +22,7 @@
 static bool within(const struct octo_oracles *oracles, const struct oracle_step *step,
                    octo_time_ns then)
 {
-    return then != 0 && step->seen->input->now < then + oracles->config.election_ns;
+    return then != 0 && step->seen->input->now < then + oracle_election_ns(oracles, step->node);
 }
 
 static uint64_t ms_since(const struct oracle_step *step, octo_time_ns then)
@@ -133,7 +133,7 @@ void oracle_lead_follow(struct octo_oracles *oracles, const struct oracle_step *
                      SAY_NODE " stands for election %" PRIu64
                               " ms after it heard its leader; the time-out is %" PRIu64 " ms",
                      node->id, ms_since(step, node->heard),
-                     (uint64_t)(oracles->config.election_ns / OCTO_MS));
+                     (uint64_t)(oracle_election_ns(oracles, node) / OCTO_MS));
     node->role = role;
 }
 

@@ -34,6 +34,8 @@
     F(READ_ONLY, "read-only", feature_on(world, FEATURE_READ_ONLY))                            \
     F(SLOW_INSTALLS, "slow-installs", replicas->load_stall_ns != 0)                            \
     F(NEARLY_FULL, "nearly-full", world->swarm.nearly_full)                                    \
+    F(VARIED_SETTINGS, "varied-settings", feature_on(world, FEATURE_VARIED_SETTINGS))          \
+    F(OLD_CLUSTER, "old-cluster", feature_on(world, FEATURE_OLD_CLUSTER))                      \
     F(SHIPMENTS, "shipments", replicas->shipments != 0)                                        \
     F(NODE_REQUESTS, "node-requests", replicas->node_requests != 0)                            \
     F(SECOND_MACHINE, "second-machine", feature_on(world, FEATURE_SECOND_MACHINE))

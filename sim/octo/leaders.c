@@ -21,7 +21,7 @@ static bool steady_lead_promised(const struct octo_world *world)
 
 static octo_time_ns election_least_ns(const struct octo_world *world)
 {
-    return deadline_of(world, 0, 0, replicas_of(world)->config.election_timeout_ns).earliest;
+    return deadline_of(world, 0, 0, replicas_election_least_ns(world)).earliest;
 }
 
 /* A disk may seem to hang although it has no fault. */

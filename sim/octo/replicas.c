@@ -136,6 +136,7 @@ bool replicas_create(struct octo_world *world)
     promises_create(world);
     return guard_create(world) && effects_make(world) &&
            host_reads_reserve(world, config->read_bytes) && oracles_make(world) &&
+           old_cluster_create(world) &&
            clients_create(world, config->command_bytes_max, config->result_bytes_max);
 }
 

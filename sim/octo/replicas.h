@@ -15,6 +15,7 @@
 #ifndef OCTO_SIM_OCTO_REPLICAS_H
 #define OCTO_SIM_OCTO_REPLICAS_H
 
+#include "oracle/cluster/cluster.h"
 #include "sim/world/world.h"
 
 /* A replica is the kernel on one host. */
@@ -137,6 +138,8 @@ enum feature {
     FEATURE_OVERLOAD,
     FEATURE_STRICT,
     FEATURE_BURST, /* This is a kind of FEATURE_OVERLOAD, which is then on as well. */
+    FEATURE_VARIED_SETTINGS,
+    FEATURE_OLD_CLUSTER,
     FEATURE_SECOND_MACHINE = 24,
     FEATURE_OWN_RECOVERY, /* See replicas_recover. */
 };
@@ -216,6 +219,7 @@ struct octo_replicas {
     octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
     uint32_t features;             /* This is a set of enum feature. */
     uint64_t overload_bits;        /* These select the kind of overload (overload.c). */
+    uint64_t old_bits;             /* These select the first counters (old_cluster.c). */
     uint32_t early_timer_every;    /* events */
     octo_time_ns load_stall_ns;    /* Loading a received snapshot stalls for this long. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
@@ -257,6 +261,13 @@ static inline bool replicas_recover(const struct octo_world *world)
 {
     return world->machine == &octo_machine_kv ||
            (feature_on(world, FEATURE_OWN_RECOVERY) && !replicas_of(world)->rollout.on);
+}
+
+/* replicas_election_least_ns returns the shortest election timeout that a node can have. */
+static inline octo_time_ns replicas_election_least_ns(const struct octo_world *world)
+{
+    return replicas_of(world)->config.election_timeout_ns /
+           (feature_on(world, FEATURE_VARIED_SETTINGS) ? 2 : 1);
 }
 
 /* These are the halts after which docs/running.md says that the node tries again by itself. */
@@ -410,6 +421,9 @@ void churn_draw(struct octo_world *world);
 void space_draw(struct octo_world *world);
 /* replicas_library_drawn returns true if the clients of key-value servers use the library. */
 bool replicas_library_drawn(struct octo_world *world);
+/* old_cluster_create writes the founders' directories, if the run has that feature. It returns
+ * false if the arena is full. */
+bool old_cluster_create(struct octo_world *world) OCTO_MUST_USE;
 /* replicas_unjudged returns the set of properties that the configuration does not promise. */
 uint32_t replicas_unjudged(const struct octo_world *world);
 

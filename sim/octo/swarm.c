@@ -228,6 +228,7 @@ static void draw_own_workloads(struct octo_world *world)
     const uint32_t third = world->options.operations / 3;
     uint64_t bits;
 
+    (void)feature_drawn(world, FEATURE_OLD_CLUSTER, 8, &replicas->old_bits);
     if (feature_drawn(world, FEATURE_ALL_COMMANDS, 3, &bits)) {
         world->swarm.sample = kv_workload_sample;
         replicas->kv_keys = 4u << bits % 8;
@@ -320,6 +321,9 @@ static void draw_features(struct octo_world *world)
         draw_machine(world);
     if (world->machine == &octo_machine_kv && octo_machine_tests() == NULL)
         draw_own_workloads(world);
+    /* The bounds of a run with low latency assume that all nodes serve reads in the same way. */
+    if (runs_servers(world) && !feature_on(world, FEATURE_LOW_LATENCY))
+        (void)feature_drawn(world, FEATURE_VARIED_SETTINGS, 4, &bits);
 }
 
 /* ---- Scenario settings ----------------------------------------------------------------------- */

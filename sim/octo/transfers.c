@@ -68,7 +68,7 @@ static bool silence_excused(const struct octo_world *world, const struct transfe
     const struct octo_replicas *const replicas = replicas_of(world);
     struct octo_members members;
 
-    if (now - transfer->heard_at < replicas->config.election_timeout_ns)
+    if (now - transfer->heard_at < replicas_election_least_ns(world))
         return false;
     replica_members(world, transfer->leader, &members);
     return pair_harmed(world, transfer, follower) || !leaders_judged(world) ||

@@ -60,17 +60,31 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAIL_CLONES     72u  /* The next one follows it. */
 #define DETAIL_TCP_ONLY   80u
 #define DETAIL_SMALL_MTU  81u
+#define DETAIL_SETTINGS   120u
 #define DETAIL_DIGESTS    112u /* The next two follow it. */
 
 /* The names are in the order of enum feature, from 1. */
 static const char *feature_detail(uint8_t detail)
 {
-    static const char *const names[] = {
-        NULL,           "aimed-faults", "all-commands",  "read-only",
-        "nearly-full",  "shipments",    "node-requests", "dialogs",
-        "early-timers", "low-latency",  "slow-installs", "intact-disks",
-        "overload",     "strict-phase", "distant-burst", [24] = "second-machine",
-        "own-recovery"};
+    static const char *const names[] = {NULL,
+                                        "aimed-faults",
+                                        "all-commands",
+                                        "read-only",
+                                        "nearly-full",
+                                        "shipments",
+                                        "node-requests",
+                                        "dialogs",
+                                        "early-timers",
+                                        "low-latency",
+                                        "slow-installs",
+                                        "intact-disks",
+                                        "overload",
+                                        "strict-phase",
+                                        "distant-burst",
+                                        "varied-settings",
+                                        "old-cluster",
+                                        [24] = "second-machine",
+                                        "own-recovery"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }
@@ -149,6 +163,8 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
         return "tcp-only";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SMALL_MTU)
         return "small-mtu";
+    if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SETTINGS)
+        return "edited-settings";
     if (purpose == OCTO_DECIDE_SERVER && detail >= DETAIL_DIGESTS && detail < DETAIL_DIGESTS + 3)
         return states[detail - DETAIL_DIGESTS];
     if (detail >= DETAILS_NAMED)

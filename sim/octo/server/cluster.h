@@ -105,7 +105,7 @@ const struct octo_server *cluster_server(const struct octo_world *world, octo_no
 /* cluster_stopping returns true from the effect STOPPING until the process has ended. */
 bool cluster_stopping(const struct octo_world *world, octo_node_id machine);
 
-/* cluster_sizes returns the sizes that all servers of the world have. */
+/* cluster_sizes returns the world's sizes. A machine may differ (host/varied.h). */
 const struct octo_server_sizes *cluster_sizes(const struct octo_world *world);
 
 /* ---- Observers ------------------------------------------------------------------------------- */

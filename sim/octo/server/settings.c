@@ -458,6 +458,7 @@ void settings_create(struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct machine_settings *const settings = cluster_settings(world, id);
         settings->options = servers_of(world)->options;
+        machine_of(world, id)->sizes = servers_of(world)->sizes;
         settings->options.node_id = id;
         settings->options.nodes = settings->nodes;
         settings->options.node_count = founders;

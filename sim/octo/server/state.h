@@ -18,6 +18,7 @@
 #include "sim/octo/server/host/heap.h"
 #include "sim/octo/server/clients/overload.h"
 #include "sim/octo/server/host/rollback.h"
+#include "sim/octo/server/host/varied.h"
 #include "vfs/pool/pool.h"
 
 #define OBSERVERS_MAX             4u
@@ -35,6 +36,7 @@
 #define SERVER_DETAIL_DIGESTS     112u
 #define SERVER_DETAIL_CORRUPTED   113u
 #define SERVER_DETAIL_APPLY_CRASH 114u
+#define SERVER_DETAIL_SETTINGS    120u
 #define PEER_PORT                 7000u
 
 #define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */
@@ -169,6 +171,8 @@ struct machine {
     struct octo_host_node *host;
     octo_node_id id;
     struct machine_settings settings;
+    struct octo_server_sizes sizes; /* Its latest process has these. */
+    bool takes_back;                /* Its next process gets the world's settings. */
     struct heap heap;
     struct process process;
     struct rollback rollback;

@@ -149,6 +149,16 @@ static void sent_text(struct octo_world *world, const struct octo_outcome_comman
                  command->stale ? " stale" : "", text);
 }
 
+/* A command has to fit the node that takes it, and the limit that is in force. */
+static uint64_t command_limit(const struct octo_world *world, octo_node_id machine)
+{
+    const uint32_t own = machine_of(world, machine)->sizes.kernel.command_bytes_max;
+
+    if (!feature_on(world, FEATURE_VARIED_SETTINGS))
+        return own;
+    return octo_min_u64(own, octo_oracles_limits_committed(oracles_of(world))->result_bytes_max);
+}
+
 struct sent outcome_sent(struct octo_world *world, uint32_t number,
                          struct octo_outcome_command *command)
 {
@@ -167,7 +177,7 @@ struct sent outcome_sent(struct octo_world *world, uint32_t number,
         .committed = octo_oracles_committed(oracles_of(world)),
         .reads = command->reads,
         .frees = command->frees,
-        .too_large = command->size > cluster_sizes(world)->kernel.command_bytes_max,
+        .too_large = command->size > command_limit(world, command->node),
     };
 }
 

@@ -271,7 +271,7 @@ static bool cluster_ready(const struct octo_world *world)
         world->now < full + replicas_of(world)->config.session_idle_ns)
         return false;
     return replicas_leader(world) != 0 &&
-           octo_oracles_committed(replicas_of(world)->oracles) >= 2 &&
+           octo_oracles_committed_in_run(replicas_of(world)->oracles) >= 2 &&
            replicas_at_rest(world, why, sizeof why);
 }
 

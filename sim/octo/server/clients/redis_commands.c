@@ -50,7 +50,7 @@ static uint32_t draw(struct writer *writer, uint32_t bound)
 
 static uint32_t command_limit(const struct writer *writer)
 {
-    return cluster_sizes(writer->world)->kernel.command_bytes_max;
+    return machine_of(writer->world, writer->connection->machine)->sizes.kernel.command_bytes_max;
 }
 
 /* ---- Commands and their replies -------------------------------------------------------------- */
@@ -154,6 +154,7 @@ static bool command_write(struct writer *writer, const struct octo_kv_argument *
     struct octo_redis_model model = connection->model;
     const bool stale = model.stale;
 
+    writer->clients->setup.command_bytes_max = command_limit(writer);
     writer->clients->setup.password = password_of(writer);
     const struct octo_redis_due due =
         octo_redis_model_step(&model, &writer->clients->setup, connection->position, words, count);

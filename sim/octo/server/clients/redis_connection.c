@@ -495,7 +495,6 @@ void redis_create(struct octo_world *world)
     if (!cluster_listens(world))
         return;
     setup->keys = cluster_speaks_redis(world);
-    setup->command_bytes_max = cluster_sizes(world)->kernel.command_bytes_max;
     for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
         *buffers[i] = (struct octo_buffer){.bytes = pool_take(&clients->pool, 4 * bytes),
                                            .capacity = 4 * bytes};

@@ -250,6 +250,7 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
     else if (!directory_kernel_step(machine, node, event, effects))
         replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
+    varied_settings_stepped(machine, node, effects);
     contract_kernel_stepped(machine, event, effects);
     OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);
     step_leave_if_ended(machine);
@@ -423,7 +424,7 @@ static struct octo_server *server_create(struct machine *machine)
     const uint64_t bits = world_decide(machine->world, &key);
     struct octo_server_setup setup = {
         .options = options,
-        .sizes = &servers->sizes,
+        .sizes = &machine->sizes,
         .allocator = heap_interface(&machine->heap),
         .transport = &servers->monitored,
         .quic = datagrams_begin(machine),
@@ -451,6 +452,7 @@ void process_begin(struct machine *machine)
     struct process *const process = &machine->process;
     struct octo_server_event event = {.kind = OCTO_SERVER_START};
 
+    varied_settings_draw(machine);
     *process = (struct process){.settings = machine->settings};
     process->settings.options.nodes = process->settings.nodes;
     operator_process_begins(machine->world, machine->id);

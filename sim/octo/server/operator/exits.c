@@ -47,6 +47,7 @@ static bool stays_down(const struct machine *machine)
  *     a failed allocation or open   checks/contract.c   none; the cause has passed
  *     a corrupted state             checks/digests.c    `digest-check: alarm`
  *     a later or moved directory    host/directory.c    the right program; the original
+ *     a lowered limit               host/varied.c       the earlier settings
  *     an older release              rollout.c           the next release
  *     a forgotten --joins           stray.c             `init --joins`, and a start of its own
  */
@@ -56,7 +57,8 @@ octo_time_ns operator_exit_handle(struct octo_world *world, octo_node_id id)
     const enum octo_err reason = machine->process.exit.exit.reason;
 
     if (machine->process.exit.exit.status == OCTO_EXIT_NOT_STARTED ||
-        directory_explains_exit(machine) || digests_exited(machine))
+        directory_explains_exit(machine) || digests_exited(machine) ||
+        varied_settings_explain_exit(machine))
         return START_NS;
     if (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on)
         return INSTALL_NS;

@@ -338,7 +338,7 @@ static void recover_plan(struct octo_world *world, struct procedure *procedure)
         procedure->survivors |= 1u << survivor;
         candidates &= ~(1u << survivor);
     }
-    if (procedure->survivors == 0 || octo_oracles_committed(operator_oracles(world)) == 0)
+    if (procedure->survivors == 0 || octo_oracles_committed_in_run(operator_oracles(world)) == 0)
         return;
     if (one_in(procedure, CHOICE_VARIANT, 4)) /* The operator may be wrong about the loss. */
         procedure->survivors |= 1u << pick(procedure, CHOICE_MACHINE, machines_members(world));

@@ -106,8 +106,9 @@ bool rollout_due(const struct octo_world *world)
     const struct octo_oracles *oracles = operator_oracles(world);
 
     return rollout->on && !rollout->begun && !world->permanent.begun &&
-           octo_oracles_committed(oracles) >= octo_range(operator_bits(rollout->bits, CHOICE_BEGIN),
-                                                         world->options.operations / 8 + 1) &&
+           octo_oracles_committed_in_run(oracles) >=
+               octo_range(operator_bits(rollout->bits, CHOICE_BEGIN),
+                          world->options.operations / 8 + 1) &&
            (rollout_reversible(world) || octo_oracles_versioned(oracles) != 0);
 }
 
