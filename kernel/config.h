@@ -141,7 +141,8 @@ struct octo_config {
      * deviates from the true rate by more than this many parts per million. kernel/raft/lease.c
      * describes the handling of clocks that do. The maximum is OCTO_LEASE_DRIFT_MAX. With 0, the
      * node neither grants leases nor relies on them. A node that grants leases does not vote for
-     * one election timeout after it boots. */
+     * one election timeout after it boots, nor before a promise of its earlier configuration has
+     * ended. */
     uint32_t lease_drift_ppm;
     /* This is the receive window for snapshots, in bytes. It covers the bytes that are in flight,
      * or are waiting for earlier bytes or for the disk. 0 selects four chunks. Throughput is at

@@ -11,6 +11,10 @@
  * minimal and are the same on every node, regardless of its capacity. The first leader appends
  * limits that fit all nodes that report their capacity within one election timeout. It accepts no
  * request until that entry is applied.
+ *
+ * A host with limits_from_log and `versions` may set command_bytes_max equal to result_bytes_max,
+ * as servers do. The limit on results then covers commands too, so nodes may differ in that size.
+ * Other hosts must give all nodes the same command_bytes_max, and never lower it.
  */
 #ifndef OCTO_KERNEL_LIMITS_H
 #define OCTO_KERNEL_LIMITS_H

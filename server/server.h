@@ -136,6 +136,7 @@ struct octo_server_event {
             struct octo_apply_record *applying;
             /* The host's inspection has found this data of a later release, unless it is NULL. */
             const struct octo_unknown_format *unknown;
+            uint32_t command_bytes; /* It has found no longer command in the log. */
         } opened;
         struct {
             const char *file; /* This is a name in the directory, or "" for the directory. */
@@ -282,6 +283,9 @@ struct octo_server_sizes {
     /* Only the sizes and intervals count. octo_server_config ignores the identity, the switches and
      * the sector size. */
     struct octo_config kernel;
+    /* This limits the commands of this node's own clients, unless it is 0 or above the kernel's
+     * limit. */
+    uint32_t client_command_bytes;
     uint32_t forwarded_max;        /* This many requests may wait at a leader. */
     uint64_t forwarded_bytes_max;  /* This limits those that came from other nodes. */
     uint64_t client_memory_bytes;  /* This limits the buffers of all client connections. */

@@ -148,6 +148,8 @@ static void segment_inspect(struct window *window)
             uint64_t needed;
             err = octo_record_parse(at, size, seed_of(window, OCTO_FILE_MAIN, place), &record,
                                     &needed);
+            if (err == OCTO_ERR_OK && record.size > window->inspection->command_bytes)
+                window->inspection->command_bytes = record.size;
         }
         if (err == OCTO_ERR_VERSION) {
             record_report(window, offset, at);

@@ -38,6 +38,9 @@ struct octo_inspection {
 
     /* This is the result. Of several files, it names the one with the lowest kind and number. */
     struct octo_unknown_format unknown;
+    /* No verified record has a longer command. A kernel that is configured for less cannot
+     * replicate that record, and takes it for damage if it exceeds read_bytes. */
+    uint32_t command_bytes;
 };
 
 /* octo_inspect_file inspects one file. The identity must come first; without a valid one, only

@@ -129,6 +129,21 @@ static bool request_valid(const struct octo_node *node, const struct octo_event 
            event->request.size <= node->config.command_bytes_max;
 }
 
+/* Refuses a command that this node could store, but another member perhaps not (kernel/limits.h). A
+ * new leader may have yet to apply a higher limit. */
+static enum octo_err size_refusal(const struct octo_node *node, uint32_t size)
+{
+    const struct octo_config *config = &node->config;
+
+    if (size <= octo_sessions_limits(node->sessions)->result_bytes_max ||
+        !config->limits_from_log || !config->versions ||
+        config->command_bytes_max != config->result_bytes_max)
+        return OCTO_ERR_OK;
+    return node->applied < octo_max_u64(node->raft.term_first, node->limits_index)
+               ? OCTO_ERR_NOT_READY
+               : OCTO_ERR_RANGE;
+}
+
 /* Looks a request up in the sessions, which reflect only the applied entries. Only the loss of a
  * session is permanent. A verdict that a later entry may change is left to the command's own
  * entry. */
@@ -186,6 +201,8 @@ OCTO_FLAT void octo_node_request(struct octo_node *node, struct octo_step *step,
         outcome.status = node_refusal(node);
     if (outcome.status == OCTO_ERR_OK && event->request.opened && octo_node_outdated(node) != 0)
         outcome.status = OCTO_ERR_OLD_RELEASE;
+    if (outcome.status == OCTO_ERR_OK)
+        outcome.status = size_refusal(node, event->request.size);
     if (outcome.status == OCTO_ERR_OK)
         outcome = request_judge(node, step, event, &appended);
     if (appended)

@@ -21,6 +21,7 @@ void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *st
 
     /* Randomised anew each time, so that split votes do not repeat (section 5.2). */
     raft->election_at = step->now + timeout + random_draw(raft) % (timeout + 1);
+    raft->election_at += octo_raft_lease_outlasts(raft, step->now, timeout);
     raft->awaited_by = raft->awaited_twice = 0;
 }
 
@@ -96,6 +97,8 @@ enum octo_err octo_raft_stand(struct octo_raft *raft, struct octo_step *step)
     octo_assert(raft->role != OCTO_ROLE_LEADER);
     if (!octo_raft_able(raft))
         return OCTO_ERR_CANNOT_LEAD;
+    if (step->now < raft->bound_until)
+        return OCTO_ERR_NOT_LEADER;
     /* A recent leader also prevents it while other nodes elect the next one, which they may do
      * before a timeout has passed. */
     if (raft->leader_heard != 0 &&

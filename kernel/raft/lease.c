@@ -14,7 +14,9 @@
  * - A follower does not count until its responses span the length of a promise.
  *
  * A node that has promised (octo_raft_lease_binds) refuses real vote requests, and does not adopt
- * their term. A node that boots does not know what it has promised, so it assumes a promise.
+ * their term. A node that boots does not know when it last promised, so it assumes that it just
+ * has. Its settings may have changed, so the length comes from its vote file. Earlier releases
+ * recorded none, which leaves the present timeout.
  *
  * An election for a leadership transfer goes ahead. The leader first ends its lease for the rest of
  * the term, because TIMEOUT_NOW may arrive at any later time. */
@@ -58,11 +60,23 @@ bool octo_raft_leased(const struct octo_raft *raft, octo_time_ns now)
 
 bool octo_raft_lease_binds(const struct octo_raft *raft, const struct octo_step *step)
 {
+    if (raft->role != OCTO_ROLE_LEADER && step->now < raft->bound_until)
+        return true;
     if (!leases(raft))
         return false;
     if (raft->role == OCTO_ROLE_LEADER)
         return octo_raft_leased(raft, step->now);
     return step->now < raft->leader_heard + raft->config->election_timeout_ns;
+}
+
+octo_time_ns octo_raft_lease_outlasts(struct octo_raft *raft, octo_time_ns now,
+                                      octo_time_ns timeout)
+{
+    if (raft->bound_until != 0 && now >= raft->bound_until) {
+        raft->bound_until = 0;
+        octo_wal_promise_kept(raft->wal);
+    }
+    return raft->bound_until - octo_min_u64(raft->bound_until, now + timeout);
 }
 
 /* ---- The leader ------------------------------------------------------------------------------ */

@@ -162,6 +162,10 @@ void octo_raft_lease_reset(struct octo_raft *raft);
 void octo_raft_lease_ask(struct octo_raft *raft, struct octo_step *step);
 void octo_raft_lease_end(struct octo_raft *raft);
 bool octo_raft_lease_binds(const struct octo_raft *raft, const struct octo_step *step);
+/* octo_raft_lease_outlasts returns by how much an earlier incarnation's promise outlasts a timeout
+ * that begins now. It forgets a promise that has ended. */
+octo_time_ns octo_raft_lease_outlasts(struct octo_raft *raft, octo_time_ns now,
+                                      octo_time_ns timeout);
 enum octo_err octo_raft_lease_request(struct octo_raft *raft, struct octo_step *step,
                                       const struct octo_message *message) OCTO_MUST_USE;
 enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step *step,

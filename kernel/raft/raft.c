@@ -42,6 +42,7 @@ void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t se
     octo_raft_members_start(raft, members);
     if (raft->config->lease_drift_ppm != 0)
         raft->leader_heard = step->now; /* it may have granted a lease before the restart */
+    raft->bound_until = step->now + octo_wal_promised(raft->wal);
     octo_raft_read_start(raft);
     raft->log_end_number = octo_mix(raft->random ^ step->now);
     octo_raft_follow(raft, step, 0);

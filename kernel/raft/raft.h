@@ -193,6 +193,7 @@ struct octo_raft {
 
     /* Followers and candidates. */
     octo_time_ns election_at;  /* when to campaign */
+    octo_time_ns bound_until;  /* end of an earlier incarnation's promise (lease.c); 0: over */
     octo_time_ns leader_heard; /* when the leader's last message came */
     octo_node_id grant_to;     /* gets our vote of this term once that is durable; 0: none */
     uint32_t grants;           /* candidates: slots that granted a (pre-)vote in this round */

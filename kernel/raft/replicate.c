@@ -51,6 +51,17 @@ void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
+/* Entries share a message only up to this size, which every server receives. A node whose longest
+ * command needs more may have peers that are not set for that yet. */
+#define SHARED_BYTES_MAX (1u << 20)
+
+static uint32_t entry_space(uint32_t capacity, uint32_t used)
+{
+    const uint32_t most = used == 0 || capacity < SHARED_BYTES_MAX ? capacity : SHARED_BYTES_MAX;
+
+    return used < most ? most - used : 0;
+}
+
 /* Encodes as many entries from `next` on as fit, at most `count`, and returns their number. It
  * writes directly into the message, so each byte is copied once. */
 uint32_t octo_raft_entries_encode(const struct octo_raft *raft, octo_index next, uint32_t count,
@@ -64,7 +75,8 @@ uint32_t octo_raft_entries_encode(const struct octo_raft *raft, octo_index next,
         struct octo_entry entry;
         if (!octo_log_entry(log, next + encoded, &entry))
             break;
-        const uint32_t size = octo_entry_encode(&entry, out + *bytes, capacity - *bytes);
+        const uint32_t size =
+            octo_entry_encode(&entry, out + *bytes, entry_space(capacity, *bytes));
         if (size == 0)
             break;
         *bytes += size;
@@ -88,7 +100,8 @@ static uint32_t past_encode(const struct octo_raft *raft, octo_index next, uint3
 
     *bytes = 0;
     while (encoded < count && octo_wal_past_entry(raft->wal, next + encoded, &entry)) {
-        const uint32_t size = octo_entry_encode(&entry, out + *bytes, capacity - *bytes);
+        const uint32_t size =
+            octo_entry_encode(&entry, out + *bytes, entry_space(capacity, *bytes));
         if (size == 0)
             break;
         *bytes += size;

@@ -35,6 +35,8 @@ bool octo_raft_rollback_witness(struct octo_raft *raft, struct octo_step *step,
 {
     if (!raft->config->detects_rollback || !proves_rollback(peer, refusal))
         return false;
+    if (refusal->round >> 32 > raft->round >> 32) /* Rounds begin again at 0 in term 2^32. */
+        return false;
     octo_step_trace(step, OCTO_TRACE_ROLLED_BACK, peer->id, peer->match, refusal->hint_index,
                     octo_raft_term(raft));
     *peer = (struct octo_peer){.id = peer->id,

@@ -38,7 +38,11 @@
  * - If o has the value of n, an earlier boot read o and was rewriting it. There may be only one
  *   copy of o, so o is preserved and n is overwritten.
  * - If o has another value, the node was READY when it began n, so o was saved. If copy 0 of o is
- *   newer than copy 1, then copy 1 is corrupted, and REPAIR precedes FIRST. */
+ *   newer than copy 1, then copy 1 is corrupted, and REPAIR precedes FIRST.
+ *
+ * Leases. A slot also says how long a promise the node may have given (raft/lease.c). The boot's
+ * generation raises that to the present configuration's, before any lease is granted. It follows
+ * the vote with a checksum of its own, so earlier releases ignore it. */
 #include "kernel/wal/wal_state.h"
 
 enum {
@@ -51,6 +55,9 @@ enum {
     AT_TERM = 24,
     AT_VOTE = 32,
     AT_ZERO_TOO = 36,
+    AT_PROMISE = OCTO_VOTE_BYTES,
+    AT_PROMISE_CHECKSUM = 56,
+    SLOT_BYTES = 64,
 };
 
 static uint32_t pair_of(uint64_t generation)
@@ -70,6 +77,11 @@ static uint64_t checksum(const struct octo_wal *wal, const uint8_t *at, uint32_t
                                       slot_offset(wal, slot)));
 }
 
+static uint64_t promise_checksum(const uint8_t *at)
+{
+    return octo_hash(at + AT_PROMISE, sizeof(uint64_t), octo_get_u64(at + AT_CHECKSUM));
+}
+
 static void slot_encode(const struct octo_wal *wal, uint8_t *at, uint32_t slot,
                         const struct wal_ballot *ballot)
 {
@@ -82,6 +94,10 @@ static void slot_encode(const struct octo_wal *wal, uint8_t *at, uint32_t slot,
     octo_put_u64(at + AT_TERM, ballot->term);
     octo_put_u32(at + AT_VOTE, ballot->vote);
     octo_put_u64(at + AT_CHECKSUM, checksum(wal, at, slot));
+    if (ballot->promise_ns == 0)
+        return;
+    octo_put_u64(at + AT_PROMISE, ballot->promise_ns);
+    octo_put_u64(at + AT_PROMISE_CHECKSUM, promise_checksum(at));
 }
 
 static bool slot_parse(const struct octo_wal *wal, const uint8_t *at, uint32_t slot,
@@ -173,6 +189,7 @@ void octo_wal_votes_respace(struct octo_wal *wal)
             .generation = slot / 2 == pair_of(newest) ? newest : newest - 1,
             .term = votes->term,
             .vote = votes->vote,
+            .promise_ns = votes->promised_ns,
         };
         slot_encode(wal, votes->buffer + slot_offset(wal, slot), slot, &ballot);
     }
@@ -192,6 +209,11 @@ static struct slots slots_read(const struct octo_wal *wal, uint32_t size)
         const uint64_t offset = slot_offset(wal, slot);
         slots.valid[slot] = offset + OCTO_VOTE_BYTES <= size &&
                             slot_parse(wal, wal->votes.buffer + offset, slot, &slots.found[slot]);
+        const uint8_t *at = wal->votes.buffer + offset;
+        if (slots.valid[slot] && offset + SLOT_BYTES <= size &&
+            octo_get_u64(at + AT_PROMISE_CHECKSUM) == promise_checksum(at))
+            slots.found[slot].promise_ns =
+                octo_min_u64(octo_get_u64(at + AT_PROMISE), OCTO_FORMAT_NUMBER_MAX);
     }
     return slots;
 }
@@ -273,6 +295,38 @@ static void newest_take(struct wal_votes *votes, const struct slots *slots, uint
     }
 }
 
+/* A copy may have lost its promise alone, so only a whole pair supersedes older generations. */
+static octo_time_ns promise_find(const struct slots *slots)
+{
+    uint64_t from = 0;
+    octo_time_ns longest = 0;
+
+    for (uint32_t slot = 0; slot < OCTO_VOTE_SLOTS; slot += 2) {
+        if (pair_whole(slots, slot / 2))
+            from = octo_max_u64(from, slots->found[slot].generation);
+    }
+    for (uint32_t slot = 0; slot < OCTO_VOTE_SLOTS; slot++) {
+        if (slots->valid[slot] && slots->found[slot].generation >= from)
+            longest = octo_max_u64(longest, slots->found[slot].promise_ns);
+    }
+    return longest;
+}
+
+static octo_time_ns promise_configured(const struct octo_wal *wal)
+{
+    return wal->config.lease_drift_ppm != 0 ? wal->config.election_timeout_ns : 0;
+}
+
+octo_time_ns octo_wal_promised(const struct octo_wal *wal)
+{
+    return wal->votes.promised_ns;
+}
+
+void octo_wal_promise_kept(struct octo_wal *wal)
+{
+    wal->votes.promise_ns = promise_configured(wal);
+}
+
 enum octo_err octo_wal_votes_read(struct octo_wal *wal, struct octo_step *step, uint32_t size)
 {
     struct wal_votes *votes = &wal->votes;
@@ -281,6 +335,8 @@ enum octo_err octo_wal_votes_read(struct octo_wal *wal, struct octo_step *step, 
 
     votes->newest_read = 0;
     votes->damaged = false;
+    votes->promised_ns = promise_find(&slots);
+    votes->promise_ns = octo_max_u64(votes->promised_ns, promise_configured(wal));
     for (uint32_t pair = 0; pair < 2; pair++)
         pair_judge(votes, step, pair, &slots);
     if (newest != OCTO_VOTE_SLOTS)
@@ -319,6 +375,7 @@ static void begin(struct wal_votes *votes)
         .generation = votes->next_generation,
         .term = votes->term,
         .vote = votes->vote,
+        .promise_ns = votes->promise_ns,
     };
     votes->next_generation += 2; /* a retry after a failure uses the same pair */
     const uint32_t pair = pair_of(votes->writing.generation);
@@ -352,7 +409,7 @@ void octo_wal_votes_drive(struct octo_wal *wal, struct octo_step *step)
     if (!votes->enabled || votes->op != 0)
         return;
     if (votes->stage == WAL_VOTE_IDLE) {
-        if (octo_wal_votes_are_saved(wal))
+        if (octo_wal_votes_are_saved(wal) && votes->newest_saved.promise_ns == votes->promise_ns)
             return;
         if (step->now < votes->not_before) {
             octo_step_deadline(step, votes->not_before);

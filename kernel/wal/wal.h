@@ -205,6 +205,12 @@ void octo_wal_set_vote(struct octo_wal *wal, octo_term term, octo_node_id vote);
 octo_term octo_wal_term(const struct octo_wal *wal);
 octo_node_id octo_wal_vote(const struct octo_wal *wal);
 
+/* octo_wal_promised returns the longest lease that an earlier incarnation may have granted, or 0.
+ * Call octo_wal_promise_kept once that time has passed since the boot. Until then, the next
+ * incarnation inherits the promise. READY only. */
+octo_time_ns octo_wal_promised(const struct octo_wal *wal);
+void octo_wal_promise_kept(struct octo_wal *wal);
+
 /* octo_wal_vote_saved says whether exactly the present term and vote are durable in both copies. */
 bool octo_wal_vote_saved(const struct octo_wal *wal);
 

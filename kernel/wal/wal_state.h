@@ -270,6 +270,7 @@ struct wal_ballot {
     uint64_t generation;
     octo_term term;
     octo_node_id vote;
+    octo_time_ns promise_ns;
 };
 
 enum wal_vote_stage {
@@ -289,7 +290,9 @@ struct wal_votes {
     bool good[OCTO_VOTE_SLOTS]; /* known to be durable and valid; see V1 in vote.c */
     octo_term term;
     octo_node_id vote;
-    uint64_t newest_read; /* generation, 0 if none */
+    octo_time_ns promise_ns;  /* to be saved with them */
+    octo_time_ns promised_ns; /* the promise that the boot has read */
+    uint64_t newest_read;     /* generation, 0 if none */
     uint64_t next_generation;
     struct wal_ballot writing;
     struct wal_ballot newest_saved; /* durable in both copies */

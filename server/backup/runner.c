@@ -6,11 +6,23 @@
 
 /* ---- Memory and directory -------------------------------------------------------------------- */
 
+/* The options need not be those that the log was written with. The capacity for results stays as
+ * they say, because a single voter would make it the cluster's limit. */
+static struct octo_server_sizes sizes_for_any_log(const struct octo_shim_options *options)
+{
+    struct octo_shim_options widest = *options;
+
+    widest.request_bytes_max = OCTO_REQUEST_BYTES_MOST;
+    struct octo_server_sizes sizes = octo_server_sizes(&widest);
+    sizes.kernel.result_bytes_max = octo_server_sizes(options).kernel.result_bytes_max;
+    return sizes;
+}
+
 void octo_runner_init(struct octo_runner *runner, const struct octo_storage *storage,
                       const struct octo_shim_options *options)
 {
     const struct octo_server_sizes sizes =
-        storage->sizes != NULL ? *storage->sizes : octo_server_sizes(options);
+        storage->sizes != NULL ? *storage->sizes : sizes_for_any_log(options);
 
     *runner = (struct octo_runner){.storage = storage,
                                    .directory = options->directory,

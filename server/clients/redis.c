@@ -461,7 +461,7 @@ bool server_redis_create(struct octo_server *server)
     redis->sweep_at = OCTO_NEVER;
     redis->protocol.memory = (struct octo_resp_memory){.context = server, .resize = buffer_resize};
     redis->protocol.limits =
-        (struct octo_resp_limits){.command_bytes_max = server->kernel.config.command_bytes_max,
+        (struct octo_resp_limits){.command_bytes_max = server->sizes.client_command_bytes,
                                   .calls_max = server->sizes.pipeline_max,
                                   .waiting_bytes = server->sizes.client_input_bytes,
                                   .output_bytes_max = server->options.output_bytes_max};

@@ -95,6 +95,16 @@ static bool request_send(struct octo_gateway *gateway, octo_node_id to,
                               REQUEST_FRAME_HEADER_BYTES + request_frame->size);
 }
 
+static void fail(struct octo_gateway *gateway, struct client *client, enum octo_fate fate);
+
+static void unsent(struct octo_gateway *gateway, octo_time_ns now, struct client *client,
+                   uint32_t size)
+{
+    pause(client, now);
+    if (gateway->host.too_long != NULL && gateway->host.too_long(gateway->host.context, size))
+        fail(gateway, client, OCTO_FATE_TOO_LARGE);
+}
+
 static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct client *client,
                     octo_node_id to)
 {
@@ -127,7 +137,7 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct clien
     if (to == gateway->options.node_id)
         inbound_request(gateway, now, to, &request_frame); /* may refuse the request at once */
     else if (!request_send(gateway, to, &request_frame))
-        pause(client, now);
+        unsent(gateway, now, client, request_frame.size);
 }
 
 /* An attempt ends without an answer. */

@@ -42,6 +42,9 @@ struct octo_gateway_host {
      * it is lost. The bytes are copied. Returns false, and sends nothing, if there is no connection
      * or no space. */
     bool (*send)(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size);
+    /* Returns true if `send` has just failed because the peer takes no command of this size. This
+     * may be NULL. */
+    bool (*too_long)(void *context, uint32_t size);
     /* Reports the outcome of a client's request. `result` is set only for DONE, and is valid until
      * the callback returns or begins another request. */
     void (*done)(void *context, void *client, enum octo_fate fate, const uint8_t *result,
@@ -61,7 +64,7 @@ struct octo_gateway_options {
     uint32_t clients_max;       /* clients attached at a time */
     uint32_t inbound_max;       /* requests from all nodes that may wait at this node */
     uint64_t inbound_bytes_max; /* bytes of waiting commands from other nodes */
-    uint32_t command_bytes_max; /* the same as the kernel's */
+    uint32_t command_bytes_max; /* at most the kernel's */
     uint32_t result_bytes_max;  /* for reads; the kernel limits the results of commands */
     octo_time_ns timeout_ns;    /* a request's outcome is reported within this time */
     octo_time_ns attempt_ns;    /* an unanswered attempt is retried after this time */

@@ -31,7 +31,10 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
 {
     const uint64_t memory = octo_align_up(options->memory_bytes, OCTO_SERVER_SECTOR_BYTES);
     const uint32_t growth = (uint32_t)((memory + LOG_BYTES - 1) / LOG_BYTES);
-    const uint32_t command = options->request_bytes_max + OCTO_COMMAND_EXTRA_BYTES;
+    /* The cluster has one limit for commands and results (kernel/limits.h). */
+    const uint32_t command =
+        (uint32_t)octo_max_u64(options->request_bytes_max, options->reply_bytes_max) +
+        OCTO_COMMAND_EXTRA_BYTES;
     const uint32_t flush = (uint32_t)octo_align_up(command, OCTO_SERVER_SECTOR_BYTES) + MIB;
     struct octo_limits limits;
 
@@ -67,8 +70,7 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
         .snapshot_pause_ns = 8 * OCTO_MS,
         .release_bytes = 8 * MIB,
         .sessions_max = options->sessions_max,
-        .result_bytes_max =
-            (uint32_t)octo_max_u64(command, options->reply_bytes_max + OCTO_COMMAND_EXTRA_BYTES),
+        .result_bytes_max = command,
         .machine_memory_bytes = limits.machine_memory_bytes,
         .machine_memory_gib = limits.machine_memory_gib,
         .machine_memory_first =
@@ -85,6 +87,7 @@ struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *optio
 
     return (struct octo_server_sizes){
         .kernel = kernel,
+        .client_command_bytes = filled.request_bytes_max + OCTO_COMMAND_EXTRA_BYTES,
         .forwarded_max = 65536,
         .forwarded_bytes_max = octo_max_u64(buffers, 4ull * kernel.command_bytes_max),
         .client_memory_bytes = octo_max_u64(buffers, 4 * filled.output_bytes_max),

@@ -46,7 +46,9 @@ static const struct {
       "Set sessions-max as on the other nodes, or higher.", false}},
     {OCTO_ERR_ROOM_RESULTS,
      {"the cluster takes longer commands than this node has room for",
-      "Set request-bytes-max and reply-bytes-max as on the other nodes, or higher.", false}},
+      "Set request-bytes-max and reply-bytes-max as on the other nodes, or higher. They cannot be "
+      "lowered.",
+      false}},
     {OCTO_ERR_ROOM_MEMORY,
      {"the cluster's keys and values may take more memory than this node has for them",
       "Set memory-bytes as on the other nodes, or higher.", false}},

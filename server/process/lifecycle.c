@@ -56,6 +56,9 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         return OCTO_ERR_RANGE;
     }
     commit_file_load(server, event->opened.commit);
+    if (event->opened.command_bytes > config->command_bytes_max &&
+        server->commit_file.saved.halt == OCTO_ERR_OK)
+        server->commit_file.saved.halt = OCTO_ERR_ROOM_RESULTS;
     if (event->opened.unknown != NULL) { /* The kernel then halts before its first operation. */
         server->lifecycle.unknown = *event->opened.unknown;
         server->commit_file.saved.halt = OCTO_ERR_VERSION;

@@ -98,7 +98,7 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
          OCTO_ALLOCATOR_BYTES_MAX},
         {"sessions-max", options->sessions_max, SESSIONS_LEAST, 1000000},
         {"clients-max", options->clients_max, 1, 1000000},
-        {"request-bytes-max", options->request_bytes_max, REQUEST_LEAST, 16 * MIB},
+        {"request-bytes-max", options->request_bytes_max, REQUEST_LEAST, OCTO_REQUEST_BYTES_MOST},
         {"output-bytes-max", options->output_bytes_max, 65536, UINT32_MAX},
         {"request-timeout-ms", options->request_timeout_ms, 100, 3600000},
         {"session-timeout-ms", options->session_timeout_ms, 0, SESSION_TIMEOUT_MOST},
@@ -123,7 +123,8 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
                         "session-timeout-ms: %u is less than request-timeout-ms, %u, so a session "
                         "could expire during a request",
                         options->session_timeout_ms, options->request_timeout_ms);
-    const uint64_t reply_most = octo_min_u64(16 * MIB, options->output_bytes_max / 2);
+    const uint64_t reply_most =
+        octo_min_u64(OCTO_REQUEST_BYTES_MOST, options->output_bytes_max / 2);
     if (options->reply_bytes_max != 0 && (options->reply_bytes_max < options->request_bytes_max ||
                                           options->reply_bytes_max > reply_most))
         return complain(complaint,

@@ -4,6 +4,8 @@
 
 #include "server/options.h"
 
+/* This is the highest request_bytes_max and reply_bytes_max. */
+#define OCTO_REQUEST_BYTES_MOST   (16u << 20)
 /* A command of the state machine may be this much longer than the client's request. */
 #define OCTO_COMMAND_EXTRA_BYTES  16384u
 /* A user's state machine is initialized in this much memory, on all nodes alike. */

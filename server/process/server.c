@@ -31,11 +31,32 @@ void server_random(struct octo_server *server, void *bytes, size_t size)
 
 /* ---- The gateway's callbacks ----------------------------------------------------------------- */
 
+/* Returns the cluster's limit on commands and results, or this node's if it knows of none. */
+static uint32_t bytes_limit(const struct octo_server *server)
+{
+    struct octo_limits limits;
+
+    octo_node_limits(server->kernel.node, &limits);
+    return octo_limits_none(&limits, &server->kernel.config)
+               ? server->kernel.config.result_bytes_max
+               : limits.result_bytes_max;
+}
+
+/* The transport also answers RANGE for a peer that it does not know. */
+static bool on_too_long(void *context, uint32_t size)
+{
+    const struct octo_server *server = context;
+
+    return server->frame_sent == OCTO_ERR_RANGE && server_kernel_runs(server) &&
+           size > bytes_limit(server);
+}
+
 static bool on_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     struct octo_server *server = context;
 
-    return octo_server_send(server, server->now, to, OCTO_LANE_REQUEST, bytes, size) == OCTO_ERR_OK;
+    server->frame_sent = octo_server_send(server, server->now, to, OCTO_LANE_REQUEST, bytes, size);
+    return server->frame_sent == OCTO_ERR_OK;
 }
 
 static void on_done(void *context, void *gateway_client, enum octo_fate fate, const uint8_t *result,
@@ -87,13 +108,7 @@ static void on_query(void *context, const uint8_t *command, uint32_t size,
     if (size < prefix || server->machine->query == NULL)
         return;
     /* A peer cannot receive a longer reply until it has the setting too. */
-    if (server->options.reply_bytes_max != 0) {
-        struct octo_limits limits;
-        octo_node_limits(server->kernel.node, &limits);
-        result->capacity = (uint32_t)octo_min_u64(
-            result->capacity,
-            octo_max_u64(limits.result_bytes_max, server->kernel.config.command_bytes_max));
-    }
+    result->capacity = (uint32_t)octo_min_u64(result->capacity, bytes_limit(server));
     if (server->setup.kernel_query != NULL)
         server->setup.kernel_query(server->setup.kernel_context, server->kernel.node,
                                    command + prefix, size - prefix, result);
@@ -126,7 +141,7 @@ static bool gateway_create(struct octo_server *server)
         .clients_max = server->setup.clients_max + server->setup.calls_max + ADMIN_SNAPSHOTS_MAX,
         .inbound_max = server->sizes.forwarded_max,
         .inbound_bytes_max = server->sizes.forwarded_bytes_max,
-        .command_bytes_max = config->command_bytes_max,
+        .command_bytes_max = server->sizes.client_command_bytes,
         .result_bytes_max = config->result_bytes_max,
         .timeout_ns = server->options.request_timeout_ms * OCTO_MS,
         .attempt_ns = ATTEMPT_TIMEOUTS * config->election_timeout_ns,
@@ -141,6 +156,7 @@ static bool gateway_create(struct octo_server *server)
         .context = server,
         .heap = server->setup.allocator,
         .send = on_send,
+        .too_long = on_too_long,
         .done = on_done,
         .query = on_query,
         .stopwatch = server->setup.stopwatch,
@@ -171,6 +187,9 @@ struct octo_server *octo_server_create(const struct octo_server_setup *setup)
     server->setup.sizes = &server->sizes;
     server->machine = octo_shim_machine(&server->options);
     octo_server_config(&server->options, &server->sizes, &server->kernel.config);
+    if (server->sizes.client_command_bytes == 0 ||
+        server->sizes.client_command_bytes > server->kernel.config.command_bytes_max)
+        server->sizes.client_command_bytes = server->kernel.config.command_bytes_max;
     if (setup->stopwatch != NULL)
         server->kernel.config.apply_ns_max = server->kernel.config.heartbeat_ns;
     server_membership_init(server);

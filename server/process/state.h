@@ -64,7 +64,8 @@ struct octo_server {
     struct octo_gateway *gateway;
     octo_time_ns gateway_due;
     uint32_t leader_guess; /* This slot is asked for the leader while the kernel cannot know it. */
-    uint8_t *stale_result; /* a buffer of kernel.config.result_bytes_max bytes */
+    enum octo_err frame_sent; /* what the transport said to the gateway's latest frame */
+    uint8_t *stale_result;    /* a buffer of kernel.config.result_bytes_max bytes */
     struct server_redis redis;
     struct server_waits waits;
     struct server_calls calls;

@@ -91,6 +91,7 @@ struct octo_resp {
     struct resp_batch gathered; /* calls that are complete; `to` is where the next one begins */
     struct resp_batch sent;     /* the part of them that is on its way */
     uint32_t flight;            /* enum resp_flight */
+    uint32_t calls_most;        /* so many go together, since more were too long; 0: all */
     bool cut;                   /* they go in runs of one kind: the disk is full */
     bool alone;                 /* No further call may join those that are gathered. */
     struct resp_multi multi;

@@ -75,7 +75,8 @@ static struct resp_batch batch_next(const struct octo_resp *client)
     const struct resp_batch *all = &client->gathered;
     struct resp_batch next = batch_none(all->from);
 
-    while (next.calls < all->calls) {
+    while (next.calls < all->calls &&
+           (client->calls_most == 0 || next.calls < client->calls_most)) {
         const struct octo_kv_call_info *info = octo_kv_call_of(client->command.bytes[next.to]);
         octo_assert(info != NULL);
         if (client->cut && next.calls > 0 && next.spares != (info->flags != 0))
@@ -414,6 +415,7 @@ void resp_flow_clear(struct octo_resp *client)
     }
     client->gathered = batch_none(HEADER);
     client->cut = false;
+    client->calls_most = 0;
     client->alone = false;
 }
 
@@ -471,6 +473,8 @@ void octo_resp_answer(struct octo_resp *client, enum octo_resp_outcome fate, con
         answered = cut(client);
     else if (fate == OCTO_RESP_FORGOTTEN && !client->multi.executing)
         answered = forgotten(client);
+    else if (fate == OCTO_RESP_TOO_LARGE && !client->multi.executing && client->sent.calls > 1)
+        client->calls_most = client->sent.calls / 2; /* The cluster's limit is below this node's. */
     else
         answered = refuse(client, resp_outcome_text(fate));
     client->remote = (struct resp_remote){.kind = RESP_REMOTE_NONE};

@@ -15,8 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define COPY_BYTES_MAX   (2u << 20)
-#define RECORD_BYTES_MAX (65u << 20) /* No configuration allows a longer log record. */
+#define COPY_BYTES_MAX (2u << 20)
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
@@ -279,7 +278,7 @@ static uint64_t on_random(void *context)
 static void on_inspect(void *context, const char *directory, struct octo_unknown_format *unknown)
 {
     (void)context;
-    octo_formats_inspect(directory, RECORD_BYTES_MAX, unknown);
+    (void)octo_formats_inspect(directory, unknown);
 }
 
 const struct octo_storage *octo_system_storage(struct octo_system_storage *system, char *why,

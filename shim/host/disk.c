@@ -135,8 +135,7 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     opened->opened.founders = owner.nodes;
     if (octo_commit_file_of(directory, host->commit_file))
         opened->opened.commit = host->commit_file;
-    octo_formats_inspect(directory, octo_server_sizes(&host->options).kernel.read_bytes,
-                         &host->unknown);
+    opened->opened.command_bytes = octo_formats_inspect(directory, &host->unknown);
     if (host->unknown.field != NULL)
         opened->opened.unknown = &host->unknown;
     else

@@ -197,12 +197,11 @@ static const char *complaint(enum octo_err err)
     }
 }
 
-static enum octo_err formats_check(const char *directory, const struct octo_config *config,
-                                   char *why, size_t why_bytes)
+static enum octo_err formats_check(const char *directory, char *why, size_t why_bytes)
 {
     struct octo_unknown_format unknown;
 
-    octo_formats_inspect(directory, config->read_bytes, &unknown);
+    (void)octo_formats_inspect(directory, &unknown);
     if (unknown.field == NULL)
         return OCTO_ERR_OK;
     (void)snprintf(why, why_bytes, "%s: %s (unknown %s %u)", directory, complaint(OCTO_ERR_VERSION),
@@ -225,7 +224,7 @@ enum octo_err octo_journal_open(const char *directory, const struct octo_journal
     if (err == OCTO_ERR_OK)
         err = octo_posixdisk_open(directory, &disk, &made->disk, why, why_bytes);
     if (err == OCTO_ERR_OK)
-        err = formats_check(directory, &made->config, why, why_bytes);
+        err = formats_check(directory, why, why_bytes);
     if (err == OCTO_ERR_OK)
         err = octo_claim_make(directory, &journal_machine, why, why_bytes);
     if (err == OCTO_ERR_OK)

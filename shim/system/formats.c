@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#define RECORD_BYTES_MAX (65u << 20) /* No configuration allows a longer log record. */
+
 static uint32_t on_read(void *context, struct octo_file file, uint64_t offset, uint8_t *bytes,
                         uint32_t size)
 {
@@ -57,11 +59,10 @@ static void name_inspect(struct octo_inspection *inspection, DIR *directory, con
     close(descriptor);
 }
 
-void octo_formats_inspect(const char *directory, uint32_t record_bytes_max,
-                          struct octo_unknown_format *unknown)
+uint32_t octo_formats_inspect(const char *directory, struct octo_unknown_format *unknown)
 {
     struct octo_inspection inspection = {.read = on_read,
-                                         .buffer_bytes = OCTO_INSPECT_BYTES_MIN + record_bytes_max};
+                                         .buffer_bytes = OCTO_INSPECT_BYTES_MIN + RECORD_BYTES_MAX};
     DIR *stream = opendir(directory);
 
     inspection.buffer = malloc(inspection.buffer_bytes);
@@ -74,4 +75,5 @@ void octo_formats_inspect(const char *directory, uint32_t record_bytes_max,
         closedir(stream);
     free(inspection.buffer);
     *unknown = inspection.unknown;
+    return inspection.command_bytes;
 }

@@ -4,9 +4,8 @@
 
 #include "kernel/inspect/inspect.h"
 
-/* octo_formats_inspect reads a node's files and fills *unknown. It verifies log records of up to
- * record_bytes_max. What it cannot read is left to the kernel, which also halts on such data. */
-void octo_formats_inspect(const char *directory, uint32_t record_bytes_max,
-                          struct octo_unknown_format *unknown);
+/* octo_formats_inspect reads a node's files and fills *unknown. It returns the size of the longest
+ * command in the log. What it cannot read is left to the kernel, which also halts on such data. */
+uint32_t octo_formats_inspect(const char *directory, struct octo_unknown_format *unknown);
 
 #endif

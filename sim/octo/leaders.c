@@ -131,7 +131,7 @@ static uint32_t priority_of(struct octo_world *world, octo_node_id id)
 }
 
 /* A leader also hands over if it is no voter, is set never to lead, has a lower priority, or runs
- * newer code. */
+ * newer code. It may go by a priority that the other node has had earlier in its term. */
 static bool hand_over_due(struct octo_world *world, octo_node_id id, octo_node_id to)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
@@ -141,6 +141,8 @@ static bool hand_over_due(struct octo_world *world, octo_node_id id, octo_node_i
     return (members.voters & octo_members_find(&members, replicas->ids[id])) == 0 ||
            (machines_may_lead(world) >> id & 1) == 0 ||
            (to != 0 && priority_of(world, to) > priority_of(world, id)) ||
+           (replicas->server != NULL &&
+            machine_of(world, to)->demoted_at > replicas->nodes[id].elected) ||
            (replicas->rollout.on && (replicas->rollout.running >> id & 1) != 0);
 }
 

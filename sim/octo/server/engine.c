@@ -50,7 +50,7 @@ static bool engine_configure(struct octo_world *world)
     memset(servers, 0, sizeof *servers);
     servers->pool = pool_unlimited(&world->arena);
     servers->heaps = heaps_store(world);
-    servers->idle_bytes = UINT64_MAX;
+    memset(servers->idle_bytes, 0xff, sizeof servers->idle_bytes);
     replicas_of(world)->server = servers;
     if (feature_on(world, FEATURE_OVERLOAD))
         overload_configure(world);

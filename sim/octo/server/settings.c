@@ -305,6 +305,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
 
     *sizes = octo_server_sizes(options);
     sizes->kernel = kernel_sizes(world, &sizes->kernel);
+    sizes->client_command_bytes = sizes->kernel.command_bytes_max;
     sizes->forwarded_max = 4 * world->swarm.client_count + 64;
     sizes->admin_timeout_least_ns = 0;
     sizes->client_memory_bytes = 64 * options->output_bytes_max;

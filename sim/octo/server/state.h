@@ -173,6 +173,9 @@ struct machine {
     struct machine_settings settings;
     struct octo_server_sizes sizes; /* Its latest process has these. */
     bool takes_back;                /* Its next process gets the world's settings. */
+    uint32_t capacity;              /* Machines with equal limits have the same number here. */
+    octo_time_ns edited_at,
+        demoted_at; /* Its settings were last drawn, and its priority last fell. */
     struct heap heap;
     struct process process;
     struct rollback rollback;
@@ -214,7 +217,8 @@ struct server_engine {
 
     struct block_pool pool;
     struct heap_store heaps;
-    uint64_t idle_bytes; /* No ready server has had a smaller heap (strict/idle.c). */
+    /* No ready server with the same limits has had a smaller heap (strict/idle.c). */
+    uint64_t idle_bytes[VARIED_CAPACITIES];
     struct corruption corruption;
     struct overload overload;
     struct server_clients *clients; /* See clients/state.h. */

@@ -96,7 +96,7 @@ static bool server_busy(struct octo_world *world, octo_node_id id, char *why, si
            exceeds(id, "sessions", sessions_count(world, id), replicas_of(world)->strict.sessions,
                    why, size) ||
            exceeds(id, "bytes of its heap", machine->heap.blocks.bytes,
-                   servers_of(world)->idle_bytes, why, size) ||
+                   servers_of(world)->idle_bytes[machine->capacity], why, size) ||
            tables_busy(world, machine, why, size);
 }
 

@@ -61,7 +61,13 @@ static bool interrupted(const struct octo_world *world, octo_node_id machine, oc
 
 static bool timed_out(struct octo_world *world, const struct sent *sent)
 {
-    return cause_elapsed(world, sent->machine, sent->at, timeout_ns(world, sent->machine));
+    /* The outcome may come from the process before, which had other settings. */
+    const octo_time_ns timeout =
+        machine_of(world, sent->machine)->edited_at > sent->at
+            ? VARIED_SHORTER(servers_of(world)->options.request_timeout_ms) * OCTO_MS
+            : timeout_ns(world, sent->machine);
+
+    return cause_elapsed(world, sent->machine, sent->at, timeout);
 }
 
 /* ---- Timeouts under a steady leader ---------------------------------------------------------- */
@@ -286,7 +292,8 @@ static bool has_cause(struct octo_world *world, const struct sent *sent, enum oc
         return (sent->refusals & REFUSED_RESULT_LOST) != 0;
     case OCTO_FATE_UNKNOWN:
         return may_be_unknown(world, sent) &&
-               (sent->refusals & (REFUSED_SESSION_GONE | (redis ? REFUSED_RESULT_LOST : 0))) != 0;
+               (sent->refusals & (REFUSED_SESSION_GONE | REFUSED_TOO_LARGE |
+                                  (redis ? REFUSED_RESULT_LOST : 0))) != 0;
     case OCTO_FATE_NO_LEADER:
         return false;
     case OCTO_FATE_BUSY: /* The library refuses a call at once if too many are pending. */
@@ -365,6 +372,7 @@ static uint8_t refusals_of(enum octo_err status, bool may_use_reserve)
         return REFUSED_NO_SPACE | (may_use_reserve ? REFUSED_NO_RESERVE : 0);
     return status == OCTO_ERR_SESSIONS_FULL  ? REFUSED_SESSIONS_FULL
            : status == OCTO_ERR_SESSION_GONE ? REFUSED_SESSION_GONE
+           : status == OCTO_ERR_RANGE        ? REFUSED_TOO_LARGE
            : status == OCTO_ERR_STALE        ? REFUSED_RESULT_LOST
                                              : 0;
 }

@@ -152,7 +152,7 @@ static void sent_text(struct octo_world *world, const struct octo_outcome_comman
 /* A command has to fit the node that takes it, and the limit that is in force. */
 static uint64_t command_limit(const struct octo_world *world, octo_node_id machine)
 {
-    const uint32_t own = machine_of(world, machine)->sizes.kernel.command_bytes_max;
+    const uint32_t own = machine_of(world, machine)->sizes.client_command_bytes;
 
     if (!feature_on(world, FEATURE_VARIED_SETTINGS))
         return own;

@@ -50,7 +50,7 @@ static uint32_t draw(struct writer *writer, uint32_t bound)
 
 static uint32_t command_limit(const struct writer *writer)
 {
-    return machine_of(writer->world, writer->connection->machine)->sizes.kernel.command_bytes_max;
+    return machine_of(writer->world, writer->connection->machine)->sizes.client_command_bytes;
 }
 
 /* ---- Commands and their replies -------------------------------------------------------------- */

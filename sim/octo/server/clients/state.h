@@ -79,6 +79,7 @@ enum {
     REFUSED_RESULT_LOST = 1u << 2,
     REFUSED_NO_SPACE = 1u << 3,
     REFUSED_NO_RESERVE = 1u << 4, /* There was no space even for a request that frees some. */
+    REFUSED_TOO_LARGE = 1u << 5,
 };
 
 /* This is a command whose outcome a client is waiting for. */

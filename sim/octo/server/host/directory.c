@@ -52,7 +52,7 @@ static void later_release_draw(struct machine *machine, struct octo_buffer *scra
     harms_fault(machine->world, OCTO_FAULT_TERMINATE, machine->id, 0, 0);
 }
 
-const struct octo_unknown_format *directory_inspect(struct machine *machine)
+void directory_inspect(struct machine *machine, struct octo_server_event *event)
 {
     struct directory_state *const state = state_of(machine);
     struct block_pool *const pool = &servers_of(machine->world)->pool;
@@ -78,7 +78,8 @@ const struct octo_unknown_format *directory_inspect(struct machine *machine)
     if (state->unknown.field != NULL && state->condition != DIRECTORY_LATER)
         BREACH(machine, LIVENESS, ABOUT_DISK SAY_NODE " takes damage for a later release's %s",
                machine->id, state->unknown.field);
-    return state->unknown.field != NULL ? &state->unknown : NULL;
+    event->opened.command_bytes = inspection.command_bytes;
+    event->opened.unknown = state->unknown.field != NULL ? &state->unknown : NULL;
 }
 
 bool directory_kernel_step(struct machine *machine, struct octo_node *node,

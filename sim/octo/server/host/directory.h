@@ -45,8 +45,8 @@ void directory_create(struct octo_world *world);
 void directory_process_begins(struct machine *machine);
 void directory_process_ends(struct machine *machine);
 
-/* directory_inspect does what the shim does for the event OPENED, and returns its `unknown`. */
-const struct octo_unknown_format *directory_inspect(struct machine *machine);
+/* directory_inspect does what the shim does for the event OPENED, and adds its findings. */
+void directory_inspect(struct machine *machine, struct octo_server_event *event);
 
 /* If the directory is a later release's, directory_kernel_step steps the kernel without the
  * oracles, which cannot read it either. Otherwise it returns false. */

@@ -74,7 +74,7 @@ static void on_opened(struct octo_world *world, void *context)
     if (machine_defers(machine, &machine->opened))
         return;
     if (!process->open_failed)
-        event.opened.unknown = directory_inspect(machine);
+        directory_inspect(machine, &event);
     if (process->ports == 0 && !process->stopping)
         process->ports =
             1u << OCTO_PORT_ADMIN | (cluster_listens(world) ? 1u << OCTO_PORT_CLIENT : 0);
@@ -318,7 +318,7 @@ static bool turn_postponed(struct machine *machine)
 /* A server has allocated all that it keeps once it is ready and listens for its peers. */
 static void heap_idle_note(const struct machine *machine)
 {
-    uint64_t *const least = &servers_of(machine->world)->idle_bytes;
+    uint64_t *const least = &servers_of(machine->world)->idle_bytes[machine->capacity];
 
     if (machine->host->ready_seen && cluster_peer_port_open(machine->world, machine->id) &&
         !machine->process.stopping)

@@ -43,8 +43,9 @@ static void times_choose(struct machine *machine, uint64_t bits)
     options->lease_drift_ppm = (uint32_t)octo_min_u64(
         (uint64_t)usual->lease_drift_ppm * drift_factors[choose(bits, CHOICE_LEASE, 4)],
         OCTO_LEASE_DRIFT_MAX);
-    options->request_timeout_ms =
-        usual->request_timeout_ms * (4 - choose(bits, CHOICE_REQUEST_TIMEOUT, 2)) / 4;
+    options->request_timeout_ms = choose(bits, CHOICE_REQUEST_TIMEOUT, 2) == 1
+                                      ? VARIED_SHORTER(usual->request_timeout_ms)
+                                      : usual->request_timeout_ms;
     options->session_timeout_ms = usual->session_timeout_ms * session_factor;
     kernel->session_idle_ns *= session_factor;
     options->stop_timeout_ms = usual->stop_timeout_ms * (1 + choose(bits, CHOICE_STOP_TIMEOUT, 2));
@@ -60,7 +61,10 @@ static void roles_choose(struct machine *machine, uint64_t bits)
 
     options->follower_reads =
         usual->follower_reads != (choose(bits, CHOICE_FOLLOWER_READS, 3) == 1);
-    options->priority = choose(bits, CHOICE_PRIORITY, 8) == 1;
+    const uint32_t priority = choose(bits, CHOICE_PRIORITY, 8) == 1;
+    if (priority < options->priority)
+        machine->demoted_at = world->now;
+    options->priority = priority;
     options->never_leads = choose(bits, CHOICE_NEVER_LEADS, 8) == 1 &&
                            cluster_founders(world) >= 3 &&
                            (uint32_t)__builtin_popcount(may_lead) == world->options.node_count;
@@ -80,8 +84,8 @@ static void limits_choose(struct machine *machine, uint64_t bits)
 
     options->request_bytes_max = lower != 0 ? lower * REQUEST_BYTES_LOW : usual->request_bytes_max;
     options->reply_bytes_max = choose(bits, CHOICE_REPLY, 4) == 1 ? usual->request_bytes_max : 0;
-    kernel->command_bytes_max = options->request_bytes_max + extra;
-    kernel->result_bytes_max =
+    machine->sizes.client_command_bytes = options->request_bytes_max + extra;
+    kernel->command_bytes_max = kernel->result_bytes_max =
         (uint32_t)octo_max_u64(options->request_bytes_max, options->reply_bytes_max) + extra;
     options->sessions_max = usual->sessions_max;
     if (usual->sessions_max >= SESSIONS_AMPLE && choose(bits, CHOICE_SESSIONS, 4) == 1)
@@ -91,6 +95,9 @@ static void limits_choose(struct machine *machine, uint64_t bits)
     if (usual->memory_bytes >= MEMORY_BYTES_AMPLE && choose(bits, CHOICE_MEMORY, 4) == 1)
         options->memory_bytes = usual->memory_bytes / 4 * 3;
     kernel->machine_memory_bytes = (uint32_t)options->memory_bytes;
+    machine->capacity = 4 * (options->reply_bytes_max != 0 ? 0 : lower) +
+                        (options->sessions_max != usual->sessions_max ? 2u : 0u) +
+                        (options->memory_bytes != usual->memory_bytes ? 1u : 0u);
 }
 
 /* Returns true if the settings are below the committed limit that `halt` stands for. */
@@ -136,6 +143,7 @@ void varied_settings_draw(struct machine *machine)
         !world_chance(world, &key, EDITED_PPM, false, &bits))
         bits = 0;
     machine->takes_back = false;
+    machine->edited_at = world->now;
     times_choose(machine, bits);
     roles_choose(machine, bits);
     limits_edit(machine, bits);

@@ -9,6 +9,9 @@
 
 #include "server/server.h"
 
+#define VARIED_CAPACITIES  12u          /* A machine has one of this many combinations of limits. */
+#define VARIED_SHORTER(ms) ((ms)*3 / 4) /* This is the shorter of the two request timeouts. */
+
 struct machine;
 
 /* varied_settings_draw edits the settings of a machine that is down, and sets its `sizes`. */

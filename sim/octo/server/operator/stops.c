@@ -2,6 +2,7 @@
  * hands over first, and the process exits with status 0 within its stop timeout. */
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/state.h"
 
 /* In election timeouts: a process has connected to its peers and knows its leader after the first
  * time, and hears of a commit within the second. */
@@ -49,7 +50,8 @@ bool hand_over_follow(struct octo_world *world, octo_node_id machine,
     if (asks && event->now < process->hand_over_clock)
         stop_fail(world, machine, "asks for a hand-over again without a pause");
     if (asks)
-        process->hand_over_clock = event->now + replicas_of(world)->config.heartbeat_ns;
+        process->hand_over_clock =
+            event->now + machine_of(world, machine)->sizes.kernel.heartbeat_ns;
     process->leads = leads;
     process->hands_over = process->hands_over || asks;
     for (uint32_t i = 0; i < effects->count; i++) {
