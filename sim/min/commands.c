@@ -80,10 +80,12 @@ static uint32_t client_of(struct commands *commands, uint64_t id)
 static void take_line(void *context, uint64_t event, const char *text)
 {
     struct commands *commands = context;
-    const char *what = strlen(text) > 37 ? text + 37 : "";
     unsigned long long id = 0, number = 0;
+    int columns = 0; /* These hold the event, the time, the node, its role and its term. */
 
     (void)event;
+    (void)sscanf(text, "%*s %*s %*s %*s %*s%n", &columns);
+    const char *what = text + columns;
     if (sscanf(what, "  session token=%llu client=%llu", &number, &id) == 2 && number != 0) {
         commands->clients[(number - 1) % CLIENTS].session = number;
         commands->clients[(number - 1) % CLIENTS].opened = id;

@@ -2,6 +2,7 @@
 #include "kernel/kv/kv.h"
 #include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
+#include "sim/octo/server/host/varied.h"
 #include "sim/octo/storage.h"
 
 #define CHECK_EVERY        512u /* After this many events a kernel checks all of its state. */
@@ -314,7 +315,8 @@ __attribute__((noinline)) static void refusal_judge(struct octo_world *world, oc
             continue;
         const enum octo_err err = (enum octo_err) - (int64_t)effect->trace.words[0];
         /* A fetch response may be from another log. */
-        if (err == OCTO_ERR_IDENTITY || err == OCTO_ERR_OLD_MACHINE ||
+        if ((err == OCTO_ERR_RANGE && varied_settings_too_low(world, id)) ||
+            err == OCTO_ERR_IDENTITY || err == OCTO_ERR_OLD_MACHINE ||
             octo_message_decode(event->message.bytes, event->message.size,
                                 replicas_of(world)->config.cluster_id, &message) != OCTO_ERR_OK ||
             message.type == OCTO_MESSAGE_FETCH_RESPONSE) {

@@ -333,7 +333,7 @@ static bool label(const struct octo_world *world, octo_node_id id, struct text_l
 
     if (!replica_look(world, id, &view))
         return false;
-    text_add(line, "%c%5" PRIu64, role_letter(view.role), view.term);
+    text_add(line, "%c %4" PRIu64, role_letter(view.role), view.term);
     return true;
 }
 

@@ -216,8 +216,8 @@ static bool log_mark(struct view *view, const struct parts *parts, uint32_t line
         if (!mark_add(view, told[i].trace, parts->node, parts->time, line))
             return false;
         struct mark_row *const mark = (struct mark_row *)view->marks.rows + view->marks.count - 1;
-        mark->first = (uint32_t)first;
-        mark->last = (uint32_t)last;
+        mark->first = (double)first;
+        mark->last = (double)last;
     }
     return true;
 }

@@ -220,7 +220,7 @@ struct log_row {
 struct mark_row {
     double time;
     uint32_t line;
-    uint32_t first, last; /* the entries that it concerns; 0: none */
+    double first, last; /* the entries that it concerns; 0: none */
     uint8_t node, kind;
 };
 

@@ -165,6 +165,12 @@ bool varied_settings_explain_exit(struct machine *machine)
     return machine->takes_back;
 }
 
+bool varied_settings_too_low(const struct octo_world *world, octo_node_id id)
+{
+    return feature_on(world, FEATURE_VARIED_SETTINGS) &&
+           falls_short(machine_of(world, id), OCTO_ERR_ROOM_RESULTS);
+}
+
 static void entries_judge(struct machine *machine, const struct octo_node *node, octo_index first,
                           bool appended)
 {

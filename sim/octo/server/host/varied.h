@@ -13,6 +13,7 @@
 #define VARIED_SHORTER(ms) ((ms)*3 / 4) /* This is the shorter of the two request timeouts. */
 
 struct machine;
+struct octo_world;
 
 /* varied_settings_draw edits the settings of a machine that is down, and sets its `sizes`. */
 void varied_settings_draw(struct machine *machine);
@@ -20,6 +21,10 @@ void varied_settings_draw(struct machine *machine);
 /* varied_settings_explain_exit returns true if the process has halted for a limit that its settings
  * put below the cluster's. The operator then takes the change back. */
 bool varied_settings_explain_exit(struct machine *machine);
+
+/* varied_settings_too_low returns true if a node is set for shorter commands than the committed
+ * limit. It refuses a longer entry, and halts when it applies that limit. */
+bool varied_settings_too_low(const struct octo_world *world, octo_node_id id);
 
 /* varied_settings_stepped checks that a leader appends no command above the cluster's limit, and
  * that no kernel runs with a command above its own. */
