@@ -106,13 +106,12 @@ enum step_file {
     FILE_SNAPSHOT
 };
 
-/* Numbers are kept in 32 bits, for matching only. Sentences take theirs from the line. */
 struct step {
     /* The entries that the step is about. For a disk operation: the kind and number of its file.
      * For a client's step: both are the client. For a request between nodes: both are its number.
      */
-    uint32_t first, last;
-    uint32_t term;
+    uint64_t first, last;
+    uint64_t term;
     /* The line at which a disk operation or a sent message ended (for a lost message, its own),
      * the operation of a client's step or of an applied entry, or the number of a snapshot.
      * VIEW_NONE if there is none. */
@@ -130,8 +129,8 @@ struct query {
     enum step_kind kind;
     uint8_t node, peer;
     bool received;
-    uint32_t index; /* lies in first .. last */
-    uint32_t term;
+    uint64_t index; /* lies in first .. last */
+    uint64_t term;
 };
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
@@ -154,7 +153,7 @@ enum topic {
 #define NAMED_MAX 4u
 
 struct named {
-    uint32_t items[NAMED_MAX];
+    uint64_t items[NAMED_MAX];
     uint32_t count;
 };
 
@@ -183,7 +182,7 @@ struct subject {
 
 struct cause {
     uint32_t line;
-    uint32_t index; /* the entry that led the search here, or 0 */
+    uint64_t index; /* the entry that led the search here, or 0 */
     uint8_t distance;
     bool told; /* false: the search passes through this step without reporting it */
     bool followed;
@@ -250,13 +249,6 @@ static inline bool story_about(const struct story *story, uint32_t topics)
     return (story->subject.topics & topics) != 0;
 }
 
-/* Folds a number to the 32 bits that a step stores. The top bit marks the id of an opened session,
- * and is preserved. */
-static inline uint32_t step_number(uint64_t value)
-{
-    return (uint32_t)(value ^ value >> 32);
-}
-
 static inline bool step_is_message(const struct step *step)
 {
     return step->kind >= STEP_PRE_VOTE_REQUEST && step->kind <= STEP_MESSAGE;
@@ -291,7 +283,7 @@ uint32_t story_later(uint32_t one, uint32_t other);
 uint32_t story_trigger(const struct story *story, uint32_t line);
 
 /* The step in which a leader created the entry that `node` holds at `index` before `line`. */
-uint32_t story_origin(const struct story *story, uint8_t node, uint32_t index, uint32_t line);
+uint32_t story_origin(const struct story *story, uint8_t node, uint64_t index, uint32_t line);
 
 /* The last step before `line` that moved the end of the node's log. */
 uint32_t story_log_end(const struct story *story, uint8_t node, uint32_t line);
@@ -373,10 +365,10 @@ const char *story_verdict_summary(const char *why);
 bool story_roots(struct story *story);
 
 /* story_tell adds a step to the search. It ignores VIEW_NONE. */
-void story_tell(struct story *story, uint32_t line, uint32_t distance, uint32_t index);
+void story_tell(struct story *story, uint32_t line, uint32_t distance, uint64_t index);
 
 /* Each of these adds the steps before `line` that explain one part of a node's state. */
-void story_tell_entry(struct story *story, uint8_t node, uint32_t index, uint32_t line,
+void story_tell_entry(struct story *story, uint8_t node, uint64_t index, uint32_t line,
                       uint32_t distance);
 void story_tell_disk(struct story *story, uint8_t node, uint32_t line, uint32_t distance);
 void story_tell_members(struct story *story, uint8_t node, uint32_t line, uint32_t distance);

@@ -25,13 +25,13 @@ static void add(struct story *story, struct cause cause, uint32_t distance)
         story->causes[story->cause_count++] = cause;
 }
 
-void story_tell(struct story *story, uint32_t line, uint32_t distance, uint32_t index)
+void story_tell(struct story *story, uint32_t line, uint32_t distance, uint64_t index)
 {
     if (line < story->end && story->steps[line].kind != STEP_NONE)
         add(story, (struct cause){.line = line, .index = index, .told = true}, distance);
 }
 
-static void pass_through(struct story *story, uint32_t line, uint32_t distance, uint32_t index)
+static void pass_through(struct story *story, uint32_t line, uint32_t distance, uint64_t index)
 {
     add(story, (struct cause){.line = line, .index = index}, distance);
 }
@@ -46,7 +46,7 @@ static uint32_t tell_last(struct story *story, uint32_t line, struct query query
 
 /* ---- Parts of a node's state ----------------------------------------------------------------- */
 
-void story_tell_entry(struct story *story, uint8_t node, uint32_t index, uint32_t line,
+void story_tell_entry(struct story *story, uint8_t node, uint64_t index, uint32_t line,
                       uint32_t distance)
 {
     if (index == 0)
@@ -110,7 +110,8 @@ void story_tell_disk(struct story *story, uint8_t node, uint32_t line, uint32_t 
 void story_tell_members(struct story *story, uint8_t node, uint32_t line, uint32_t distance)
 {
     const struct query changes = {.kind = STEP_MEMBERS};
-    uint32_t below = VIEW_NONE, told = 0;
+    uint64_t below = UINT64_MAX;
+    uint32_t told = 0;
 
     (void)tell_last(story, line, (struct query){STEP_MEMBERS, .node = node}, distance);
     (void)tell_last(story, line, (struct query){.kind = STEP_MEMBERS_REQUEST}, distance + 1);
@@ -131,7 +132,8 @@ void story_tell_operation(struct story *story, uint32_t operation, uint32_t dist
 {
     const struct attempt_row *const attempts = story->view->attempts.rows;
     const struct query applies = {.kind = STEP_APPLY};
-    uint32_t told = 0, first = VIEW_NONE, index = 0;
+    uint32_t told = 0, first = VIEW_NONE;
+    uint64_t index = 0;
 
     for (uint32_t row = story->view->attempts.count; row-- > 0;) {
         if (attempts[row].operation != operation)
@@ -158,7 +160,7 @@ void story_tell_operation(struct story *story, uint32_t operation, uint32_t dist
 struct effect {
     const struct step *step;
     uint32_t line, distance;
-    uint32_t index; /* the entry of the step that matters most */
+    uint64_t index; /* the entry of the step that matters most */
     uint8_t node;
 };
 

@@ -16,7 +16,7 @@ uint32_t story_trigger(const struct story *story, uint32_t line)
     return row->what >= WHAT_SEND && row->what <= WHAT_OTHER_DONE ? row->cause : VIEW_NONE;
 }
 
-uint32_t story_origin(const struct story *story, uint8_t node, uint32_t index, uint32_t line)
+uint32_t story_origin(const struct story *story, uint8_t node, uint64_t index, uint32_t line)
 {
     for (uint32_t hop = 0; hop < HOPS_MAX && node != 0 && index != 0; hop++) {
         line = story_before(story, line, (struct query){STEP_APPEND, node, .index = index});
@@ -72,7 +72,7 @@ uint32_t story_restored(const struct story *story, uint32_t line)
         last = story->steps[read].first == FILE_SNAPSHOT ? read : last;
     /* Each boot gives the snapshot that it has read a new number. */
     while (last != VIEW_NONE && story->steps[last].last != 0) {
-        const uint32_t number = story->steps[last].last;
+        const uint32_t number = (uint32_t)story->steps[last].last;
         const uint32_t renamed = snapshot_step(story, STEP_DISK_NAME, last, number);
         const uint32_t made =
             story_later(snapshot_step(story, STEP_SNAPSHOT_SAVED, last, number),

@@ -21,10 +21,10 @@ static bool is_success(const struct story *story, const struct step *step)
 }
 
 /* The first of the verdict's entries that a step covers, or 0. */
-static uint32_t entry_named(const struct story *story, const struct step *step)
+static uint64_t entry_named(const struct story *story, const struct step *step)
 {
     for (uint32_t i = 0; i < story->subject.entries.count; i++) {
-        const uint32_t index = story->subject.entries.items[i];
+        const uint64_t index = story->subject.entries.items[i];
         if (step->first <= index && index <= step->last)
             return index;
     }
@@ -98,7 +98,7 @@ static void event_add(struct story *story, uint64_t event)
 static void entries_add(struct story *story, uint8_t node)
 {
     for (uint32_t i = 0; i < story->subject.entries.count; i++) {
-        const uint32_t index = story->subject.entries.items[i];
+        const uint64_t index = story->subject.entries.items[i];
         const uint32_t commit =
             story_after(story, 0, story->end, (struct query){STEP_COMMIT, .index = index});
         if (story_about(story, TOPIC_READ)) {
@@ -115,7 +115,8 @@ static void entries_add(struct story *story, uint8_t node)
 static void commands_add(struct story *story, uint8_t node)
 {
     const struct named *const entries = &story->subject.entries;
-    uint32_t below = entries->count > 0 ? entries->items[0] + 1 : VIEW_NONE, told = 0;
+    uint64_t below = entries->count > 0 ? entries->items[0] + 1 : UINT64_MAX;
+    uint32_t told = 0;
 
     for (uint32_t pass = 0; pass < 2; pass++) {
         const struct query applies = {STEP_APPLY, .node = pass == 0 ? node : 0};
@@ -133,7 +134,7 @@ static void commands_add(struct story *story, uint8_t node)
  * is exhausted. */
 static bool retries_add(struct story *story)
 {
-    uint32_t *const indexes = calloc(story->view->operations.count + 1, sizeof *indexes);
+    uint64_t *const indexes = calloc(story->view->operations.count + 1, sizeof *indexes);
     const struct query applies = {.kind = STEP_APPLY};
     uint32_t told = 0;
 
@@ -154,7 +155,7 @@ static bool retries_add(struct story *story)
 
 static void request_add(struct story *story)
 {
-    const struct query query = {STEP_RPC, .index = (uint32_t)story->subject.request};
+    const struct query query = {STEP_RPC, .index = story->subject.request};
     uint32_t at = story_before(story, story->end, query);
 
     for (uint32_t told = 0; at != VIEW_NONE && told < VIEW_STORY_LINES; told++) {
@@ -194,8 +195,7 @@ static uint32_t operation_at_fault(struct story *story)
          line < story->end && view_line_at(story->view, line)->event == event; line++) {
         const struct step *const step = &story->steps[line];
         if (story_about(story, TOPIC_READ) && step->kind == STEP_READ_REPLY &&
-            is_success(story, step) &&
-            (subject->client == 0 || step->first == step_number(subject->client)))
+            is_success(story, step) && (subject->client == 0 || step->first == subject->client))
             return step->link;
         if (step->kind == STEP_APPLY && !story_about(story, TOPIC_READ | TOPIC_SNAPSHOT) &&
             subject->entries.count > 0 && step->first == subject->entries.items[0])

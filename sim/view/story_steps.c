@@ -246,11 +246,11 @@ static uint8_t form_find(uint32_t row, struct text name, struct text detail)
     return 0;
 }
 
-static uint32_t field(const struct parts *parts, const char *name)
+static uint64_t field(const struct parts *parts, const char *name)
 {
     uint64_t value = 0;
     (void)text_number(parts->detail, name, &value);
-    return step_number(value);
+    return value;
 }
 
 /* Parses "main.5". */
@@ -314,7 +314,7 @@ static void details_take(struct story *story, uint32_t line, const struct parts 
     } else if (step->kind == STEP_APPEND && !step->leads && cause != VIEW_NONE) {
         step->peer = story->steps[cause].peer;
     } else if (step->kind == STEP_VOTE_COUNTED) {
-        const uint32_t id = field(parts, "voter");
+        const uint32_t id = (uint32_t)field(parts, "voter");
         const uint32_t node = id <= SLOTS ? id : (id - 1) / SLOTS;
         step->peer = node < VIEW_NODES ? (uint8_t)node : 0;
     } else if (step->kind == STEP_VOTE_SAVED) {
@@ -322,7 +322,7 @@ static void details_take(struct story *story, uint32_t line, const struct parts 
     } else if (step->kind == STEP_MEMBERS_REQUEST) {
         story->slots_reused |= field(parts, "id") > SLOTS;
     } else if (step->kind == STEP_SNAPSHOT_SAVED || step->kind == STEP_SNAPSHOT_INSTALLED) {
-        step->link = field(parts, "number");
+        step->link = (uint32_t)field(parts, "number");
     } else if (step->kind == STEP_APPLY || step->kind == STEP_ANSWER) {
         step->link = clients_find(story->view, parts, step->kind == STEP_ANSWER);
     } else if (parts->what == WHAT_DISK && cause != VIEW_NONE) {
@@ -386,7 +386,7 @@ static void line_take(struct story *story, uint32_t line, struct text text,
         parts.detail.size = (size_t)(bar - parts.detail.at);
     uint64_t term = parts.term;
     (void)text_number(parts.detail, "term", &term);
-    step->term = (uint32_t)term;
+    step->term = term;
     step->received = parts.what == WHAT_MESSAGE;
     step->leads = parts.role == 'L';
     step->described = bar != NULL;

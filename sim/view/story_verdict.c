@@ -42,7 +42,7 @@ void named_add(struct named *named, uint64_t value)
             return;
     }
     if (value != 0 && value < VIEW_NONE && named->count < NAMED_MAX)
-        named->items[named->count++] = (uint32_t)value;
+        named->items[named->count++] = value;
 }
 
 /* Returns the text before `mark`, and leaves what follows that in *text. */

@@ -54,7 +54,8 @@ static void command(struct writer *out)
         put_client(out, out->line);
     }
     if (earlier != VIEW_NONE)
-        put(out, "; this is a retry of the command in entry %u", out->story->steps[earlier].first);
+        put(out, "; this is a retry of the command in entry %llu",
+            (unsigned long long)out->story->steps[earlier].first);
 }
 
 /* What a node knew when it answered a read. */

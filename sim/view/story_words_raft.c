@@ -6,9 +6,10 @@
 static void entries(struct writer *out)
 {
     if (out->step->first == out->step->last)
-        put(out, "entry %u", out->step->first);
+        put(out, "entry %llu", (unsigned long long)out->step->first);
     else
-        put(out, "entries %u to %u", out->step->first, out->step->last);
+        put(out, "entries %llu to %llu", (unsigned long long)out->step->first,
+            (unsigned long long)out->step->last);
 }
 
 static void source(struct writer *out)
@@ -39,12 +40,13 @@ static void put_log_end(struct writer *out, bool past)
     const struct step *const step = &out->story->steps[line];
     if (step->kind == STEP_SNAPSHOT_INSTALLED)
         return; /* the node may have kept entries after the snapshot */
-    const uint32_t last = step->kind == STEP_TRUNCATE ? step->first - 1 : step->last;
+    const uint64_t last = step->kind == STEP_TRUNCATE ? step->first - 1 : step->last;
     const uint32_t origin = story_origin(out->story, out->node, last, out->line);
     if (last == 0)
         put(out, "; its log %s empty", past ? "was" : "is");
     else
-        put(out, "; its log %s at entry %u", past ? "had ended" : "ends", last);
+        put(out, "; its log %s at entry %llu", past ? "had ended" : "ends",
+            (unsigned long long)last);
     if (origin != VIEW_NONE)
         put(out, " (term %llu)", field_of(out, origin, "term"));
 }
@@ -63,11 +65,12 @@ static void old_log_end(struct writer *out)
 static void durable(struct writer *out)
 {
     const uint32_t line = story_later(last_of(out, STEP_DURABLE), last_of(out, STEP_READY));
-    const uint32_t index = line == VIEW_NONE ? 0 : out->story->steps[line].last;
+    const uint64_t index = line == VIEW_NONE ? 0 : out->story->steps[line].last;
     const bool promise = out->step->kind == STEP_COMMIT ? out->step->leads : !out->step->received;
 
     if (story_about(out->story, TOPIC_DISK) && promise && index < out->step->last)
-        put(out, "; it knows its own log to be durable only up to entry %u", index);
+        put(out, "; it knows its own log to be durable only up to entry %llu",
+            (unsigned long long)index);
 }
 
 /* What a voter knew when it answered. */
@@ -157,7 +160,8 @@ static void members(struct writer *out)
     const uint32_t line = last_of(out, STEP_MEMBERS);
 
     if (since_boot(out, line))
-        put(out, "; it last switched to the membership of entry %u", out->story->steps[line].first);
+        put(out, "; it last switched to the membership of entry %llu",
+            (unsigned long long)out->story->steps[line].first);
     else if (story_before(out->story, out->line, any) != VIEW_NONE)
         put(out, "; it has not switched from the initial membership");
 }

@@ -20,7 +20,8 @@ static void applied(struct writer *out)
 
     if (!is_received(out) && since_boot(out, line) &&
         out->story->steps[line].last != out->step->last)
-        put(out, "; it has applied up to entry %u", out->story->steps[line].last);
+        put(out, "; it has applied up to entry %llu",
+            (unsigned long long)out->story->steps[line].last);
 }
 
 static void unsaved(struct writer *out)
@@ -63,7 +64,8 @@ static void restored(struct writer *out)
     const uint32_t line = story_restored(out->story, out->line);
 
     if (line != VIEW_NONE)
-        put(out, "; it restores from the snapshot at entry %u", out->story->steps[line].last);
+        put(out, "; it restores from the snapshot at entry %llu",
+            (unsigned long long)out->story->steps[line].last);
 }
 
 /* The numbers are those of enum octo_err. */
