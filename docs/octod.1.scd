@@ -136,7 +136,8 @@ follows as the next argument or after *=*.
 
 *--request-bytes-max* _SIZE_
 	The maximum size of a client command, from 4KiB to 16MiB. The default is
-	1MiB. A higher value takes effect once every node has it.
+	1MiB. A higher value takes effect once every node has it, here or as its
+	_reply-bytes-max_. From then on, a node with less halts.
 
 *--reply-bytes-max* _SIZE_
 	The maximum size of a reply, such as that of MGET or EXEC, from
@@ -198,7 +199,9 @@ follows as the next argument or after *=*.
 	because their clocks stop in the meantime.
 
 	Set the option on all nodes, because a node without it grants no lease. A
-	node with it does not vote for one election timeout after it starts.
+	node with it does not vote for one election timeout after it starts. If it
+	restarts with a shorter timeout or without the option, it waits for the
+	earlier timeout once more.
 
 *--defer-upgrade*
 	Keep the state machine's version in force until *octoctl upgrade* raises it,

@@ -189,6 +189,8 @@ Test(rollback, late_refusals_and_known_losses_accuse_nobody)
     write_some(world, "a", 1);
     cr_assert_not(refusal_accuses(world, before_the_match, false));
     cr_assert_not(refusal_accuses(world, of_earlier_term, false));
+    const uint64_t before_the_wrap = (uint64_t)UINT32_MAX << 32 | 1;
+    cr_assert_not(refusal_accuses(world, before_the_wrap, false));
     cr_assert_not(refusal_accuses(world, round_now(world), true));
     write_some(world, "a", 1);
     cr_assert(refusal_accuses(world, round_now(world), false));

@@ -20,6 +20,7 @@ enum choice {
     CHOICE_SESSIONS,
     CHOICE_MEMORY,
     CHOICE_MISTAKE,
+    CHOICE_DEFERS,
 };
 
 /* Returns a number below `count`. It is 0, the world's value, if the settings are not edited. */
@@ -68,6 +69,8 @@ static void roles_choose(struct machine *machine, uint64_t bits)
     options->never_leads = choose(bits, CHOICE_NEVER_LEADS, 8) == 1 &&
                            cluster_founders(world) >= 3 &&
                            (uint32_t)__builtin_popcount(may_lead) == world->options.node_count;
+    if (!replicas_of(world)->rollout.on) /* Otherwise operator/rollout.c sets it. */
+        options->defer_upgrade = usual->defer_upgrade || choose(bits, CHOICE_DEFERS, 16) == 1;
     options->digest_check = usual->digest_check;
     if (usual->digest_check != OCTO_DIGEST_OFF && choose(bits, CHOICE_DIGESTS, 8) == 1)
         options->digest_check = OCTO_DIGEST_ALARM;

@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""Tests real nodes whose settings differ, change at a restart, and are taken back.
+
+usage: test_settings.py octod octoctl [unittest arguments]
+"""
+import shutil
+import signal
+import struct
+import time
+import unittest
+
+from harness import FolderCase, execute, take_paths
+from octo_cluster import Cluster, Failure
+
+OCTOD, OCTOCTL = take_paths(2)
+VALUE = b"v" * 900_000
+RAISED = ("--request-bytes-max", "8MiB")
+
+
+def long_command(values):
+    return ["MSET", *[word for number in range(values) for word in (f"long{number}", VALUE)]]
+
+
+class Settings(FolderCase):
+    def cluster(self, count=3, flags=()):
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, count))
+        cluster.serve(flags=flags)
+        cluster.insist(1, "SET", "first", 1)
+        return cluster
+
+    @staticmethod
+    def restart(cluster, node, *flags):
+        cluster.restart(node, *flags)
+        cluster.insist(node, "SET", "first", 1)
+
+    @staticmethod
+    def catches_up(cluster, node):
+        commit = cluster.status(cluster.leader())["commit"]
+        cluster.wait(lambda: cluster.status(node)["applied"] >= commit, f"node {node} has caught up")
+
+    def test_a_promise_outlives_its_settings(self):
+        def promise(node):
+            """Returns that of the newest generation in the vote file (docs/formats.md), in seconds."""
+            vote = (cluster.place(node) / "vote").read_bytes()
+            return max(struct.unpack_from("<16xQ24xQ", vote, 4096 * slot) for slot in range(4))[1] / 1e9
+
+        cluster = self.cluster(flags=("--lease-drift", "1000", "--election-timeout", "2s"))
+        leader = cluster.leader()
+        shorter, without = (node for node in cluster.nodes() if node != leader)
+        for node in cluster.nodes():
+            cluster.end(node)
+        began = time.monotonic()
+        cluster.start(shorter, flags=("--lease-drift", "1000", "--election-timeout", "250ms"))
+        cluster.start(without, flags=("--election-timeout", "250ms"))
+        cluster.leader()
+        self.assertGreater(time.monotonic() - began, 2)
+        cluster.wait(lambda: (promise(shorter), promise(without)) == (0.25, 0), "the old promises are dropped")
+
+    def test_a_higher_limit_waits_for_the_last_node(self):
+        cluster = self.cluster()
+        for node in (1, 2):
+            self.restart(cluster, node, *RAISED)
+        for leader in (3, 1):
+            cluster.lead(leader)
+            for node in cluster.nodes():
+                cluster.insist(node, "SET", "first", 1)
+                with self.assertRaisesRegex(Failure, "TOOLARGE"):
+                    cluster.ask(node, *long_command(2))
+
+        cluster.end(3)  # It then lacks more entries than fit in the longest message that it receives.
+        with cluster.client(1) as client:
+            client.socket.sendall(client.encode("SET", "piped", VALUE) * 4)
+            self.assertEqual([client.receive() for _ in range(4)], [b"OK"] * 4)
+        cluster.start(3)
+        self.catches_up(cluster, 3)
+
+        self.restart(cluster, 2)  # A limit that is not in force can be taken back.
+        for node in (2, 3):
+            self.restart(cluster, node, *RAISED)
+        cluster.insist(3, *long_command(2))
+        for node in cluster.nodes():
+            self.catches_up(cluster, node)
+
+    def test_a_node_stores_commands_up_to_its_limit_on_replies(self):
+        cluster = self.cluster(flags=("--reply-bytes-max", "8MiB"))
+        self.restart(cluster, 1, *RAISED)
+        cluster.insist(1, *long_command(2))
+        self.catches_up(cluster, 3)
+        with self.assertRaisesRegex(Failure, "TOOLARGE"):
+            cluster.ask(3, *long_command(2))
+
+    def test_a_lowered_limit_halts_the_node_and_changes_nothing(self):
+        def files():
+            return {path.name: hash(path.read_bytes()) for name in ("main*", "recovery*", "vote", "commit")
+                    for path in cluster.place(1).glob(name)}
+
+        cluster = self.cluster(1, RAISED)
+        for values in (2, 6):  # Only the first fits in one read of a boot with the default limit.
+            cluster.insist(1, *long_command(values))
+            cluster.end(1, signal.SIGTERM)
+            before = files()
+            said = execute(OCTOD, "--config", cluster.config(1), status=1).stderr
+            self.assertIn("request-bytes-max", said)
+            self.assertNotIn("damaged", said)
+            self.assertEqual(files(), before)
+            self.restart(cluster, 1, *RAISED)
+            self.assertEqual(cluster.ask(1, "DBSIZE"), 1 + values)
+
+    def test_backup_and_recover_read_long_commands(self):
+        cluster = self.cluster(flags=RAISED)
+        cluster.insist(1, *long_command(6))
+        cluster.insist(1, "SET", "last", 1)
+        self.catches_up(cluster, 1)
+        for node in cluster.nodes():
+            cluster.end(node, signal.SIGTERM)
+        cluster.control("backup", cluster.place(1), "-o", self.home / "backup")
+        cluster.control("recover", cluster.place(1), "-o", self.home / "recovered")
+        cluster.config(1).write_text("request-bytes-max: 8MiB\n" + cluster.config(1).read_text())
+        for file in ("backup", "recovered"):
+            shutil.rmtree(cluster.place(1))
+            cluster.control("restore", "--config", cluster.config(1), "--founders", 1, self.home / file)
+            cluster.start(1)
+            self.assertEqual(cluster.insist(1, "DBSIZE"), 8)
+            cluster.end(1)
+
+
+if __name__ == "__main__":
+    unittest.main()
