@@ -28,7 +28,7 @@ LAYERS = {
     "vfs": ["kernel"],
     "oracle": ["kernel"],
     "sim": ["common/*", "kernel", "kernel/kv", "kernel/ship", "server", "server/*", "vfs", "vfs/*", "oracle",
-            "oracle/backup", "oracle/history", "oracle/outcome", "oracle/raft", "oracle/verdict"],
+            "oracle/backup", "oracle/cluster", "oracle/history", "oracle/outcome", "oracle/raft", "oracle/verdict"],
     "shim": ["common/json", "kernel", "kernel/inspect", "kernel/ship", "kernel/snapshot", "kernel/wal", "server",
              "server/*", "vfs", "vfs/watch"],
     "tools": ["common/*", "kernel", "kernel/inspect", "server", "server/*", "vfs", "oracle", "sim", "sim/farm",
