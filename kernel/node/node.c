@@ -211,6 +211,8 @@ static void node_halt(struct octo_node *node, struct octo_step *step, enum octo_
     octo_raft_halt(&node->raft, step);
     octo_node_reads_follow(node, step);
     octo_node_lead_follow(node, step);
+    if (node->crash.index != 0 && node->applied >= node->crash.index)
+        octo_node_crash_follow(node, step); /* The next process must not blame that entry. */
     octo_step_trace(step, OCTO_TRACE_HALT, (uint64_t) - (int64_t)reason, 0, 0, 0);
     node->unfit = reason == OCTO_ERR_ROOM_SESSIONS || reason == OCTO_ERR_ROOM_RESULTS ||
                   reason == OCTO_ERR_ROOM_MEMORY;
