@@ -33,12 +33,22 @@ Elf64_Shdr elf_section_named(const struct elf *elf, const char *name)
     return (Elf64_Shdr){0};
 }
 
+/* Returns how many entries of a table lie in the file. */
+static uint16_t entries_held(const struct elf *elf, uint64_t offset, uint16_t count, size_t size)
+{
+    return holds(elf, offset, 0) ? (uint16_t)octo_min_u64(count, (elf->size - offset) / size) : 0;
+}
+
 bool elf_open(struct elf *elf)
 {
     get(elf, 0, &elf->header, sizeof elf->header);
     if (memcmp(elf->header.e_ident, ELFMAG, SELFMAG) != 0 ||
         elf->header.e_ident[EI_CLASS] != ELFCLASS64)
         return false;
+    elf->header.e_phnum =
+        entries_held(elf, elf->header.e_phoff, elf->header.e_phnum, sizeof(Elf64_Phdr));
+    elf->header.e_shnum =
+        entries_held(elf, elf->header.e_shoff, elf->header.e_shnum, sizeof(Elf64_Shdr));
     for (uint32_t i = 0; i < elf->header.e_phnum && elf->code_count < SEGMENTS_MAX; i++) {
         const Elf64_Phdr segment = elf_segment_at(elf, i);
         if (segment.p_type == PT_LOAD && (segment.p_flags & PF_X) != 0)

@@ -9,7 +9,7 @@
 
 #define STATUS_BYTES 48u
 #define REFUSED_NS   (500 * OCTO_MS) /* An exit may be due to a refusal this long before it. */
-#define ABORT_NS     (100 * OCTO_MS) /* The same holds for an abort and an error. */
+#define ABORT_NS     (100 * OCTO_MS) /* The same holds for a crash and an error. */
 
 static void status_describe(const struct linux_exit *exit, char how[STATUS_BYTES])
 {
@@ -33,12 +33,10 @@ static const struct fatal_line *fatal_of(const struct octo_world *world,
 
     if (!fatal_line_explains(fatal, world->now))
         return NULL;
-    if (exit->crash == NULL || fatal->line.level == LEVEL_FATAL)
+    if (exit->crash == NULL)
         return fatal;
-    return exit->crash->signal == SIGABRT && fatal->line.level == LEVEL_ERROR &&
-                   world->now - fatal->at <= ABORT_NS
-               ? fatal
-               : NULL;
+    const enum log_level least = exit->crash->signal == SIGABRT ? LEVEL_ERROR : LEVEL_FATAL;
+    return fatal->line.level >= least && world->now - fatal->at <= ABORT_NS ? fatal : NULL;
 }
 
 void exit_describe(const struct octo_world *world, const struct linux_exit *exit, const char *who,
@@ -127,14 +125,45 @@ static const struct exception *exception_of(const struct fatal_line *fatal, octo
     return NULL;
 }
 
-/* A check says why it fails in its last line, unless that belongs to a stack trace. */
-static void check_explain(const struct computer_state *state, octo_time_ns now, FILE *out)
+/* Returns whether it has named a function. */
+static bool site_explain(const struct linux_exit *exit, FILE *out)
 {
-    const struct exception *const exception = exception_of(&state->fatal, now);
+    if (exit->crash == NULL)
+        return false;
+    if (exit->crash->signal != WTERMSIG(exit->status))
+        fprintf(out, SAY_CAUSE(" on SIG%s"), sigabbrev_np(exit->crash->signal));
+    if (exit->crash->site[0] != '\0')
+        fprintf(out, SAY_CAUSE(" at <%s>"), exit->crash->site);
+    return exit->crash->site[0] != '\0';
+}
 
-    if (exception != NULL && exception->in_trace)
+static void name_explain(const struct fatal_line *fatal, FILE *out)
+{
+    char name[FATAL_NAME_BYTES];
+
+    if (fatal == NULL)
+        return;
+    fatal_line_name(fatal, name);
+    fprintf(out, SAY_SIGNATURE(" after %s"), name);
+}
+
+/* A check says why it fails in its last line, unless that belongs to a stack trace, or it crashes.
+ */
+static void check_explain(const struct octo_world *world, const struct linux_exit *exit, FILE *out)
+{
+    const struct computer_state *const state = &run_of(world)->computers[exit->computer];
+    const struct exception *const exception = exception_of(&state->fatal, world->now);
+
+    if (exception != NULL && exception->in_trace) {
         fprintf(out, SAY_CAUSE(": %s") SAY_FORMER(": %s"), exception->text, state->last_line);
-    else if (state->last_line[0] != '\0')
+        return;
+    }
+    const struct fatal_line *const fatal = fatal_of(world, exit);
+    if (site_explain(exit, out)) {
+        name_explain(fatal, out);
+        fputs(SAY_SIGNATURE_ENDS, out);
+    }
+    if (state->last_line[0] != '\0')
         fprintf(out, SAY_NOTE("; its last line") ": %s", state->last_line);
 }
 
@@ -144,19 +173,13 @@ static void crash_explain(const struct octo_world *world, const struct linux_exi
     const struct computer_state *const state = &run_of(world)->computers[exit->computer];
     const struct exception *const former = exception_of(&state->fatal, world->now);
     const struct fatal_line *const fatal = fatal_of(world, exit);
-    char name[FATAL_NAME_BYTES];
 
     if (former != NULL)
         fprintf(out, SAY_FORMER(" after %.*s"), former->name_size, former->text);
-    if (exit->crash != NULL && exit->crash->signal != WTERMSIG(exit->status))
-        fprintf(out, SAY_CAUSE(" on SIG%s"), sigabbrev_np(exit->crash->signal));
-    if (exit->crash != NULL && exit->crash->site[0] != '\0')
-        fprintf(out, SAY_CAUSE(" at <%s>"), exit->crash->site);
-    else if (fatal == NULL)
+    if (!site_explain(exit, out) && fatal == NULL)
         fputs(SAY_SIGNATURE(" without a message"), out);
     if (fatal != NULL) {
-        fatal_line_name(fatal, name);
-        fprintf(out, SAY_SIGNATURE(" after %s"), name);
+        name_explain(fatal, out);
         if (!fatal->is_last ||
             strstr(state->last_line, fatal->line.text + fatal->line.message) == NULL)
             fprintf(out, SAY_NOTE(" after %.200s"), fatal->line.text);
@@ -200,7 +223,7 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
     FILE *const out = fmemopen(why, sizeof why - 1, "w");
     octo_assert(out != NULL);
     if (check)
-        check_explain(state, world->now, out);
+        check_explain(world, exit, out);
     else
         crash_explain(world, exit, out);
     if (state->last_line[0] == '\0')

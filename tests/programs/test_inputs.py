@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 from scenario import HERE, TOOLS, Case
-from harness import wait_for
+from harness import execute, wait_for
 
 GOOD, BAD = "exec sleep 9\n", "exit 1 # no.\n"
 
@@ -68,6 +68,16 @@ class Farms(Case):
 
     def test_a_listed_folder(self):
         self.is_noticed((self.folder / "conf.d/a").touch, "conf.d has changed")
+
+    def test_a_shared_library_of_the_simulator(self):
+        source = re.search(r"/\S*/libsqlite3\.so\S*", execute("ldd", TOOLS / "octo-farm").stdout)[0]
+        copy = shutil.copy(source, self.outside)
+        words = "octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1, "--db", "db"
+        for status in 0, 2:
+            done = self.tool(*words, env={"LD_LIBRARY_PATH": str(self.outside)}, status=status)
+            with open(copy, "ab") as library:
+                library.write(b"rebuilt")
+        self.assertIn("another build", done.stderr)
 
     def test_equal_inputs_keep_their_results(self):
         self.farm(status=0)

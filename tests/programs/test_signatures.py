@@ -32,6 +32,14 @@ class Signals(Case):
             with self.subTest(words):
                 self.assertEqual(self.crash(words)["signature"].split(" on # ")[1], end)
 
+    def test_a_shell_passes_the_crash_of_its_child_on(self):
+        self.crash("v1")
+        for key in "client", "check":
+            self.scenario(**{key: "$OCTO_FILES/srv v2; exit $?"})
+            self.assertRegex(self.run_seed()["signature"], f"'{key}' on # exits with status # on SIGSEGV at <apply_v2>$")
+        self.scenario(check="$OCTO_FILES/srv v2; sleep 0.1; echo lost; exit 1")
+        self.assertRegex(self.run_seed()["signature"], "status #: lost$")
+
     def test_without_symbols_it_has_the_offset(self):
         self.needs("strip")
         execute("strip", "-o", self.folder / "srv", BUILD / "tests/programs-crashes")

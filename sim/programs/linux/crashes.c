@@ -8,6 +8,7 @@
 
 #define FRAMES_MAX   96u
 #define FRAMES_SHOWN 24u
+#define RELAY_NS     (10 * OCTO_MS)
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 _Static_assert((FRAMES_SHOWN + 2) * (PLACE_BYTES + 8) <= LINUX_STACK_BYTES, "every frame fits");
@@ -114,7 +115,7 @@ static void stack_write(const struct thread *thread, const struct stack_frame *f
             i < FRAMES_SHOWN ? place_name(thread->process, frames[i].address, place) : "...");
 }
 
-bool crash_examine(const struct process *process, int status, struct linux_crash *crash)
+static bool crash_read(const struct process *process, int status, struct linux_crash *crash)
 {
     const struct linux_model *const model = process->computer->model;
     const struct thread *thread = process->threads;
@@ -143,5 +144,23 @@ bool crash_examine(const struct process *process, int status, struct linux_crash
                        process->computer->name);
         crash->core_error = core_save(thread, signal, prefix, crash->core);
     }
+    return true;
+}
+
+/* A shell that fails just after its child has crashed passes that crash on. */
+bool crash_examine(const struct process *process, int status, struct linux_crash *crash)
+{
+    struct latest_crash *const latest = &process->computer->model->latest_crash;
+    const octo_time_ns now = process->computer->model->world->now;
+
+    if (!crash_read(process, status, crash)) {
+        if (status == 0 || latest->computer != process->computer || latest->parent != process->id ||
+            now - latest->at > RELAY_NS)
+            return false;
+        *crash = latest->crash;
+    }
+    const struct process *const parent = process->parent;
+    if (parent != NULL)
+        *latest = (struct latest_crash){*crash, process->computer, parent->id, now};
     return true;
 }

@@ -308,7 +308,13 @@ struct linux_model {
     struct computer *computers[LINUX_COMPUTERS];                     /* NULL: there is none */
     struct thread *threads[THREADS_MAX];
     const struct thread *stepping; /* the latest to run, which may have been freed */
-    uint64_t serial;               /* This orders waiters, and identifies items. */
+    struct latest_crash {
+        struct linux_crash crash;
+        const struct computer *computer;
+        int parent; /* of its process */
+        octo_time_ns at;
+    } latest_crash;
+    uint64_t serial; /* This orders waiters, and identifies items. */
     struct tree *tree;
     struct inode *inodes;
     struct inode *root; /* the one that root_create is making; see computer->root */
