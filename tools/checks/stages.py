@@ -384,6 +384,9 @@ def files(scope: Scope) -> None:
     for kind in ("ext4", "xfs", "btrfs"):
         scope.report.check(Check(f"litmus programs on {kind}", show=True, may_skip=True, command=[
             sys.executable, "tests/files/real.py", states, kind, "--trials", "2" if scope.quick else "16"]))
+    if not scope.quick:
+        scope.report.check(Check("the age of lost changes", show=True, may_skip=True, command=[
+            sys.executable, "tests/files/write_back.py", "ext4", "xfs", "btrfs"]))
     scope.report.check(Check("stories of wrong protocols", command=[
         "env", "OCTO_ALL_STORIES=1", sys.executable, "tests/files/test_protocols.py",
         RELEASE.program(scope.report, "tests/file-protocols")]))
