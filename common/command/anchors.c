@@ -139,7 +139,7 @@ static bool keys_have(const struct expansion *all, uint32_t from, uint32_t to, c
     return from < to;
 }
 
-/* NOLINTBEGIN(misc-no-recursion): ANCHORS_DEPTH_MAX bounds it. */
+/* ANCHORS_DEPTH_MAX bounds the recursion. */
 static bool node_emit(struct expansion *all, uint32_t at, uint32_t depth);
 static bool merge_emit(struct expansion *all, uint32_t at, uint32_t first_key, uint32_t depth);
 
@@ -203,7 +203,6 @@ static bool node_emit(struct expansion *all, uint32_t at, uint32_t depth)
     all->key_count = first_key;
     return good && node_emit(all, node->next - 1, depth);
 }
-/* NOLINTEND(misc-no-recursion) */
 
 bool anchors_expand(const struct entries *entries, yaml_parser_t *parser, anchors_taker *take,
                     void *context)
