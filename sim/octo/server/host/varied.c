@@ -76,17 +76,18 @@ static void roles_choose(struct machine *machine, uint64_t bits)
         options->digest_check = OCTO_DIGEST_ALARM;
 }
 
-static void limits_choose(struct machine *machine, uint64_t bits)
+static void limits_choose(struct machine *machine, uint64_t bits, bool lowest)
 {
     const struct server_engine *const servers = servers_of(machine->world);
     const struct octo_shim_options *const usual = &servers->options;
     const uint32_t extra = servers->sizes.kernel.command_bytes_max - usual->request_bytes_max;
     struct octo_shim_options *const options = &machine->settings.options;
     struct octo_config *const kernel = &machine->sizes.kernel;
-    const uint32_t lower = choose(bits, CHOICE_REQUEST, 3);
+    const uint32_t lower = lowest ? 1 : choose(bits, CHOICE_REQUEST, 3);
 
     options->request_bytes_max = lower != 0 ? lower * REQUEST_BYTES_LOW : usual->request_bytes_max;
-    options->reply_bytes_max = choose(bits, CHOICE_REPLY, 4) == 1 ? usual->request_bytes_max : 0;
+    options->reply_bytes_max =
+        !lowest && choose(bits, CHOICE_REPLY, 4) == 1 ? usual->request_bytes_max : 0;
     machine->sizes.client_command_bytes = options->request_bytes_max + extra;
     kernel->command_bytes_max = kernel->result_bytes_max =
         (uint32_t)octo_max_u64(options->request_bytes_max, options->reply_bytes_max) + extra;
@@ -116,17 +117,28 @@ static bool falls_short(const struct machine *machine, enum octo_err halt)
             own->machine_memory_bytes < limits->machine_memory_bytes);
 }
 
+/* Before a node's first snapshot, nothing but a long command in its log tells it that a limit is
+ * too low. Few restarts fall in that time, so the operator aims at it. */
+static bool only_log_shows_limit(const struct machine *machine)
+{
+    return machine->host->formatted &&
+           replicas_of(machine->world)->longest_command > 2 * REQUEST_BYTES_LOW &&
+           octo_simdisk_files(machine->host->disk, OCTO_FILE_SNAPSHOT, NULL, 0) <=
+               1; /* the spare */
+}
+
 /* The limits of a user's state machine stay as kernel/machine.h promises them. The operator rarely
  * makes the mistake of going below the cluster's. */
 static void limits_edit(struct machine *machine, uint64_t bits)
 {
     if (machine->world->machine != &octo_machine_kv)
         return;
-    limits_choose(machine, bits);
-    if (choose(bits, CHOICE_MISTAKE, 3) != 1 &&
+    const bool aimed = bits != 0 && only_log_shows_limit(machine);
+    limits_choose(machine, bits, aimed);
+    if (!aimed && choose(bits, CHOICE_MISTAKE, 3) != 1 &&
         (falls_short(machine, OCTO_ERR_ROOM_SESSIONS) ||
          falls_short(machine, OCTO_ERR_ROOM_RESULTS) || falls_short(machine, OCTO_ERR_ROOM_MEMORY)))
-        limits_choose(machine, 0);
+        limits_choose(machine, 0, false);
 }
 
 void varied_settings_draw(struct machine *machine)
