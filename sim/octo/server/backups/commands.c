@@ -169,11 +169,14 @@ void backups_init(struct octo_world *world, octo_node_id machine)
                                  .actor = (uint8_t)machine,
                                  .incarnation = world->hosts[machine].incarnation};
     const bool joins = cluster_settings(world, machine)->options.joins;
+    char directory[PATH_BYTES];
     uint64_t bits;
 
     if (world_chance(world, &key, joins ? INIT_JOINING_PPM : INIT_FOUNDER_PPM, false, &bits) &&
         files_count(backups_of(world), machine) == 0)
         init(world, machine, bits);
+    else if (feature_on(world, FEATURE_OWN_RECOVERY))
+        files_prepare(backups_of(world), machine, directory);
 }
 
 void backups_erase(struct octo_world *world, octo_node_id machine)

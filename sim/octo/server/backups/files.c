@@ -231,6 +231,20 @@ void files_names_sync(struct backups *backups, const char *directory)
 
 /* ---- Whole directories ----------------------------------------------------------------------- */
 
+void files_prepare(struct backups *backups, octo_node_id machine, char directory[PATH_BYTES])
+{
+    const struct octo_world *world = backups->world;
+    char path[2 * PATH_BYTES];
+
+    (void)snprintf(path, sizeof path, "%s/machine", files_directory(directory, machine));
+    if (!feature_on(world, FEATURE_OWN_RECOVERY) || files_find(backups, path) != NULL)
+        return;
+    struct plain_file *file = files_create(backups, path);
+    files_resize(backups, file, strlen(world->machine->name));
+    memcpy(file->bytes, world->machine->name, file->size);
+    file->existed = file->name_synced = file->bytes_synced = true;
+}
+
 void files_release(struct backups *backups, octo_node_id machine)
 {
     if (cluster_server(backups->world, machine) == NULL)

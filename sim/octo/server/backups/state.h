@@ -128,6 +128,10 @@ struct plain_file *files_find(struct backups *backups, const char *path);
 /* files_directory writes the path of a machine's directory, and returns it. */
 const char *files_directory(char path[PATH_BYTES], octo_node_id machine);
 
+/* files_prepare writes that path too. It also names the state machine in the directory, as init
+ * would have done first: the simulator formats most disks without that command. */
+void files_prepare(struct backups *backups, octo_node_id machine, char directory[PATH_BYTES]);
+
 /* These end a command's use of a machine's disk. files_power_loss also loses some of what was not
  * synced, and files_wipe empties the directory. */
 void files_release(struct backups *backups, octo_node_id machine);

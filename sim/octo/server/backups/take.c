@@ -161,22 +161,6 @@ static enum octo_err take_command(const struct octo_storage *storage, void *argu
     return octo_backup_take(storage, taking->directory, taking->file, &taking->told);
 }
 
-/* The simulator formats most disks without init, which would have named the state machine. */
-static void directory_prepare(struct backups *backups, octo_node_id machine,
-                              char directory[PATH_BYTES])
-{
-    const struct octo_world *world = backups->world;
-    char path[2 * PATH_BYTES];
-
-    (void)snprintf(path, sizeof path, "%s/machine", files_directory(directory, machine));
-    if (!feature_on(world, FEATURE_OWN_RECOVERY) || files_find(backups, path) != NULL)
-        return;
-    struct plain_file *file = files_create(backups, path);
-    files_resize(backups, file, strlen(world->machine->name));
-    memcpy(file->bytes, world->machine->name, file->size);
-    file->existed = file->name_synced = file->bytes_synced = true;
-}
-
 static bool take(struct backups *backups, octo_node_id machine, const char *file, uint64_t bits,
                  struct octo_backup_claim *claim)
 {
@@ -184,7 +168,7 @@ static bool take(struct backups *backups, octo_node_id machine, const char *file
     struct octo_oracles *oracles = replicas_of(world)->oracles;
     struct taking taking = {.file = file};
 
-    directory_prepare(backups, machine, taking.directory);
+    files_prepare(backups, machine, taking.directory);
     backups->logs[machine] = (struct octo_history_prefix){
         .shared = backups->snapshot != 0 ? octo_oracles_committed(oracles) : 0};
     const enum octo_err err = file_make(backups, file, bits, take_command, &taking);
@@ -279,7 +263,7 @@ static void place_add(struct backups *backups, struct recovering *recovering, oc
         if (!take(backups, machine, kept_path(path, machine), bits, &claim))
             return;
     } else {
-        directory_prepare(backups, machine, path);
+        files_prepare(backups, machine, path);
         backups->logs[machine] = (struct octo_history_prefix){.shared = 0};
         recovering->directories |= 1u << machine;
     }
