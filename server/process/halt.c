@@ -1,4 +1,5 @@
 #include "server/process/halt.h"
+#include "server/process/options.h"
 
 #include <stdio.h>
 
@@ -140,6 +141,21 @@ struct octo_halt octo_halt_of_format(const struct octo_unknown_format *unknown,
                    (unsigned long long)unknown->offset);
     halt.happened = text;
     return halt;
+}
+
+/* Releases up to 0.4.0 appended such commands above the cluster's limit, so the settings of the
+ * other nodes may not be enough. */
+struct octo_halt octo_halt_of_command(uint32_t bytes, char text[OCTO_HALT_TEXT_BYTES])
+{
+    const uint32_t needed = (uint32_t)octo_min_u64(bytes, OCTO_REQUEST_BYTES_MOST);
+
+    (void)snprintf(text, OCTO_HALT_TEXT_BYTES,
+                   "its log has a command of %uKiB, which is more than this node has room for",
+                   (needed + 1023) / 1024);
+    return (struct octo_halt){text,
+                              "Set request-bytes-max to at least that, and to no less than on the "
+                              "other nodes.",
+                              false};
 }
 
 /* A restart would take whatever is at the path now, which may be an older copy or empty. */

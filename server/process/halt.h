@@ -24,6 +24,9 @@ void octo_halt_name_versions(struct octo_halt *halt, const struct octo_node *nod
 struct octo_halt octo_halt_of_format(const struct octo_unknown_format *unknown,
                                      char text[OCTO_HALT_TEXT_BYTES]);
 
+/* octo_halt_of_command does so for a log with a command that is too long for the settings. */
+struct octo_halt octo_halt_of_command(uint32_t bytes, char text[OCTO_HALT_TEXT_BYTES]);
+
 /* octo_halt_of_displacement explains the event DISPLACED of server/server.h in the same way. */
 struct octo_halt octo_halt_of_displacement(const char *file, bool replaced,
                                            char text[OCTO_HALT_TEXT_BYTES]);

@@ -55,6 +55,7 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the kernel does not take this configuration");
         return OCTO_ERR_RANGE;
     }
+    server->lifecycle.command_bytes = event->opened.command_bytes;
     commit_file_load(server, event->opened.commit);
     if (event->opened.command_bytes > config->command_bytes_max &&
         server->commit_file.saved.halt == OCTO_ERR_OK)
@@ -147,6 +148,9 @@ static void halted(struct octo_server *server)
                        (unsigned long long)server->commit_file.saved.halt_index);
         halt.happened = happened;
     }
+    if (server->kernel.halted == OCTO_ERR_ROOM_RESULTS &&
+        lifecycle->command_bytes > server->kernel.config.command_bytes_max)
+        halt = octo_halt_of_command(lifecycle->command_bytes, happened);
     if (lifecycle->unknown.field != NULL)
         halt = octo_halt_of_format(&lifecycle->unknown, happened);
     halt_report(server, &halt);

@@ -42,6 +42,7 @@ struct server_lifecycle {
     enum octo_err halt_reason; /* reason of the last halt; OK if there was none */
     octo_time_ns halt_wall;
     struct octo_unknown_format unknown; /* The last OPEN has found this. */
+    uint32_t command_bytes;             /* Likewise: the size of the log's longest command. */
     octo_time_ns restart_at;            /* OCTO_NEVER unless a restart is due */
     octo_time_ns restart_pause;
     uint32_t restarts;

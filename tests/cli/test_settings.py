@@ -101,6 +101,7 @@ class Settings(FolderCase):
             before = files()
             said = execute(OCTOD, "--config", cluster.config(1), status=1).stderr
             self.assertIn("request-bytes-max", said)
+            self.assertIn(f"a command of {values * len(VALUE) // 1024 + 1}KiB", said)
             self.assertNotIn("damaged", said)
             self.assertEqual(files(), before)
             self.restart(cluster, 1, *RAISED)
