@@ -24,6 +24,7 @@ TABLE = [
     ("tests/golden/hashes.txt",                     "hashes bugs",           ""),
     ("tests/bugs/known-seeds.txt",                  "bugs",                  ""),
     ("oracle/ sim/octo/server/checks/",             f"{RUNS} sweep {HUNT}",  "*"),
+    ("sim/octo/strict/ sim/octo/checks.c",          f"{RUNS} sweep {HUNT}",  "*"),
     ("sim/faults/exempt.* sim/faults/cases.*",      f"{RUNS} sweep {HUNT}",  "*"),
     ("tests/bugs/ tools/bugs/ tools/octo-bugs",     f"plans docs {HUNT}",    "@lint view-plans octo-min-table"),
     ("kernel/raft/ kernel/wal/ kernel/snapshot/",   f"{RUNS} sweep",         f"{LINKED} programs-pairs"),

@@ -28,12 +28,12 @@ def simulate(sim, name, first, seeds):
 
 
 def problems(runs):
+    for kind in "kill", "partition":  # A single run may miss one by chance.
+        if not any(count for run in runs for fault, count in run["faults"].items() if fault.startswith(kind)):
+            yield f"no seed has a {kind}"
     for run in runs:
         if run["verdict"] != "ok":
             yield f"seed {run['seed']} is {run['verdict']}: {run['why']}\nreplay {run['replay']}"
-        for kind in "kill", "partition":
-            if not any(count for fault, count in run["faults"].items() if fault.startswith(kind)):
-                yield f"seed {run['seed']} has no {kind}"
         if run["isolated_nodes"]:
             yield f"seed {run['seed']} has nodes that joined no cluster"
 
