@@ -1,5 +1,6 @@
 """Threads that wait by computing or polling. Each loop that changes its state costs seconds, so most are in Long."""
 import json
+import resource
 import unittest
 
 from scenario import BUILD, Case, execute
@@ -18,6 +19,14 @@ class Loops(Case):
         for key in ("hash", "memory_hash"):
             self.assertEqual(runs[0][key], runs[1][key])
         return runs[0]
+
+    def computes_with_steady_flags(self, way):
+        """The loop takes this host about 3.5 s."""
+        before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime
+        execute(LOOPS, way, variables={"TURNS": "50000000"})
+        seconds = resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime - before
+        self.scenario(check=f"TURNS={int(5e7 * 3.5 / seconds)} {LOOPS} {way}", time="100ms", recovery="1s")
+        self.assertIn("round 3", self.output())
 
 
 class Short(Loops):
@@ -42,6 +51,9 @@ class Short(Loops):
     def test_seconds_of_computing_pass_beside_another_thread(self):
         self.computes("import _thread, time; _thread.start_new_thread(time.sleep, (99,)); ")
 
+    def test_a_floating_point_counter_is_no_wait(self):
+        self.computes_with_steady_flags("floating")
+
     def test_the_limit_is_undecided(self):
         self.scenario(node="i=0; while :; do i=$((i + 1)); done", check="true", time="100ms")
         run = self.run_seed(env=IMPATIENT)
@@ -64,6 +76,9 @@ class Long(Loops):
         for way in ("counting", "irregular", "lengthy"):
             with self.subTest(way):
                 self.ends(f"{LOOPS} {way}", limit={})
+
+    def test_a_wide_stride_is_no_wait(self):
+        self.computes_with_steady_flags("striding")
 
     def test_ranges_and_replays_agree(self):
         self.scenario(check=f"{LOOPS} counting; {LOOPS} irregular", time="100ms")

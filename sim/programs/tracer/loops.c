@@ -8,6 +8,7 @@
 #include "sim/programs/tracer/state.h"
 
 #include <stdlib.h>
+#include <sys/ptrace.h>
 
 /* A sample is long if a short one has no period, and no earlier one has had any. */
 #define SHORT_STEPS   2400u
@@ -235,4 +236,36 @@ void loop_describe(const struct tracee *tracee, const struct loop_samples *sampl
     registers_describe(samples, loop);
     if (!tracer_read(tracee, loop->address, loop->code, sizeof loop->code))
         loop->address = 0;
+}
+
+struct turn_state {
+    uint64_t words[offsetof(struct user_regs_struct, orig_rax) / sizeof(uint64_t)];
+    struct user_fpregs_struct floats;
+};
+
+static bool turn_state_read(const struct tracee *tracee, struct turn_state *state)
+{
+    *state = (struct turn_state){.words = {0}};
+    memcpy(state->words, &tracee->registers, sizeof state->words);
+    return ptrace(PTRACE_GETFPREGS, tracee->tid, NULL, &state->floats) == 0;
+}
+
+/* The flags do not show the progress of a floating-point counter, a wide stride or a scan. */
+bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples)
+{
+    struct turn_state before, after;
+
+    if (samples == NULL || samples->periodic == NULL || !turn_state_read(tracee, &before))
+        return false;
+    for (uint32_t i = 0; i < samples->periodic->period; i++) {
+        if (!tracee_step(tracee))
+            return false;
+    }
+    if (!turn_state_read(tracee, &after))
+        return false;
+    for (size_t i = 0; i < sizeof before.words / sizeof before.words[0]; i++) {
+        if (after.words[i] - before.words[i] > 1 && before.words[i] - after.words[i] > 1)
+            return false;
+    }
+    return memcmp(&before.floats, &after.floats, sizeof before.floats) == 0;
 }

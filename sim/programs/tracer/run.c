@@ -318,8 +318,9 @@ static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct sto
     }
 }
 
-/* The thread may still reach another stop between two samples. */
-static void run_sampled(struct tracee *tracee, struct stop *stop)
+/* The thread may still reach another stop between two samples. Returns false if it is to compute
+ * on, which it is not once it counts as `endless`. */
+static bool run_sampled(struct tracee *tracee, bool endless, struct stop *stop)
 {
     struct loop_samples *samples = NULL;
     uint32_t count = 0;
@@ -327,7 +328,7 @@ static void run_sampled(struct tracee *tracee, struct stop *stop)
     for (uint32_t tries = 0; tries < 2 * LOOP_SAMPLES && count < LOOP_SAMPLES; tries++) {
         if (run_watched(tracee, watchdog_first_limit(), stop) == 0) {
             free(samples);
-            return;
+            return true;
         }
         count = loop_sample(tracee, &samples);
     }
@@ -335,7 +336,9 @@ static void run_sampled(struct tracee *tracee, struct stop *stop)
     stop->loop = (struct loop){.address = 0};
     if (count == LOOP_SAMPLES)
         loop_describe(tracee, samples, &stop->loop);
+    const bool stops = endless || (stop->loop.only_waits && loop_only_counts(tracee, samples));
     free(samples);
+    return stops;
 }
 
 /* A program that has spun will do so on its other nodes, after its restarts and in later runs. This
@@ -361,8 +364,7 @@ static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
             return true;
         const bool endless = computed_ns >= tracer_endless_seconds() * OCTO_SECOND;
         if (endless || (may_wait && computed_ns >= WAITING_SECONDS * OCTO_SECOND)) {
-            run_sampled(tracee, stop);
-            if (endless || stop->kind != STOP_ENDLESS || stop->loop.only_waits)
+            if (run_sampled(tracee, endless, stop))
                 break;
             may_wait = false;
         }

@@ -251,6 +251,9 @@ struct loop_samples;
 uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples);
 void loop_describe(const struct tracee *tracee, const struct loop_samples *samples,
                    struct loop *loop);
+/* loop_only_counts steps through one more turn of a loop that only waits, and says whether that
+ * changes no register by more than 1. */
+bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples);
 
 /* ---- inspect.c ---- */
 

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -153,6 +154,27 @@ static unsigned long overworking(int round)
     return computing_for((unsigned)round * 1000000000000ul);
 }
 
+/* The comparisons of these two set the same flags in every turn. */
+static unsigned long floating(int round)
+{
+    const double end = round == 1 ? atof(getenv("TURNS")) : 0;
+    double sum = 0;
+
+    for (double turn = 0; turn < end; turn++)
+        sum = sum / 3 + turn;
+    return (unsigned long)sum;
+}
+
+static unsigned long striding(int round)
+{
+    const unsigned long end = round == 1 ? strtoul(getenv("TURNS"), NULL, 10) * 256 : 0;
+    unsigned long sum = 0;
+
+    for (unsigned long at = 0; at < end; at += 256)
+        sum = sum / 3 + at;
+    return sum;
+}
+
 int main(int count, char **words)
 {
     static const struct {
@@ -161,7 +183,8 @@ int main(int count, char **words)
     } ways[] = {{"counting", counting},   {"lengthy", lengthy},         {"irregular", irregular},
                 {"spinning", spinning},   {"reading", reading},         {"stamping", stamping},
                 {"yielding", yielding},   {"calibrating", calibrating}, {"measuring", measuring},
-                {"computing", computing}, {"overworking", overworking}};
+                {"computing", computing}, {"overworking", overworking}, {"floating", floating},
+                {"striding", striding}};
     pthread_t other;
 
     for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {
