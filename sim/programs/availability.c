@@ -69,6 +69,16 @@ void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
     }
 }
 
+/* Before the faults, a workload asks the nodes without a client whether they serve at all. */
+static bool is_visiting(const struct octo_world *world, uint32_t client)
+{
+    const struct programs_run *const run = run_of(world);
+
+    return generates(world) && !run->census.closed && run->census.operated &&
+           run->clients < host_count(programs_serving(&world->options)) &&
+           run->census.served_event[run->driver.clients[client].op.node] == 0;
+}
+
 void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered)
 {
     const struct programs_run *const run = run_of(world);
@@ -83,6 +93,6 @@ void programs_client_printed(struct octo_world *world, uint32_t computer, bool a
         pending |= run->history.processes[i].computer == computer &&
                    run->history.processes[i].incarnation == run->computers[computer].incarnation &&
                    run->history.processes[i].pending != 0;
-    if (pending && !availability_waits(world, waiter))
+    if (pending && !availability_waits(world, waiter) && !is_visiting(world, waiter))
         availability_asks(world, waiter, 0);
 }

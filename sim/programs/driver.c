@@ -257,6 +257,10 @@ static void next_begin(struct octo_world *world, uint32_t number)
     } else if (driver->planned) {
         line_begin(world, number);
     } else {
+        /* A visit to a standby must not add to a wait that `availability` measures. */
+        if (driver->generator.settings.impatient &&
+            (run_of(world)->census.closed || availability_waits(world, number)))
+            driver->generator.unvisited = driver->generator.silent = 0;
         driver->generated++;
         operation_begin(world, number,
                         generator_next(&driver->generator, world, number, client->holds),

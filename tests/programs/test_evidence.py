@@ -119,6 +119,16 @@ class Recovery(Evidence):
             self.served(workload, "strands", clients=1, more=self.STEP)
             self.assertIn("1 of 3, without n2 n3", self.run_seed()["why"])
 
+    def test_it_does_with_availability_too(self):
+        self.served("set", "strands", clients=1, availability="5s", more=self.STEP)
+        self.assertIn("1 of 3, without n2 n3", self.run_seed()["why"])
+
+    def test_a_visit_to_a_silent_standby_is_no_wait(self):
+        self.served("set", clients=1, availability="100ms", timeout="300ms", time="5s",
+                    node="[ $OCTO_NODE = 1 ] || { sleep 0.001; kill -STOP $$; } & exec $OCTO_FILES/workloads serve set")
+        self.ends(self.replay('op node=n1 command="read"', 'op node=n2 command="read"', 'op node=n1 command="read"'), "ok")
+        self.assertIn("no answer within", (self.folder / "run.edn").read_text())
+
     def test_the_functions_decide_what_is_demanded(self):
         for workload, functions, flaws, expected in [("set", "read", "forbids demotes", "ok"), ("set", "add", "", "ok"),
                                                      ("set", "add", "read-only", NO_WRITE), ("set", "add", "demotes", FEWER),

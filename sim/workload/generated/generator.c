@@ -121,8 +121,7 @@ void generator_init(struct generator *generator, struct octo_world *world,
     *generator = (struct generator){.settings = *settings};
     for (uint32_t i = 0; i < settings->clients; i++)
         generator->clients[i].node = nodes_nth(targets, first_node + i);
-    /* A visit to a standby would count as a wait of an impatient client. */
-    if (generator_writes(generator) && !settings->impatient) {
+    if (generator_writes(generator)) {
         for (uint32_t i = settings->clients; i < host_count(targets); i++)
             generator->unvisited |= 1u << nodes_nth(targets, first_node + i);
     }
