@@ -91,6 +91,8 @@ static bool is_to_blame(const struct octo_world *world, const struct linux_exit 
 
     if (!speaks || fatal->at < lack->at)
         return first_start && recent && lack->just_now && !grave;
+    if (fatal->line.level <= LEVEL_WARNING && !(first_start && fatal->is_last))
+        return false;
     if (names_call(line, lack->name))
         return grave || recent;
     return first_start && recent && lack->error != 0 && (lack->just_now || !common) &&

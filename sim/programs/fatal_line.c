@@ -88,18 +88,31 @@ static void message_append(char name[FATAL_NAME_BYTES], const char *text)
             separator = " ";
         }
         text += size;
-        if (*text == '.')
+        if (*text == '.' && strcasecmp(name, "fatal error") != 0)
             return;
-        if (*text == ':' || *text == ',') {
-            separator = *text++ == ':' ? ": " : ", ";
+        if (*text == ':' || *text == ',' || *text == '.') {
+            separator = *text++ == ',' ? ", " : ": ";
             counts = words <= 1 || is_prose(text + strspn(text, " "), separator[0] == ',');
         }
     }
 }
 
+/* klog, and Rust for the error of `main`, put a whole message into quotes. */
+static void message_unquote(char *text)
+{
+    char *const open = text + (begins(text, "Error: ") ? strlen("Error: ") : 0);
+    char *const close = *open == '"' ? strchr(open + 1, '"') : NULL;
+
+    if (close == NULL || !is_prose(open + 1, false))
+        return;
+    *open = ' ';
+    *close = ' ';
+}
+
 static void line_name(const struct log_line *line, char name[FATAL_NAME_BYTES])
 {
     size_t head = line->message;
+    char message[LOG_TEXT_BYTES];
 
     if (begins(line->text, RUST_PANIC)) { /* Its place follows or, in old releases, its message. */
         head = strlen(RUST_PANIC);
@@ -108,7 +121,9 @@ static void line_name(const struct log_line *line, char name[FATAL_NAME_BYTES])
     }
     name[0] = '\0';
     name_append(name, line->text, head);
-    message_append(name, line->text + head);
+    (void)snprintf(message, sizeof message, "%s", line->text + head);
+    message_unquote(message);
+    message_append(name, message);
     if (name[0] == '\0')
         name_append(name, "#", 1);
 }
@@ -128,6 +143,13 @@ void fatal_line_name(const struct fatal_line *fatal, char name[FATAL_NAME_BYTES]
 static bool is_routine(const char *message)
 {
     return begins(message, "the database system is ") || begins(message, "terminating connection ");
+}
+
+static bool says_it_goes_on(const struct log_line *line)
+{
+    return line->level > LEVEL_WARNING && line->level < LEVEL_FATAL &&
+           (strcasestr(line->text, "falling back to") != NULL ||
+            strcasestr(line->text, "continuing without") != NULL);
 }
 
 /* A program says this after its reason, whatever that is. */
@@ -187,6 +209,23 @@ static void go_frame_follow(struct fatal_line *fatal, const char *text)
     fatal->wants_frame = false;
 }
 
+/* .NET indents a message below its category, and Rust's anyhow the causes of an error. Returns
+ * whether the line is one of those. */
+static bool cause_follow(struct fatal_line *fatal, const char *text)
+{
+    const size_t used = strlen(fatal->line.text);
+
+    if (fatal->is_last && strcmp(text, "Caused by:") == 0) {
+        fatal->wants_cause = true;
+        return true;
+    }
+    fatal->wants_cause &= text[0] == ' ' && !begins(text + strspn(text, " "), "at ");
+    if (fatal->wants_cause)
+        (void)snprintf(fatal->line.text + used, sizeof fatal->line.text - used, ": %s",
+                       text + strspn(text, " 0123456789:"));
+    return fatal->wants_cause;
+}
+
 void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns now)
 {
     const bool continues = fatal->exception.continues, adjacent = fatal->is_last;
@@ -195,10 +234,14 @@ void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns 
     log_line_read(text, &line);
     if (is_routine(line.text + line.message))
         line.level = LEVEL_INFO;
+    else if (says_it_goes_on(&line))
+        line.level = LEVEL_WARNING;
     logged_error_follow(&fatal->logged_error, text, now);
     /* An exception that a warning mentions has been handled. */
     const bool is_exception = exception_follow(&fatal->exception, text, now) &&
                               (continues || (line.level >= LEVEL_PLAIN && text[0] != '{'));
+    if (cause_follow(fatal, text))
+        return;
     if (is_exception) {
         line.level = line.level == LEVEL_FATAL ? LEVEL_FATAL : LEVEL_ERROR;
         line.message = 0;
@@ -231,6 +274,7 @@ void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns 
     fatal->gave_up = false;
     fatal->outlived = again && !is_exception;
     fatal->wants_frame = begins(text, "panic: runtime error: ");
+    fatal->wants_cause = begins(text, "crit: ") || begins(text, "fail: ");
     fatal->function[0] = '\0';
 }
 

@@ -20,6 +20,7 @@ struct fatal_line {
     bool is_last;      /* Nothing has been printed since, but for the start of a trace. */
     bool outlived;     /* It has recurred, or is an exception that ordinary logging has followed. */
     bool wants_frame;  /* It is an error of Go's runtime, whose words are the same everywhere. */
+    bool wants_cause;  /* The indented lines that come next belong to its message. */
     char function[64]; /* in which that has occurred, or "" */
     struct exception exception, logged_error;
 };

@@ -24,7 +24,8 @@ static bool is_among(const char *list, const char *word, size_t size)
 /* The letters are MongoDB's and glog's, and the numbers are pino's and bunyan's. */
 static enum log_level level_named(const char *word, size_t size)
 {
-    if (is_among("info inf note notice log debug dbg trace trc i d 10 20 30 ", word, size))
+    if (is_among("information info inf note notice log debug dbg trace trc i d 10 20 30 ", word,
+                 size))
         return LEVEL_INFO;
     if (is_among("warning warn wrn w 40 ", word, size))
         return LEVEL_WARNING;
@@ -50,7 +51,7 @@ static void text_append(struct log_line *out, const char *text, size_t size)
 static const char *field_find(const char *line, const char *const *keys, size_t *size)
 {
     for (; *keys != NULL; keys++) {
-        for (const char *at = line; (at = strstr(at, *keys)) != NULL; at++) {
+        for (const char *at = line; (at = strcasestr(at, *keys)) != NULL; at++) {
             const char *value = at + strlen(*keys);
             if (at > line && at[-1] == '"' && strncmp(value, "\":", 2) == 0)
                 value += 2 + strspn(value + 2, " ");
@@ -69,32 +70,40 @@ static const char *field_find(const char *line, const char *const *keys, size_t 
     return NULL;
 }
 
+static const char *const error_keys[] = {"errmsg", "error", "err", NULL};
+
 /* Many loggers give a general message, and the cause in a field of its own. */
 static void error_append(const char *line, struct log_line *out)
 {
-    static const char *const keys[] = {"errmsg", "error", "err", NULL};
     size_t size = 0;
-    const char *const error = out->level >= LEVEL_ERROR ? field_find(line, keys, &size) : NULL;
+    const char *const error =
+        out->level >= LEVEL_ERROR ? field_find(line, error_keys, &size) : NULL;
 
     if (error == NULL || size == 0)
         return;
-    text_append(out, ": ", 2);
+    text_append(out, ": ", out->text[0] != '\0' ? 2 : 0);
     text_append(out, error, size);
 }
 
 static bool fields_read(const char *line, struct log_line *out)
 {
-    static const char *const levels[] = {"level",  "severity",  "levelname", "lvl",
-                                         "@level", "log.level", "s",         NULL};
-    static const char *const messages[] = {"msg", "message", "@message", "event", NULL};
+    static const char *const levels[] = {"level",     "severity", "levelname", "lvl", "@level",
+                                         "log.level", "loglevel", "@l",        "s",   NULL};
+    static const char *const messages[] = {"msg", "message", "@message", "@mt",
+                                           "@m",  "event",   NULL};
     size_t level_size = 0, size = 0;
     const char *const message = field_find(line, messages, &size);
-    const char *const level = message != NULL ? field_find(line, levels, &level_size) : NULL;
+    const bool has_error =
+        message == NULL && field_find(line, error_keys, &size) != NULL && size > 0;
+    const char *const name =
+        message != NULL || has_error ? field_find(line, levels, &level_size) : NULL;
+    const enum log_level level = name != NULL ? level_named(name, level_size) : LEVEL_PLAIN;
 
-    if (message == NULL || (level == NULL && line[0] != '{'))
+    if (message != NULL ? name == NULL && line[0] != '{' : level < LEVEL_ERROR)
         return false;
-    out->level = level != NULL ? level_named(level, level_size) : LEVEL_PLAIN;
-    text_append(out, message, size);
+    out->level = level;
+    if (message != NULL)
+        text_append(out, message, size);
     error_append(line, out);
     return true;
 }
@@ -125,6 +134,10 @@ static const char *marked_read(const char *line, struct log_line *out)
 {
     const size_t digits = strspn(line, DIGITS);
 
+    if (strncmp(line, "fail: ", strlen("fail: ")) == 0) { /* .NET */
+        out->level = LEVEL_ERROR;
+        return line;
+    }
     if (isupper((unsigned char)line[0]) && strspn(line + 1, DIGITS) >= 4 &&
         level_named(line, 1) != LEVEL_PLAIN) {
         out->level = level_named(line, 1);

@@ -89,6 +89,8 @@ class Exits(Case):
         for node, verdict in ((f"{call}; echo cannot load typo.so", "broken"),
                               (f"{file}; echo typo.so: No such file or directory", "broken"),
                               (f"{call}; echo WARN no io_uring_setup; echo FATAL no log", "broken"),
+                              (f"{call}; echo WARN no io_uring_setup; echo INFO ready", "broken"),
+                              (f"{again}; {call}; echo WARN no io_uring_setup", "broken"),
                               (f"{call}; echo no ring: Function not implemented", "undecided"),
                               (f"{call}; sleep 0.6; echo FATAL io_uring_queue_init failed", "undecided"),
                               (f"{again}; {call}; echo io_uring_setup failed", "undecided")):
