@@ -377,7 +377,7 @@ test('programs-disks', python, args: [runner, files('programs/test_disks.py'), m
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-faults', python, args: [runner, files('programs/test_faults.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
+  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-random-faults', python, args: [runner, files('programs/test_random_faults.py'), meson.project_build_root()],
   depends: octo_sim, suite: 'cli', kwargs: usual)
 test('programs-aims', python, args: [runner, files('programs/test_aims.py'), meson.project_build_root()],

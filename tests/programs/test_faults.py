@@ -86,6 +86,25 @@ class Triggers(Faults):
         run = self.passes()
         self.assertEqual((run["missed_triggers"], run["missed_steps"]), ({}, {}))
 
+    def test_a_connection_and_an_answer(self):
+        server = 'import _socket, time; s = _socket.socket(); s.bind(("", 9)); s.listen(); time.sleep(99)'
+        self.steps("when n1 accepts restart n2", "when n2 answers pause it for 1s", nodes=2, clients=1, time="2s",
+                   node=f"[ $OCTO_NODE = 1 ] && exec python3 -Sc '{server}'; sleep 1; bash -c ': </dev/tcp/n1/9'; {IDLE}",
+                   workload="register", functions="read",
+                   invoke="""while read op; do echo '{"type": "ok", "value": null}'; done""")
+        run = self.passes()
+        self.assertEqual((run["faults"]["kill"], run["faults"]["pause"]), (1, 1))
+
+    def test_the_minimizer_keeps_the_steps_that_matter(self):
+        self.steps("when n1 starts pause it for 123ms", "when n1 prints saved terminate it for 1s",
+                   "when n1 exits power off it for 1s", setup=": > f", ready="true",
+                   node=f"[ -e old -a ! -s f ] && echo octo: violated lost; {ONCE}; sync .; sleep 1; echo a > f; echo saved; {IDLE}")
+        seed = self.failing_run("always: lost")["seed"]
+        story = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "--jobs", 1, "-o", "plan", status=0).stdout
+        self.assertEqual(re.findall(r"(?m)^step of=(.)", (self.folder / "plan").read_text()), ["2", "3"])
+        self.assertIn("power", story)
+        self.tool("octo-sim", "--replay", "plan", "--strict", status=1)
+
     def test_a_step_does_not_keep_the_cluster_from_serving(self):
         self.steps("when n1 starts stop it", ready="sleep 12")
         self.passes()

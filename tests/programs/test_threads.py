@@ -112,7 +112,9 @@ class Short(Threads):
         """Returns the start and the length of each delay, in milliseconds."""
         self.scenario(node=f"exec {RACES} stalls", check="sleep 0.2", time="1s", more=more)
         for seed in seeds:
-            self.assertEqual(self.run_seed("--trace", "trace", seed=seed)["verdict"], "ok")
+            run = self.run_seed("--trace", "trace", seed=seed)
+            pauses = re.findall(r" fault +pause ", (self.folder / "trace").read_text())
+            self.assertEqual((run["verdict"], run["faults"].get("pause", 0)), ("ok", len(pauses)))
             for line in (self.folder / "trace").read_text().splitlines():
                 if found := re.search(r"^ *\d+ +([\d.]+) .* is preempted for ([\d.]+) ms", line):
                     yield float(found[1]) / 1000, float(found[2])
