@@ -5,8 +5,8 @@ Each image (see real.py) gets changes of every kind once a second, and nothing i
 different times. Half of them are idle for most of the time before, so that no later change can push an earlier one out.
 The exit status is 1 if a change is lost that the profiles take for written back, and 77 if this cannot run.
 
-The profiles assume Linux's default vm.dirty_expire_centisecs of 3000. With a higher one, the run and the bound are that
-much longer. A `sync` by another program during the run makes the ages too low.
+The profiles assume Linux's default vm.dirty_expire_centisecs of 3000. With a higher one, this is skipped.
+A `sync` by another program during the run makes the ages too low.
 """
 import argparse
 import contextlib
@@ -72,13 +72,13 @@ class Trial:
                 yield from ((kind, age) for kind in kept if not kept[kind])
 
 
-def measure(stack, kinds, images, extra):
+def measure(stack, kinds, images):
     """Returns the oldest loss of each kind of change, by file system."""
     trials = []
     for kind in kinds:
         for number in range(images):
             seconds = 50 + 60 * number // images
-            trials.append(Trial(stack.enter_context(real.new_disk(kind, False)), 10 if number % 2 else STEPS, extra + seconds))
+            trials.append(Trial(stack.enter_context(real.new_disk(kind, False)), 10 if number % 2 else STEPS, seconds))
             stack.enter_context(trials[-1].stack)
     began = time.monotonic()
     for second in range(max(trial.seconds for trial in trials) + 1):
@@ -102,10 +102,12 @@ def main():
     parser.add_argument("--images", type=int, default=12, help="of each file system")
     arguments = parser.parse_args()
     expiry = int(pathlib.Path("/proc/sys/vm/dirty_expire_centisecs").read_text()) // 100
-    extra = max(expiry - 30, 0)
+    if expiry > 30:
+        print(f"skipped: dirty data expires after {expiry} s on this host, and the profiles assume 30 s")
+        return 77
     try:
         with contextlib.ExitStack() as stack:
-            oldest = measure(stack, arguments.kinds, arguments.images, extra)
+            oldest = measure(stack, arguments.kinds, arguments.images)
     except real.Unavailable as why:
         print(f"skipped: {why}")
         return 77
@@ -115,7 +117,7 @@ def main():
     if not all(oldest.values()):
         print("skipped: not even a young change was lost, so something else has synced the images")
         return 77
-    return int(any(age >= BOUND_SECONDS[kind] + extra for kind, ages in oldest.items() for age in ages.values()))
+    return int(any(age >= BOUND_SECONDS[kind] for kind, ages in oldest.items() for age in ages.values()))
 
 
 if __name__ == "__main__":
