@@ -1,6 +1,7 @@
 /* A failed assertion during a step gives a verdict instead of ending the program. The jump buffer
  * is thread-local and outside every world, because only one thread steps a world at a time. */
 #include "sim/base/panic.h"
+#include "sim/base/host_memory.h"
 
 #include "kernel/kernel.h"
 
@@ -13,11 +14,12 @@
 
 static _Thread_local jmp_buf *armed;
 static _Thread_local char text[PANIC_BYTES];
-static _Thread_local bool lacked_memory;
+static _Thread_local bool lacked_memory, ran_out;
 
 void panic_arm(jmp_buf *jump)
 {
     armed = jump;
+    ran_out = false;
     if (jump != NULL)
         errno = 0;
 }
@@ -30,6 +32,17 @@ const char *panic_text(void)
 bool panic_lacked_memory(void)
 {
     return lacked_memory;
+}
+
+void host_memory_require(bool granted)
+{
+    ran_out = !granted;
+    octo_assert(granted);
+}
+
+bool host_memory_ran_out(void)
+{
+    return ran_out;
 }
 
 _Noreturn void octo_assert_failed(const char *expression, const char *file, int line)

@@ -2,6 +2,7 @@
  * not change the swarm configuration, the phases of a calm plan or the start times of `op` lines.
  * Nor does it change any decision made before it, even one that takes effect after it. */
 #include "sim/decisions/table.h"
+#include "sim/base/host_memory.h"
 
 #define BRANCH_SALT 0x6272616e63686564ull /* "branched" */
 
@@ -121,6 +122,6 @@ void branches_record(struct octo_plan *plan, const struct octo_world *world)
         struct octo_plan_line line = branches->lines[i];
         line.key.detail = PLAN_BRANCH_SCHEDULE_SEED;
         const bool added = octo_plan_add(plan, &line);
-        octo_assert(added); /* out of memory: an incomplete recording would mislead */
+        host_memory_require(added); /* An incomplete recording would mislead. */
     }
 }

@@ -1,5 +1,6 @@
 /* Decisions under a plan, and the recorder. */
 #include "sim/world/guard.h"
+#include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
 
 /* If a run failed before its healing phase, a replay that does not fail continues for this long. */
@@ -345,7 +346,7 @@ uint32_t plan_record_line(const struct octo_plan_line *line)
     octo_wrap_suspended = true;
     const bool added = octo_plan_add(recorder, line);
     octo_wrap_suspended = false;
-    octo_assert(added); /* out of memory: an incomplete recording would mislead */
+    host_memory_require(added); /* An incomplete recording would mislead. */
     return recorder->count - 1;
 }
 

@@ -2,6 +2,7 @@
  * gives. If the plan has `op` lines, they are the whole workload, and they also say when each
  * client sends. */
 #include "sim/workload/user_commands.h"
+#include "sim/base/host_memory.h"
 #include "sim/world/guard.h"
 #include "sim/decisions/table.h"
 #include "sim/workload/kinds.h"
@@ -118,7 +119,7 @@ static void command_record(struct octo_world *world, uint32_t index, struct plan
     struct octo_plan *recorder = plan_recorder();
     const bool stored = plan_line_set_command(recorder, &recorder->lines[index], world, command);
 
-    octo_assert(stored); /* out of memory: an incomplete recording would mislead */
+    host_memory_require(stored); /* An incomplete recording would mislead. */
 }
 
 /* Adds the line of an operation that has none in the recording yet. The line is added before the
@@ -335,7 +336,7 @@ void workload_answered(struct octo_world *world, uint32_t number, const uint8_t 
         return;
     const bool stored = plan_line_set_bytes(recorder, &recorder->lines[client->recorded],
                                             VALUE_RESULT, result, size);
-    octo_assert(stored);
+    host_memory_require(stored);
 }
 
 /* ---- `op` lines ------------------------------------------------------------------------------ */

@@ -1,5 +1,6 @@
 /* This creates a world in one block, steps it item by item, and copies it. */
 #include "sim/faults/exempt.h"
+#include "sim/base/host_memory.h"
 #include "sim/world/guard.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/network.h"
@@ -288,8 +289,12 @@ static void world_guarded(struct octo_world *world, uint64_t until, uint64_t ite
         const bool machine = guard_blames(panic_text(), why);
         world->over = true;
         world->culprit = (struct plan_bytes){guard_place()->command, guard_place()->size};
-        world_break(world, machine ? OCTO_PROPERTY_MACHINE : OCTO_PROPERTY_ASSERT, "%s",
-                    machine ? why : panic_text());
+        if (host_memory_ran_out())
+            world->engine->checks->undecided(
+                world, "the simulator lacks memory for the plan, which is incomplete");
+        else
+            world_break(world, machine ? OCTO_PROPERTY_MACHINE : OCTO_PROPERTY_ASSERT, "%s",
+                        machine ? why : panic_text());
         text_interrupted(world, guard_place()->node);
         guard_enter(NULL);
         return;

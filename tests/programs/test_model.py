@@ -5,6 +5,7 @@ usage: test_model.py BUILD [CLASS...]
 """
 import json
 import resource
+import signal
 import unittest
 from xml.etree import ElementTree
 
@@ -128,21 +129,28 @@ class WriteBack(Model):
 
 
 class Memory(Model):
-    def test_a_limit_on_the_address_space_breaks_nothing(self):
+    def starve(self, step, *words, statuses=(0, 3, 4)):
         """A bisection ends at the limit at which the last allocation fails."""
         if b"__asan_init" in (TOOLS / "octo-sim").read_bytes():
             self.skipTest("a sanitizer needs terabytes of address space")
-        self.scenario(client="head -c 30000000 /dev/zero; echo\n" + REGISTER, clients=1)
         low, high, said = 1 << 28, 1 << 33, ""
-        while high - low > 1 << 22:
+        while high - low > step:
             limit = (low + high) // 2
-            done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1,
+            done = self.tool("octo-sim", *words, "--seed", 1,
                              preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (limit, limit)))
-            self.assertIn(done.returncode, (0, 3, 4), done.stdout + done.stderr)
+            self.assertIn(done.returncode, statuses, done.stdout + done.stderr)
             low, high = (low, limit) if done.returncode == 0 else (limit, high)
             said += done.stdout
         self.assertIn("the simulator lacks memory", said)
         self.assertIn("seed 1: ok", said)
+
+    def test_a_limit_on_the_address_space_breaks_nothing(self):
+        self.scenario(client="head -c 30000000 /dev/zero; echo\n" + REGISTER, clients=1)
+        self.starve(1 << 22, "--scenario", "test.yaml")
+
+    def test_a_recording_of_linked_code_without_memory_is_undecided(self):
+        """Just below the least limit that suffices, Linux may kill a process whose stack cannot grow."""
+        self.starve(1 << 20, "--ops", 3000, "--record", "run.plan", statuses=(0, 3, 4, -signal.SIGSEGV))
 
     def test_the_limit_of_a_farm_is_undecided(self):
         self.scenario(node="yes | head -c 40000000 >file; exec sleep 99", check="true", more="disk:\n  file-system: ext4\n")
