@@ -160,6 +160,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
             out->items[i].count = 1; /* A warning counts runs. */
     }
     search_observe(world, out);
+    steps_observe(world, out);
     if (run->phase != PHASE_DONE)
         return;
     census_observe(world, out);

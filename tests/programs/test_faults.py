@@ -5,6 +5,7 @@ usage: test_faults.py BUILD [TEST...]
 """
 import json
 import re
+import subprocess
 import unittest
 
 from scenario import Case
@@ -121,6 +122,14 @@ class Triggers(Faults):
                 self.assertRegex(done.stdout, re.escape(name) + ".* in any run")
                 self.tool(tool, "--scenario", "test.yaml", "--seeds", "16..17", status=0)
 
+    def test_a_known_failure_hides_no_trigger(self):
+        (self.folder / "known").write_text("always: lost\n")
+        for word, status in ("a", 0), ("never", 1):
+            self.steps(f"when n1 prints {word} pause it for 1ms", more="vary:\n  WORD: [a, b]\n",
+                       node=f"echo $WORD; [ $WORD = a ] && echo octo: violated lost; {IDLE}")
+            for tool in "octo-sim", "octo-farm":
+                self.tool(tool, "--scenario", "test.yaml", "--seeds", "16..17", "--known", "known", status=status)
+
     def test_a_role_may_have_the_name_of_a_keyword(self):
         roles = "when", "before", "after", "it", "node", "prints"
         (self.folder / "test.yaml").write_text(
@@ -175,6 +184,18 @@ class Injector(Faults):
         self.assertEqual(self.replay("file-system any", "crash by=n1 time=3s fault=power-loss down=1s")["stale"], None)
         self.assertIn("for= differs", self.replay("step of=1 for=2s")["stale"])
 
+    def test_the_line_of_a_window_is_injected_or_stale(self):
+        self.steps(more="faults:\n  kill: on\nschedule:\n  window: 500ms\n")
+        run = self.replay("crash window=5 fault=kill")
+        self.assertEqual((run["stale"], run["faults"]["kill"]), (None, 1))
+        for kind in "power-loss", "crash-in-recovery":
+            self.assertIn("no effect", self.replay(f"crash window=5 fault={kind}")["stale"])
+
+    def test_an_empty_disk_extends_a_downtime(self):
+        self.steps(nodes=3)
+        self.replay("rules 2", "crash by=n1 time=1s fault=kill down=1s", "damage by=n1 time=1.5s fault=disk-wipe down=2s")
+        self.assertEqual(self.times("boot"), [0, 3500])
+
     def test_a_termination_is_a_timed_line(self):
         self.steps(more="faults:\n  terminate: on\n")
         self.passes()
@@ -202,6 +223,20 @@ class Exits(Faults):
     def test_a_shutdown_that_is_killed_is_reported(self):
         self.steps("at 1s terminate n1", node=f"trap '' TERM; {IDLE}")
         self.assertEqual(self.passes()["killed_shutdowns"], {"n1": 1})
+
+    def test_a_pause_is_no_slow_shutdown(self):
+        self.steps("at 1s pause n1 for 15s", "at 2s terminate n1", node="trap exit TERM; sleep 999 & wait", time="20s")
+        self.assertEqual(self.passes()["killed_shutdowns"], {})
+
+    def test_a_fatal_signal_that_becomes_a_status(self):
+        (self.folder / "caught.c").write_text(
+            "#include <signal.h>\n#include <unistd.h>\nstatic void end(int number) { _exit(number); }\n"
+            "int main(void) { signal(SIGSEGV, end); return *(volatile int *)0; }\n")
+        subprocess.run(["cc", "caught.c", "-o", "caught"], cwd=self.folder, check=True)
+        crashes = ["exec $OCTO_FILES/caught", "$OCTO_FILES/caught; exit 0", "echo SIGABRT: abort; exit 2", "kill -SYS $$"]
+        self.check([], crashes, "trap end TERM; sleep 999 & wait", "at 1s terminate n1")
+        self.check([], crashes + ["sh -c 'kill -PIPE $$'"], f"{ONCE}; end", restart="always")
+        self.check(crashes[:1], [], f"{ONCE}; echo giving up; end", **{"excused-exits": "giving up"})
 
     def test_after_a_removal_that_failed(self):
         for wait, allowed, crashes in (2, ["exit 1"], [PANIC]), (15, [], ["exit 1", PANIC]):

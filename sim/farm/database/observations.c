@@ -70,8 +70,9 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
         farm_observations_of(store, summary->scenarios[i].name, NULL, &one);
         observations_merge(&summary->observations, &one);
         struct farm_scenario *const scenario = &summary->scenarios[i];
-        if (summary->finished && observations_unmet(&one, scenario->tally.runs, scenario->unmet,
-                                                    sizeof scenario->unmet)) {
+        const struct farm_tally *const tally = &scenario->tally;
+        if (summary->finished && tally->ok + tally->known > 0 &&
+            observations_unmet(&one, tally->runs, scenario->unmet, sizeof scenario->unmet)) {
             scenario->sums = true;
             summary->status = SIM_EXIT_BROKEN;
         }

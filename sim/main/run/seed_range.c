@@ -182,7 +182,8 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
     const uint32_t own = OCTO_FAULT_COUNT + OCTO_MARK_COUNT;
     char why[OCTO_SCENARIO_ERROR_BYTES];
 
-    if (observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) &&
+    if (sums->ok + sums->known > 0 &&
+        observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) &&
         !program->arguments.json)
         fprintf(program->out, "%s\n", sums->unmet);
     for (uint32_t i = 0; i < scenario->sum_count; i++) {

@@ -11,9 +11,9 @@ enum ending {
     ENDS_CLEANLY,
     ENDS_WITH_STATUS, /* also after an uncaught exception */
     ENDS_BY_SIGNAL,   /* such as SIGTERM, SIGKILL or SIGPIPE */
-    ENDS_IN_PANIC,
-    ENDS_BY_ABORT,   /* also SIGBUS, SIGILL, SIGTRAP and those of `excused-signals` */
-    ENDS_BY_SIGSEGV, /* or SIGFPE: no program gives up like that */
+    ENDS_IN_PANIC,    /* also in the handler of a fatal signal */
+    ENDS_BY_ABORT,    /* also SIGBUS, SIGILL, SIGTRAP and those of `excused-signals` */
+    ENDS_BY_SIGSEGV,  /* or SIGFPE: no program gives up like that */
     ENDINGS,
 };
 
@@ -35,12 +35,25 @@ static const enum ruling RULINGS[EXIT_UNASKED + 1][ENDINGS] = {
 };
 /* clang-format on */
 
+/* Go reports a fatal signal outside of its own code like this, and exits with status 2. */
+static bool reports_signal(const char *line)
+{
+    static const char *const starts[] = {
+        "SIGSEGV: ", "SIGABRT: ", "SIGBUS: ", "SIGILL: ", "SIGFPE: ", "SIGTRAP: "};
+
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        if (strncmp(line, starts[i], strlen(starts[i])) == 0)
+            return true;
+    }
+    return false;
+}
+
 void exits_listen(struct octo_world *world, octo_node_id id, const char *line)
 {
     const char *words = run_of(world)->programs->texts[PROGRAMS_EXCUSED_EXITS];
     const octo_time_ns now = octo_max_u64(world->now, 1);
 
-    if (line[0] != ' ' && panic_find(line) != NULL)
+    if (line[0] != ' ' && (panic_find(line) != NULL || reports_signal(line)))
         node_of(world, id)->panicked_at = now;
     if (words == NULL || run_of(world)->computers[id].command != PROGRAMS_NODE)
         return;
@@ -105,7 +118,9 @@ static enum ending ending_of(const struct octo_world *world, const struct linux_
         return ENDS_BY_ABORT;
     if (panicked_at != 0 && world->now <= panicked_at + PANIC_NS && !(expected && orderly))
         return ENDS_IN_PANIC;
-    if (signal != 0)
+    /* A shell passes the signal of its child on as a status. */
+    if (signal != 0 || WEXITSTATUS(exit->status) == 128 + SIGPIPE ||
+        WEXITSTATUS(exit->status) == 128 + SIGKILL)
         return ENDS_BY_SIGNAL;
     return exit->status != 0 ? ENDS_WITH_STATUS : ENDS_CLEANLY;
 }
@@ -138,6 +153,9 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     const octo_node_id id = exit->computer;
     struct node *const node = node_of(world, id);
+
+    if (exit->crash != NULL)
+        node->panicked_at = octo_max_u64(world->now, 1);
     const bool stops = node->state == NODE_STOPPING ||
                        (node->state == NODE_RUNNING && world->now < node->leaves_until);
     const bool expected = stops || node->state != NODE_RUNNING || works_alone(world, id);

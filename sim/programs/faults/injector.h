@@ -106,6 +106,8 @@ struct step_run {
 void steps_listen(struct octo_world *world, const struct node_event *event);
 void step_item(struct octo_world *world, const struct octo_item *item);
 void steps_judge(struct octo_world *world);
+/* steps_observe names the triggers that have not come. */
+void steps_observe(const struct octo_world *world, struct observations *out);
 /* steps_ahead returns the most faults of a kind that the remaining steps may count. */
 uint64_t steps_ahead(const struct octo_world *world, enum octo_fault kind);
 

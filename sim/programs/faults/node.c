@@ -211,7 +211,10 @@ void nodes_look(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        const struct node *const node = node_of(world, id);
+        struct node *const node = node_of(world, id);
+        /* A node cannot stop while it is paused. */
+        if (host_is_paused(world, id) && !programs_rules_are_old(&world->options))
+            node->stop_by = world->now + NODE_STOP_NS;
         if (node->state != NODE_STOPPING || world->now < node->stop_by)
             continue;
         observations_add(&run->reached, OBSERVED_KILLED_SHUTDOWN, linux_name(run->model, id), 1);

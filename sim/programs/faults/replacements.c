@@ -96,6 +96,8 @@ void node_erase(struct octo_world *world, octo_node_id id, octo_time_ns down)
     harms_add(world, id, HARM_STOP, world->now);
     if (world->hosts[id].up)
         node_stopped(world, id, down, "it is killed, and its disk is replaced by an empty one");
+    else if (!programs_rules_are_old(&world->options))
+        node_keep_down(world, id, down);
     disk_replace(world, id);
 }
 

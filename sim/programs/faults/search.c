@@ -1,4 +1,5 @@
 /* This shows a run to the policies, and takes what they propose to the injector. */
+#include "sim/decisions/table.h"
 #include "sim/programs/state.h"
 
 static void view_take(const struct octo_world *world, struct run_view *view)
@@ -43,11 +44,24 @@ static void wake_queue(struct octo_world *world)
     }
 }
 
+/* A plan is stale if it has a line for the fault of this window, and that has not come. */
+static void window_missed(struct octo_world *world, uint32_t family)
+{
+    static const uint8_t purposes[TARGET_FAMILIES] = {OCTO_DECIDE_CRASH, OCTO_DECIDE_PARTITION,
+                                                      OCTO_DECIDE_PAUSE, OCTO_DECIDE_DAMAGE};
+    const struct octo_key key = {.purpose = purposes[family], .identity = {world->schedule.window}};
+    const struct plan_slot *const line =
+        world->plan != NULL ? plan_slot_of(world->plan, &key) : NULL;
+
+    if (line != NULL && line->matched && !line->none)
+        plan_stale(world, &(struct plan_entry){.number = line->number}, "the fault had no effect");
+}
+
 static void wake(struct octo_world *world, uint32_t slot)
 {
     struct proposals proposals;
     struct run_view view;
-    bool majority = false;
+    bool majority = false, applied = false;
 
     view_take(world, &view);
     policies_wake(&run_of(world)->policies, &view, slot, &proposals);
@@ -60,7 +74,10 @@ static void wake(struct octo_world *world, uint32_t slot)
                          fault->kind < OCTO_FAULT_COUNT ? octo_fault_text(fault->kind) : "a fault",
                          obstacle);
         majority |= fault->majority && obstacle == NULL;
+        applied |= obstacle == NULL;
     }
+    if (!applied && slot < TARGET_FAMILIES)
+        window_missed(world, slot);
     if (majority)
         crash_majority_count(world);
 }
@@ -77,6 +94,10 @@ static void window_begin(struct octo_world *world, uint32_t number)
         return;
     view_take(world, &view);
     policies_window(&run_of(world)->policies, &view);
+    for (uint32_t family = 0; family < TARGET_FAMILIES; family++) {
+        if (run_of(world)->policies.intents[family].at_ns == 0)
+            window_missed(world, family);
+    }
     if (view.serves)
         places_await(&run_of(world)->policies, world);
 }

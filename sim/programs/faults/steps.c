@@ -287,12 +287,18 @@ void steps_judge(struct octo_world *world)
                         " ms for '%s'",
                         own->obstacle, step_of(world, i)->at / (uint64_t)OCTO_MS,
                         details_of(world, i)->files);
-        if (plan_calm(world))
+        if (plan_calm(world) || (own->state == STEP_AWAITED && !is_timed(world, i)))
             continue;
-        if (own->state == STEP_AWAITED && !is_timed(world, i))
-            observations_add(&run_of(world)->reached, OBSERVED_MISSED_TRIGGER,
-                             details_of(world, i)->name, 1);
-        else if (own->state != STEP_DONE || own->obstacle != NULL)
+        if (own->state != STEP_DONE || own->obstacle != NULL)
             step_warn(world, i, own->obstacle != NULL ? own->obstacle : "the faults ended first");
+    }
+}
+
+/* A run that has failed counts too, or one known failure would hide a trigger from its search. */
+void steps_observe(const struct octo_world *world, struct observations *out)
+{
+    for (uint32_t i = 0; i < world->options.tuning.step_count && !plan_calm(world); i++) {
+        if (run_of(world)->steps[i].state == STEP_AWAITED && !is_timed(world, i))
+            observations_add(out, OBSERVED_MISSED_TRIGGER, details_of(world, i)->name, 1);
     }
 }
