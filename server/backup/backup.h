@@ -55,7 +55,7 @@ struct octo_storage_calls {
      * text of an error of disk_open names the directory. disk_wait lets the time pass even if no
      * operation is in flight. */
     enum octo_err (*disk_open)(void *context, const char *directory, bool create);
-    void (*disk_submit)(void *context, const struct octo_disk_op *op);
+    enum octo_err (*disk_submit)(void *context, const struct octo_disk_op *op);
     bool (*disk_wait)(void *context, octo_time_ns timeout_ns, struct octo_event *event);
     void (*disk_close)(void *context);
 
@@ -69,8 +69,9 @@ struct octo_storage_calls {
 
     /* If this is set, it is called after each step of a kernel, which it may inspect. */
     void (*stepped)(void *context, const struct octo_node *node);
-    /* If this is set, it inspects a directory for data of a later release, and fills *unknown. */
-    void (*inspect)(void *context, const char *directory, struct octo_unknown_format *unknown);
+    /* If this is set, it inspects a directory for data of a later release, and fills *unknown.
+     * It returns the size of the longest command in the log, or 0 if there is none. */
+    uint32_t (*inspect)(void *context, const char *directory, struct octo_unknown_format *unknown);
 };
 
 /* The context of one command. */

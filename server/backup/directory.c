@@ -81,7 +81,7 @@ enum octo_err octo_directory_known(const struct octo_storage *storage, const cha
     char text[OCTO_HALT_TEXT_BYTES];
 
     if (storage->calls->inspect != NULL)
-        storage->calls->inspect(storage->context, directory, &unknown);
+        (void)storage->calls->inspect(storage->context, directory, &unknown);
     if (unknown.field == NULL)
         return OCTO_ERR_OK;
     return octo_storage_fail(storage, OCTO_ERR_VERSION, "%s: %s. Use the octoctl of that version.",

@@ -8,12 +8,19 @@
 
 /* The options need not be those that the log was written with. The capacity for results stays as
  * they say, because a single voter would make it the cluster's limit. */
-static struct octo_server_sizes sizes_for_any_log(const struct octo_shim_options *options)
+static struct octo_server_sizes sizes_for_log(const struct octo_storage *storage,
+                                              const struct octo_shim_options *options)
 {
-    struct octo_shim_options widest = *options;
+    struct octo_shim_options wider = octo_shim_filled(options);
+    struct octo_unknown_format unknown;
+    const uint32_t longest =
+        storage->calls->inspect != NULL
+            ? storage->calls->inspect(storage->context, options->directory, &unknown)
+            : OCTO_REQUEST_BYTES_MOST;
 
-    widest.request_bytes_max = OCTO_REQUEST_BYTES_MOST;
-    struct octo_server_sizes sizes = octo_server_sizes(&widest);
+    if (longest > wider.request_bytes_max)
+        wider.request_bytes_max = (uint32_t)octo_min_u64(longest, OCTO_REQUEST_BYTES_MOST);
+    struct octo_server_sizes sizes = octo_server_sizes(&wider);
     sizes.kernel.result_bytes_max = octo_server_sizes(options).kernel.result_bytes_max;
     return sizes;
 }
@@ -22,7 +29,7 @@ void octo_runner_init(struct octo_runner *runner, const struct octo_storage *sto
                       const struct octo_shim_options *options)
 {
     const struct octo_server_sizes sizes =
-        storage->sizes != NULL ? *storage->sizes : sizes_for_any_log(options);
+        storage->sizes != NULL ? *storage->sizes : sizes_for_log(storage, options);
 
     *runner = (struct octo_runner){.storage = storage,
                                    .directory = options->directory,
@@ -102,9 +109,13 @@ void octo_runner_step(struct octo_runner *runner, struct octo_event *event)
             runner->halted = effect->halt.reason;
         if (effect->kind != OCTO_EFFECT_DISK)
             continue;
-        storage->calls->disk_submit(storage->context, &effect->disk);
-        runner->disk_busy++;
+        if (storage->calls->disk_submit(storage->context, &effect->disk) == OCTO_ERR_OK)
+            runner->disk_busy++;
+        else
+            runner->starved = true;
     }
+    if (runner->starved) /* A failed read would look like damage, so the kernel is not told. */
+        runner->halted = OCTO_ERR_IO;
 }
 
 void octo_runner_boot(struct octo_runner *runner, bool format)
@@ -155,6 +166,10 @@ enum octo_err octo_runner_explain(const struct octo_runner *runner, enum octo_er
     struct octo_halt halt = octo_halt_explain(reason);
     char happened[OCTO_HALT_TEXT_BYTES];
 
+    if (runner->starved)
+        return octo_storage_fail(runner->storage, reason,
+                                 "%s: the system has no memory to read the node's files",
+                                 runner->directory);
     octo_halt_name_versions(&halt, runner->node, runner->effects.machine, happened);
     return octo_storage_fail(runner->storage, reason, "%s: %s. %s", runner->directory,
                              halt.happened, halt.todo);

@@ -13,14 +13,15 @@ struct octo_runner {
     struct octo_node *node;
     struct octo_node_view view; /* as of the last step */
     enum octo_err halted;       /* the reason, or OK if the kernel runs */
+    bool starved;               /* It has halted because the host had no memory for a read. */
     uint32_t disk_busy;         /* This many operations are in flight. */
 
     void *block;
     struct octo_effects effects;
 };
 
-/* octo_runner_init configures a runner as a server with these options would configure its kernel.
- */
+/* octo_runner_init configures a runner as a server with these options would configure its kernel,
+ * but with capacity for the longest command in the directory's log. */
 void octo_runner_init(struct octo_runner *runner, const struct octo_storage *storage,
                       const struct octo_shim_options *options);
 

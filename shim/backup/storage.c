@@ -218,22 +218,35 @@ static enum octo_err on_disk_open(void *context, const char *directory, bool cre
                                sizeof system->error);
 }
 
-static void on_disk_submit(void *context, const struct octo_disk_op *op)
+static enum octo_err on_disk_submit(void *context, const struct octo_disk_op *op)
 {
     struct octo_system_storage *system = context;
     const enum octo_err err = octo_posixdisk_submit(system->disk, op);
 
-    octo_assert(err == OCTO_ERR_OK); /* A kernel has fewer operations in flight than the limit. */
-    system->disk_busy++;
+    system->disk_busy += err == OCTO_ERR_OK;
+    return err;
 }
 
+static void on_stepped(void *context, const struct octo_node *node)
+{
+    struct octo_system_storage *system = context;
+    struct octo_node_view view;
+
+    octo_node_look(node, &view);
+    system->awaits_election = view.role == OCTO_ROLE_FOLLOWER && view.leader == 0;
+}
+
+/* No peer or client hears of this kernel, so its election need not wait for a lease to end. A
+ * leader's time is not skipped, because that would expire keys. */
 static bool on_disk_wait(void *context, octo_time_ns timeout_ns, struct octo_event *event)
 {
     struct octo_system_storage *system = context;
     const struct timespec pause = {(time_t)(timeout_ns / OCTO_SECOND),
                                    (long)(timeout_ns % OCTO_SECOND)};
 
-    if (system->disk_busy == 0)
+    if (system->disk_busy == 0 && system->awaits_election)
+        system->skipped_ns += timeout_ns;
+    else if (system->disk_busy == 0)
         (void)nanosleep(&pause, NULL);
     if (!octo_posixdisk_wait(system->disk, timeout_ns, event))
         return false;
@@ -257,8 +270,7 @@ static enum octo_err on_snapshot(void *context, const char *directory, octo_inde
 
 static octo_time_ns on_now(void *context)
 {
-    (void)context;
-    return octo_clock();
+    return octo_clock() + ((const struct octo_system_storage *)context)->skipped_ns;
 }
 
 static octo_time_ns on_wall(void *context)
@@ -275,10 +287,11 @@ static uint64_t on_random(void *context)
     return getentropy(&random, sizeof random) == 0 ? random : octo_mix(octo_clock_wall());
 }
 
-static void on_inspect(void *context, const char *directory, struct octo_unknown_format *unknown)
+static uint32_t on_inspect(void *context, const char *directory,
+                           struct octo_unknown_format *unknown)
 {
     (void)context;
-    (void)octo_formats_inspect(directory, unknown);
+    return octo_formats_inspect(directory, unknown);
 }
 
 const struct octo_storage *octo_system_storage(struct octo_system_storage *system, char *why,
@@ -308,6 +321,7 @@ const struct octo_storage *octo_system_storage(struct octo_system_storage *syste
         .now = on_now,
         .wall = on_wall,
         .random = on_random,
+        .stepped = on_stepped,
         .inspect = on_inspect,
     };
 

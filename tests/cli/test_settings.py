@@ -3,6 +3,8 @@
 
 usage: test_settings.py octod octoctl [unittest arguments]
 """
+import pathlib
+import resource
 import shutil
 import signal
 import struct
@@ -123,6 +125,41 @@ class Settings(FolderCase):
             cluster.start(1)
             self.assertEqual(cluster.insist(1, "DBSIZE"), 8)
             cluster.end(1)
+
+    def test_a_backup_does_not_wait_for_a_promise(self):
+        cluster = self.cluster(1)
+        cluster.insist(1, "SET", "brief", 1, "EX", 55)
+        cluster.restart(1, "--lease-drift", "1000", "--election-timeout", "60s")
+        cluster.wait(lambda: struct.pack("<Q", 60 * 10**9) in (cluster.place(1) / "vote").read_bytes(), "a promise")
+        cluster.end(1)
+        began = time.monotonic()
+        cluster.control("backup", cluster.place(1), "-o", self.home / "backup")
+        self.assertLess(time.monotonic() - began, 60)
+        shutil.rmtree(cluster.place(1))
+        cluster.control("restore", "--config", cluster.config(1), self.home / "backup")
+        cluster.start(1)
+        self.assertEqual(cluster.insist(1, "GET", "brief"), b"1")  # The skipped time has expired nothing.
+
+    def test_a_backup_without_enough_memory_says_so(self):
+        def limited(mebibytes, *words):
+            return execute(OCTOCTL, *words, variables={"MALLOC_ARENA_MAX": "1"},
+                           preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (mebibytes << 20,) * 2))
+
+        if b"san_init" in pathlib.Path(OCTOCTL).read_bytes():
+            self.skipTest("a sanitizer reserves terabytes of address space")
+        cluster = self.cluster(1)
+        cluster.end(1, signal.SIGTERM)
+        fails, works = 0, 2048
+        while works - fails > 1:  # The last allocations fail just below the least limit that works.
+            limit = (fails + works) // 2
+            done = limited(limit, "backup", cluster.place(1), "-o", self.home / f"backup{limit}")
+            if done.returncode == 0:
+                works = limit
+            else:
+                fails = limit
+                self.assertEqual(done.returncode, 1, done.stderr)
+                self.assertIn("memory", done.stderr)
+        self.assertLess(works, 1400)
 
 
 if __name__ == "__main__":

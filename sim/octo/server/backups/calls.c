@@ -291,7 +291,7 @@ static enum octo_err on_disk_open(void *context, const char *directory, bool cre
     return OCTO_ERR_OK;
 }
 
-static void on_disk_submit(void *context, const struct octo_disk_op *op)
+static enum octo_err on_disk_submit(void *context, const struct octo_disk_op *op)
 {
     struct backups *backups = context;
     const struct place place = files_place(backups, backups->open);
@@ -303,6 +303,7 @@ static void on_disk_submit(void *context, const struct octo_disk_op *op)
     octo_assert(latency != 0);
     if (op->kind == OCTO_DISK_DIR_SYNC)
         files_names_sync(backups, backups->open);
+    return OCTO_ERR_OK;
 }
 
 static bool on_disk_wait(void *context, octo_time_ns timeout_ns, struct octo_event *event)
