@@ -168,6 +168,10 @@ static bool answer(struct quic_connection *connection, const uint8_t *message)
         return fail(connection, OCTO_REFUSAL_ALTERED, 0);
     if (welcome[16] == VERDICT_CLUSTER)
         return fail(connection, OCTO_REFUSAL_CLUSTER, octo_get_u64(welcome));
+    /* The peer is at its address, and takes this node for a copy. If a NAT has changed the source
+     * addresses of both, each would refuse the other for ever. So this node gives in. */
+    if (welcome[16] == VERDICT_IDENTITY && welcome[19] == 1)
+        quic_peer_of(connection)->reached.port = 0;
     if (welcome[16] == VERDICT_IDENTITY)
         return fail(connection, OCTO_REFUSAL_IDENTITY,
                     welcome[19] == 1 ? TRANSPORT_SELF_IS_DUPLICATE : octo_get_u32(welcome + 8));

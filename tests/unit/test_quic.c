@@ -287,6 +287,39 @@ Test(quic, after_a_node_was_at_its_address_only_a_new_port_of_a_nat_replaces_it)
     }
 }
 
+static void nats_create(octo_node_id first, octo_node_id second)
+{
+    clone_create();
+    net->nodes[1].behind = first;
+    net->nodes[2].behind = second;
+    start_listening(1, 7101);
+    start_listening(2, 7101);
+    net_run(net, 5 * OCTO_SECOND);
+    cr_assert(up(1, 2));
+}
+
+/* The NAT forwards the listed address, but sends from that of host 3. */
+Test(quic, nodes_behind_a_nat_with_another_source_address_reconnect)
+{
+    for (uint32_t i = 1; i < 4; i++) {
+        nats_create(i % 2 * 3, i / 2 * 3);
+        for (uint32_t restart = 0; restart < 4; restart++) {
+            start_listening(1 + restart / 2, 7101);
+            net_run(net, 6 * OCTO_SECOND);
+            cr_assert(up(1, 2), "NATs %u, restart %u", i, restart);
+        }
+    }
+}
+
+Test(quic, two_nodes_whose_source_addresses_change_do_not_refuse_each_other_for_ever)
+{
+    nats_create(0, 0);
+    net->nodes[1].behind = net->nodes[2].behind = 3;
+    net->quic->disconnect(net->nodes[1].endpoint, net->now, 2);
+    net_run(net, 20 * OCTO_SECOND);
+    cr_assert(up(1, 2));
+}
+
 Test(quic, a_sound_network_counts_every_byte_and_no_drop)
 {
     create(2);
