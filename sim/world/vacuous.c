@@ -272,10 +272,12 @@ static bool did_something(struct octo_world *world)
         return false;
     const bool refused =
         world->clients->acked == 0 && world->clients->failed == world->clients->begun;
+    /* An engine without clients is sent no requests. */
+    const bool unanswered = world->clients->acked == 0 && world->clients->packets_sent != 0;
     if (only_drawn(&world->options) && !world->swarm.timed_clients &&
         (!refused || vacuous_short(world))) {
         check_relied_on(world, CHECK_EXERCISED);
-        if (refused || missing != OCTO_FAULT_COUNT || permanent_vacuous(world))
+        if (refused || unanswered || missing != OCTO_FAULT_COUNT || permanent_vacuous(world))
             case_not_judged(world, CHECK_EXERCISED);
         else
             case_judged(world, CHECK_EXERCISED);

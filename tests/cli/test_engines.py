@@ -107,6 +107,17 @@ class Engines(FolderCase):
                       self.signatures("--seeds 1..10", CLIENTS="1", survives="retries"))
         self.assertRegex(self.runs("--ops 5", 1, CLIENTS="1", WRONG="refuses")[0]["why"], "0 of 5 operations have ended")
 
+    def test_many_runs_without_an_answer_are_vacuous(self):
+        silent = {"CLIENTS": "1", "WRONG": "abandons-first"}
+        why = "non-vacuous: 10 of 10 runs acknowledged no operation"
+        self.assertIn("this run acknowledged no operation", self.run_it("--seed 1 --ops 1", 0, **silent).stdout)
+        self.run_it("--seeds 1..9 --ops 1", 0, **silent)
+        self.assertIn(why, self.run_it("--seeds 1..10 --ops 1", 1, **silent).stdout)
+        summary = json.loads(self.run_it("--seeds 1..10 --ops 1 --json", 1, **silent).stdout.splitlines()[-1])
+        self.assertIn(why, summary["unmet"])
+        self.run_it("--seeds 1..10 --ops 20", 0, **silent)
+        self.run_it("--seeds 1..10 --ops 1", 0)  # An engine without clients needs no answers.
+
     def test_times_follow_the_timeout(self):
         for ms in (20, 2000):
             runs = self.runs("--seeds 1..8 --ops 20", 0, CLIENTS="1", survives="partitions pauses", TIMEOUT_MS=str(ms))

@@ -467,6 +467,15 @@ class Reports(FolderCase):
         (self.home / "known").write_text("x\n")
         self.report(0, "--known", self.home / "known")  # A run that failed may have ended before its cases.
 
+    def test_many_runs_that_exercised_too_little_fail_the_farm(self):
+        for exercised, vacuous, status in (0, 9, 0), (31, 10, 0), (30, 10, 1):
+            self.count_cases(*["1 0 1 0 0"] * exercised, *["1 0 0 0 1"] * vacuous)
+            self.change("UPDATE meta SET value='exercised' WHERE key='checks'")
+            text, lines, root, page = self.report(status)
+            self.assertEqual(lines[-1]["checks"]["exercised"]["failed"], status == 1)
+        for form in (text, page.text, root.find(".//failure").get("message")):
+            self.assertIn("non-vacuous: 10 of 40 runs acknowledged no operation", form)
+
     def test_slow_failovers_fail_the_farm(self):
         limit = self.report()[1][-1]["failover"]["limit_permille"]
         fast, slow = f"0 {limit}", f"0 {limit + 1}"

@@ -509,6 +509,8 @@ class Drawn(FolderCase):
             status, run = run_json("--seed", seed, "--ops", 1, "--nodes", 3, "--host", "server")
             self.assertEqual(status, 0, run["why"])
             if run["failed"] == 1:
+                self.assertIn("this run acknowledged no operation",
+                              sim("--seed", seed, "--ops", 1, "--nodes", 3, "--host", "server").stdout)
                 return self.assertEqual(run["checks"]["exercised"]["not_judged"], 1)
         self.fail("no run had its operation refused")
 

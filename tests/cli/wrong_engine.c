@@ -15,6 +15,7 @@
 #define TICK 1u
 
 struct node {
+    uint64_t requests;
     struct octo_at *at;
     uint32_t id, nodes;
     uint64_t ticks;
@@ -173,6 +174,8 @@ static void request(void *context, const struct octo_operation *operation)
         node->numbers.values[0] = 0;
     struct job *job = octo_heap_alloc(node->at, sizeof *job);
     *job = (struct job){.operation = *operation, .silent = random % 8 == 1};
+    if (wrong("abandons-first") && node->requests++ == 0)
+        job->silent = true;
     if (job->silent)
         octo_abandon(node->at, operation->id);
     octo_after(node->at, octo_mix(random) % (40 * OCTO_MS), (uintptr_t)job);

@@ -48,6 +48,12 @@ static void add_runs(struct farm_summary *summary, struct farm_store *store, uin
         cases->failover_median_permille = failovers[(cases->failovers - 1) / 2];
 }
 
+static bool vacuous(const struct farm_check *check, char text[FARM_CASES_TEXT_BYTES])
+{
+    return strcmp(check->name, counted_check_text(CHECK_EXERCISED)) == 0 &&
+           sim_cases_vacuous(check->cases, text, FARM_CASES_TEXT_BYTES);
+}
+
 void farm_cases_judge(struct farm_summary *summary, struct farm_store *store)
 {
     struct farm_cases *const cases = &summary->cases;
@@ -65,8 +71,10 @@ void farm_cases_judge(struct farm_summary *summary, struct farm_store *store)
     free(failovers);
     for (uint32_t i = 0; i < cases->count; i++) {
         struct farm_check *const check = &cases->checks[i];
+        char why[FARM_CASES_TEXT_BYTES];
         check->name = summary->checks.name[i];
-        check->off = !check->judged && check->relying_runs >= FARM_RELYING_RUNS_MIN;
+        check->off =
+            (!check->judged && check->relying_runs >= FARM_RELYING_RUNS_MIN) || vacuous(check, why);
         cases->off = cases->off || check->off;
     }
     cases->slow = cases->failovers >= FARM_FAILOVERS_MIN &&
@@ -84,6 +92,8 @@ bool farm_check_shown(const struct farm_check *check)
 
 const char *farm_check_text(const struct farm_check *check, char text[FARM_CASES_TEXT_BYTES])
 {
+    if (vacuous(check, text))
+        return text;
     if (check->off)
         (void)snprintf(text, FARM_CASES_TEXT_BYTES,
                        "the check '%.64s' judged no case in the %" PRIu64 " runs that rely on it",

@@ -27,7 +27,7 @@ struct farm_check {
     struct sim_cases cases;
     uint64_t relying_runs; /* Failed runs do not count, because they end early. */
     bool judged;           /* It has judged a case in a run that relied on it. */
-    bool off;              /* It has judged no case, although enough runs relied on it. */
+    bool off;              /* It judged no case in enough runs, or sim_cases_vacuous holds. */
 };
 
 struct farm_cases {

@@ -81,7 +81,7 @@ static void put_verdict_text(const struct farm_page *page)
     else if (failed != 0)
         fprintf(page->out, "%" PRIu64 " run%s failed", failed, failed == 1 ? "" : "s");
     else if (summary->cases.off)
-        fputs("A check judged nothing", page->out);
+        fputs("A check judged nothing, or too little", page->out);
     else if (summary->cases.warned)
         fputs("There are warnings", page->out);
     else if (summary->cases.slow)

@@ -405,7 +405,7 @@ static bool write_checks(FILE *out, struct suite *sum, const struct farm_summary
     for (uint32_t i = 0; i < cases->count; i++) {
         const struct farm_check *const check = &cases->checks[i];
         (void)snprintf(name, sizeof name, "the check %.64s judged a case", check->name);
-        if (check->relying_runs >= FARM_RELYING_RUNS_MIN)
+        if (check->off || check->relying_runs >= FARM_RELYING_RUNS_MIN)
             put_measure(&suite, name, check->off, farm_check_text(check, text));
     }
     if (cases->failovers >= FARM_FAILOVERS_MIN)

@@ -4,6 +4,9 @@
 
 #define NAME_COLUMNS 24
 
+#define VACUOUS_RUNS_LEAST 10u /* Fewer may be chance, */
+#define VACUOUS_ONE_IN     4u  /* and so may a smaller share. */
+
 struct sim_cases sim_cases_of(const struct case_counts *counts, size_t check)
 {
     octo_assert(check < COUNTED_CHECK_COUNT);
@@ -21,6 +24,19 @@ double sim_cases_percent(struct sim_cases cases)
     const double exempted = (double)cases.exempted;
 
     return cases.exempted == 0 ? 0 : 100 * exempted / (exempted + (double)cases.judged);
+}
+
+bool sim_cases_vacuous(struct sim_cases exercised, char *why, size_t why_bytes)
+{
+    const uint64_t vacuous = exercised.not_judged, runs = vacuous + exercised.judged;
+
+    if (vacuous < VACUOUS_RUNS_LEAST || vacuous * VACUOUS_ONE_IN < runs)
+        return false;
+    (void)snprintf(why, why_bytes,
+                   "non-vacuous: %" PRIu64 " of %" PRIu64
+                   " runs acknowledged no operation, or missed one of their kinds of fault",
+                   vacuous, runs);
+    return true;
 }
 
 void sim_cases_heading(FILE *out, int indent)

@@ -16,6 +16,10 @@ bool sim_cases_any(struct sim_cases cases);
 /* sim_cases_percent returns the exempted share of the cases that were judged or exempted. */
 double sim_cases_percent(struct sim_cases cases);
 
+/* sim_cases_vacuous takes the cases of the check `exercised`. It returns true, and only then writes
+ * `why`, if too many runs of a search have shown nothing (sim/world/vacuous.h). */
+bool sim_cases_vacuous(struct sim_cases exercised, char *why, size_t why_bytes);
+
 /* These print the lines of a table, `indent` columns from the left. */
 void sim_cases_heading(FILE *out, int indent);
 void sim_cases_row(FILE *out, int indent, const char *name, struct sim_cases cases);

@@ -242,6 +242,11 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         fprintf(program->out, "  stale     %s\n", outcome->stale);
     sim_vary_print(program->out, &outcome->options);
     failure_lines(program, outcome);
+    if (outcome->cases.not_judged[CHECK_EXERCISED] != 0)
+        fprintf(program->out, "  note      this run %s\n",
+                result->acked == 0 && (user_engine() == NULL || user_engine()->request != NULL)
+                    ? "acknowledged no operation, so it shows little"
+                    : "did not exercise one of its kinds of fault");
     user_notices_print(result->engine_checks, program->out);
     if (sim_outcome_exit(outcome) == SIM_EXIT_OK)
         sim_observations_warn(program->out, &outcome->observations, 0);

@@ -6,6 +6,7 @@
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/interruption.h"
+#include "sim/main/report/cases.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
 #include "sim/main/report/report.h"
@@ -175,7 +176,7 @@ static void report(struct many *many, enum sim_novelty novelty)
     }
 }
 
-/* Checks the scenario's requirements on all runs together. */
+/* Checks the requirements on all runs together. */
 static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
 {
     const struct octo_scenario *scenario = &program->arguments.scenario;
@@ -183,7 +184,9 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
     char why[OCTO_SCENARIO_ERROR_BYTES];
 
     if (sums->ok + sums->known > 0 &&
-        observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) &&
+        (observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) ||
+         sim_cases_vacuous(sim_cases_of(&sums->cases, CHECK_EXERCISED), sums->unmet,
+                           sizeof sums->unmet)) &&
         !program->arguments.json)
         fprintf(program->out, "%s\n", sums->unmet);
     for (uint32_t i = 0; i < scenario->sum_count; i++) {
@@ -198,24 +201,6 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
         if (!program->arguments.json)
             fprintf(program->out, "%s\n", why);
     }
-}
-
-#define VACUOUS_RUNS_LEAST 10u /* Fewer may be chance, */
-#define VACUOUS_ONE_IN     4u  /* and so may a smaller share. */
-
-/* Returns true, and says so, if too many runs have shown nothing (sim/world/vacuous.h). */
-static bool range_vacuous(const struct many *many)
-{
-    const uint64_t vacuous = many->sums.cases.not_judged[CHECK_EXERCISED];
-    const uint64_t runs = vacuous + many->sums.cases.judged[CHECK_EXERCISED];
-
-    if (vacuous < VACUOUS_RUNS_LEAST || vacuous * VACUOUS_ONE_IN < runs)
-        return false;
-    sim_complain(many->program,
-                 "broken: non-vacuous: %llu of %llu runs acknowledged no operation, or missed one "
-                 "of their kinds of fault",
-                 (unsigned long long)vacuous, (unsigned long long)runs);
-    return true;
 }
 
 static enum sim_exit status_of(const struct sim_sums *sums)
@@ -319,8 +304,6 @@ static enum sim_exit run_and_sum(void *context)
         sim_groups_report_unused(program, &many->groups);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
-    if (status_of(&many->sums) == SIM_EXIT_OK && range_vacuous(many))
-        return SIM_EXIT_BROKEN;
     return sim_exit_warned(program, status_of(&many->sums), many->sums.warned);
 }
 
