@@ -197,11 +197,19 @@ static const char *complaint(enum octo_err err)
     }
 }
 
-static enum octo_err formats_check(const char *directory, char *why, size_t why_bytes)
+static enum octo_err formats_check(const char *directory, const struct octo_config *config,
+                                   char *why, size_t why_bytes)
 {
     struct octo_unknown_format unknown;
+    const uint32_t longest = octo_formats_inspect(directory, &unknown);
 
-    (void)octo_formats_inspect(directory, &unknown);
+    /* A boot takes a record for damage unless it fits in one read, with its header and padding. */
+    if (unknown.field == NULL && longest > config->read_bytes - 2 * SECTOR_BYTES) {
+        (void)snprintf(why, why_bytes,
+                       "%s: it has a record of %u bytes: set record_bytes_max to at least that",
+                       directory, longest);
+        return OCTO_ERR_FULL;
+    }
     if (unknown.field == NULL)
         return OCTO_ERR_OK;
     (void)snprintf(why, why_bytes, "%s: %s (unknown %s %u)", directory, complaint(OCTO_ERR_VERSION),
@@ -224,7 +232,7 @@ enum octo_err octo_journal_open(const char *directory, const struct octo_journal
     if (err == OCTO_ERR_OK)
         err = octo_posixdisk_open(directory, &disk, &made->disk, why, why_bytes);
     if (err == OCTO_ERR_OK)
-        err = formats_check(directory, why, why_bytes);
+        err = formats_check(directory, &made->config, why, why_bytes);
     if (err == OCTO_ERR_OK)
         err = octo_claim_make(directory, &journal_machine, why, why_bytes);
     if (err == OCTO_ERR_OK)

@@ -207,6 +207,25 @@ Test(journal, mends_one_copy_and_tells_of_the_loss_of_both)
     clear();
 }
 
+Test(journal, a_lowered_limit_loses_no_long_record)
+{
+    static uint8_t bytes[6u << 20];
+    const struct octo_journal_options wide = {.record_bytes_max = sizeof bytes};
+    const struct octo_journal_options lossy = {.after_loss = true};
+    make();
+    struct octo_journal *journal = opened(&wide);
+    cr_assert_eq(octo_journal_append(journal, bytes, sizeof bytes), OCTO_ERR_OK);
+    cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
+    octo_journal_close(journal);
+    cr_assert_eq(refused(NULL), OCTO_ERR_FULL);
+    cr_assert_not_null(strstr(why, "6291456 bytes: set record_bytes_max"));
+    cr_assert_eq(refused(&lossy), OCTO_ERR_FULL);
+    journal = opened(&wide);
+    cr_assert_eq(octo_journal_last(journal), 1);
+    octo_journal_close(journal);
+    clear();
+}
+
 Test(journal, says_why_it_does_not_open)
 {
     static const struct octo_journal_options wrong[] = {
