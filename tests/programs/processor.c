@@ -1,4 +1,4 @@
-/* usage: linux-processor model | code | generated | late | wide | loop
+/* usage: linux-processor model | code | generated | late | wide | loop | zeros
  * This prints what a program can learn of the processor, and asks for it in awkward ways. */
 #ifdef __x86_64__
 #include <cpuid.h>
@@ -27,6 +27,15 @@ static void on_signal(int signal, siginfo_t *info, void *data)
     }
     printf("frame %td state %u components %u\n", (const char *)words - (const char *)info,
            words[120], words[118]);
+}
+
+/* This loads registers of zeros that are marked as in use. Some AMD processors drop that mark. */
+static void zeros(void)
+{
+    _Alignas(64) uint8_t state[1024] = {[24] = 0x80, [25] = 0x1f, [512] = 2};
+
+    __asm__ volatile("xrstor %0; xsave %0" : "+m"(state) : "a"(2), "d"(0));
+    printf("SSE in use %u\n", state[512] & 2u);
 }
 
 static void model(char **environment)
@@ -175,6 +184,8 @@ int main(int count, char **words, char **environment)
         late();
     else if (strcmp(what, "wide") == 0)
         wide();
+    else if (strcmp(what, "zeros") == 0)
+        zeros();
     while (strcmp(what, "loop") == 0)
         over_data();
     return 0;

@@ -7,6 +7,7 @@ import json
 import pathlib
 import re
 import shutil
+import subprocess
 import unittest
 
 from scenario import BUILD, TOOLS, Case
@@ -43,8 +44,11 @@ class Processor(Case):
         self.assertEqual(leaves[7][1] >> 5 & 1, "avx2" in HOST)
         for line in ("caches 32768 262144 8388608", "rdpid 0", "arch_prctl -1", "stack 1776 0",
                      "vector 33 51 16 6 17 3 4 5 7 8 9 11 12 13 14 23 25 26 31 15",
-                     "frame 144 state 832 components 7", *["xgetbv 7", "SSE in use 2"] * ("avx" in HOST)):
+                     "frame 144 state 832 components 7", *["xgetbv 7"] * ("avx" in HOST)):
             self.assertIn(line, text.splitlines())
+        if "avx" in HOST:  # A handler starts with SSE marked as in use, on each host that keeps this mark.
+            self.assertIn(subprocess.check_output([self.folder / "processor", "zeros"], text=True).strip(),
+                          text.splitlines())
         other = self.both("$OCTO_FILES/processor model", seed=2)
         self.assertEqual([line.split()[0] for line in set(other.splitlines()) - set(text.splitlines())], ["random"])
 
