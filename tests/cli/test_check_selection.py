@@ -170,5 +170,21 @@ class Soak(FolderCase):
             self.assertIn("error: ", execute(ROOT / "tools/check", *words.split(), status=2).stderr)
 
 
+class Order(FolderCase):
+    def test_a_change_gets_the_short_parts_first_and_stops_at_a_failure(self):
+        parts = [("first", "short"), ("second", "short"), ("first", "remaining"), ("second", "remaining")]
+
+        def stage(name):
+            def run(scope):
+                ran.append((name, "short" * scope.short + "remaining" * scope.remaining))
+                scope.report.result(name, len(ran) != failing)
+            return run
+        for failing in range(1, 6):
+            ran, report = [], Report(False, Journal(self.home / "journal", Sources(self.home, []), False))
+            with contextlib.redirect_stdout(io.StringIO()):
+                main.changed([stage("first"), stage("second")], Scope(report, True, True, False))
+                self.assertEqual((ran, report.close()), (parts[:failing], int(failing <= len(parts))))
+
+
 if __name__ == "__main__":
     unittest.main()

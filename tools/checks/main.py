@@ -6,6 +6,7 @@ earlier releases, one real cluster, stored trace hashes, 300 seeds, one seed of 
 the kept plans.
 
 --changed runs the part of --full that a change can affect, by the table in tools/checks/changes.py.
+It begins with the short parts, and stops after the first stage that fails.
 --soak gives its time to the long stages, the least recently begun first, with new seeds. It then
 stops what is running, except for an installation.
 
@@ -125,6 +126,17 @@ def soak(chosen: list[Stage], scope: Scope, rotation: Rotation) -> None:
         report.result("the soak", False, "No check has finished in that time.")
 
 
+def changed(chosen: list[Stage], scope: Scope) -> None:
+    """Runs the short parts of the stages before the others, and stops after the first stage that fails."""
+    for short in True, False:
+        part = Scope(scope.report, short, not short, scope.quick, scope.select)
+        for stage in *chosen, stages.run_postponed:
+            run_stage(stage, part)
+            if scope.report.failed:
+                print("stopped after the first stage that failed")
+                return
+
+
 def chosen_stages(options: argparse.Namespace, selection: Selection) -> list[Stage]:
     if options.changed:
         return [stage for name, stage in STAGES.items() if name in selection.stages()]
@@ -166,6 +178,8 @@ def main() -> int:
     try:
         if options.soak:
             soak(chosen, scope, rotation)
+        elif options.changed:
+            changed(chosen, scope)
         else:
             for stage in *(stage for stage in chosen if stage not in stages.LONG), stages.run_postponed:
                 run_stage(stage, scope)

@@ -207,6 +207,8 @@ def bugs(scope: Scope) -> None:
 
 def catches(scope: Scope) -> None:
     """the other two thirds of the planted bugs are caught"""
+    if not scope.remaining:
+        return
     scope.sim()
     for share in "2/3", "3/3":
         scope.report.check(Check(f"share {share} of the planted bugs is caught", show=True, command=[
