@@ -475,8 +475,8 @@ if shim_sources.length() > 0
     kwargs: plain)
   test('directory', python, args: [runner, files('cli/test_directory.py'), octod, octoctl, octo_wal], suite: 'cli',
     kwargs: usual)
-  test('settings', python, args: [runner, files('cli/test_settings.py'), octod, octoctl], suite: ['cli', 'timed'],
-    kwargs: usual)
+  test('settings', python, args: [runner, files('cli/test_settings.py'), octod, octoctl],
+    suite: ['cli', 'timed', 'unsanitized'], kwargs: usual)
   test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
