@@ -8,6 +8,7 @@ vfs_sources = files(
   'files/profiles.c',
   'files/sync.c',
   'names.c',
+  'peek/peek.c',
   'simdisk.c',
   'simdisk_cache.c',
   'simdisk_check.c',

@@ -1,6 +1,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
+#include "vfs/peek/peek.h"
 
 #include <stdio.h>
 
@@ -52,6 +53,28 @@ static void later_release_draw(struct machine *machine, struct octo_buffer *scra
     harms_fault(machine->world, OCTO_FAULT_TERMINATE, machine->id, 0, 0);
 }
 
+static uint32_t cache_read(void *context, struct octo_file file, uint64_t offset, uint8_t *bytes,
+                           uint32_t size)
+{
+    return simdisk_peek(((const struct machine *)context)->host->disk, file, offset, bytes, size);
+}
+
+/* A killed process may have left records in the page cache alone. A real inspection reads those
+ * too, and so does the boot. This returns the size of the longest command, durable or not. */
+static uint32_t cached_command_bytes(const struct machine *machine,
+                                     struct octo_inspection inspection)
+{
+    uint32_t numbers[SIMDISK_PEEK_FILES_MAX];
+
+    inspection.read = cache_read;
+    for (uint32_t kind = OCTO_FILE_MAIN; kind <= OCTO_FILE_RECOVERY; kind++) {
+        const uint32_t count = simdisk_peek_files(machine->host->disk, (uint8_t)kind, numbers);
+        for (uint32_t i = 0; i < count; i++)
+            octo_inspect_file(&inspection, (struct octo_file){(uint8_t)kind, numbers[i]});
+    }
+    return inspection.command_bytes;
+}
+
 void directory_inspect(struct machine *machine, struct octo_server_event *event)
 {
     struct directory_state *const state = state_of(machine);
@@ -72,6 +95,8 @@ void directory_inspect(struct machine *machine, struct octo_server_event *event)
         for (uint32_t i = 0; i < count && i < FILES_MAX; i++)
             octo_inspect_file(&inspection, (struct octo_file){(uint8_t)kind, numbers[i]});
     }
+    if (varied_settings_too_low(machine->world, machine->id)) /* Otherwise every command fits. */
+        inspection.command_bytes = cached_command_bytes(machine, inspection);
     pool_give(pool, inspection.buffer, size);
     state->patch_count = 0;
     state->unknown = inspection.unknown;
