@@ -1,6 +1,7 @@
 /* The simulated disk: what its contract says, one sentence a test. */
 #include "draw.h"
 #include "simdisk_rig.h"
+#include "vfs/peek/peek.h"
 
 #include <sanitizer/asan_interface.h>
 
@@ -582,4 +583,21 @@ Test(simdisk, a_copied_world_goes_on_as_the_original_and_addresses_do_not_matter
     free(copy);
     rig_free(rig);
     rig_free(other);
+}
+
+Test(simdisk, a_peek_shows_what_is_not_synced)
+{
+    struct rig *rig = rig_new(1u << 20);
+    uint32_t numbers[SIMDISK_PEEK_FILES_MAX];
+    uint8_t bytes[8];
+
+    cr_assert_eq(simdisk_peek(rig->disk, main_file, 0, bytes, sizeof bytes), 0);
+    cr_assert_eq(rig_op(rig, OCTO_DISK_CREATE, main_file), OCTO_ERR_OK);
+    cr_assert_eq(rig_write(rig, 0, 3, 'a'), OCTO_ERR_OK);
+    cr_assert_eq(octo_simdisk_files(rig->disk, OCTO_FILE_MAIN, NULL, 0), 0);
+    cr_assert_eq(simdisk_peek_files(rig->disk, OCTO_FILE_MAIN, numbers), 1);
+    cr_assert_eq(numbers[0], main_file.number);
+    cr_assert_eq(simdisk_peek(rig->disk, main_file, 1, bytes, sizeof bytes), 2);
+    cr_assert_arr_eq(bytes, "aa", 2);
+    rig_free(rig);
 }
