@@ -18,6 +18,26 @@ static bool entry_fits(const struct octo_raft *raft, const struct octo_entry *en
            octo_raft_members_fit(raft, entry);
 }
 
+/* Returns true if an entry after `commit`, and up to `last`, has limits that allow a command of
+ * this size and that exceed this node's capacity. The node would halt when it applies them. But if
+ * the majority needs it, a new leader commits nothing while it refuses that command. */
+__attribute__((cold, noinline)) static bool limits_ahead_exceed(const struct octo_raft *raft,
+                                                                octo_index commit, octo_index last,
+                                                                uint32_t size)
+{
+    struct octo_entry entry;
+    struct octo_limits limits;
+
+    if (size <= raft->config->result_bytes_max)
+        return false;
+    for (; last > commit && octo_log_entry(octo_raft_log(raft), last, &entry); last--) {
+        if (entry.kind == OCTO_ENTRY_LIMITS && entry.size == OCTO_LIMITS_BYTES &&
+            octo_limits_decode(entry.command, &limits) == OCTO_ERR_OK)
+            return limits.result_bytes_max >= size;
+    }
+    return false;
+}
+
 /* Returns true if the entry would take a log slot that is reserved for no-ops, although compacting
  * committed entries would free another. This node needs the reserve if it leads next. */
 static bool entry_encroaches(const struct octo_log *log, const struct octo_entry *entry,
@@ -79,6 +99,8 @@ OCTO_FLAT static octo_index entries_take(struct octo_raft *raft, struct octo_ste
         struct octo_entry entry;
         const uint32_t used = octo_entry_view(message->entries + at, &entry);
         if (!entry_fits(raft, &entry)) {
+            if (limits_ahead_exceed(raft, message->append_request.commit, index, entry.size))
+                raft->fatal = OCTO_ERR_ROOM_RESULTS;
             *err = OCTO_ERR_RANGE;
             break;
         }

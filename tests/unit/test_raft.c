@@ -598,3 +598,42 @@ Test(raft, a_replacement_of_a_committed_entry_is_refused)
         bench_free(bench);
     }
 }
+
+/* Without the limits in its log, the command is merely invalid. */
+Test(raft, a_follower_halts_at_a_long_command_that_uncommitted_limits_allow)
+{
+    static const uint8_t command[8192];
+
+    for (uint32_t allowed = 0; allowed < 2; allowed++) {
+        struct bench *bench = bench_open(1, 3);
+        const uint32_t size = 1 + (uint32_t)octo_max_u64(bench->config.command_bytes_max,
+                                                         bench->config.result_bytes_max);
+        struct octo_limits limits = octo_limits_of(&bench->config);
+        uint8_t encoded[OCTO_LIMITS_BYTES], bytes[sizeof command + 256];
+        struct octo_message message = {.type = OCTO_MESSAGE_APPEND_REQUEST,
+                                       .from = 2,
+                                       .term = 2,
+                                       .append_request = {.round = 1, .entry_count = 2},
+                                       .entries = bytes};
+        const struct octo_entry entries[] = {
+            {.term = 1, .kind = OCTO_ENTRY_LIMITS, .command = encoded, .size = sizeof encoded},
+            {.term = 1,
+             .kind = OCTO_ENTRY_COMMAND,
+             .client = 7,
+             .sequence = 1,
+             .command = command,
+             .size = size}};
+
+        cr_assert_leq(size, sizeof command);
+        if (allowed)
+            limits.result_bytes_max = size;
+        octo_limits_encode(encoded, &limits);
+        for (size_t i = 0; i < 2; i++)
+            message.entries_bytes += octo_entry_encode(&entries[i], bytes + message.entries_bytes,
+                                                       sizeof bytes - message.entries_bytes);
+        bench_tell(bench, message);
+        cr_assert_eq(bench_traced(bench, OCTO_TRACE_REFUSE), 1);
+        cr_assert_eq(bench_traced(bench, OCTO_TRACE_HALT), allowed);
+        bench_free(bench);
+    }
+}
