@@ -37,10 +37,13 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])
+  # Only --stacks uses it, for source lines.
+  libdw = dependency('libdw').partial_dependency(link_args: true, links: true)
 else
+  libdw = []
   programs_sources = files('unsupported.c')
 endif
 programs_lib = static_library('octo-programs', programs_sources, include_directories: root,
   dependencies: [dependency('jansson'), lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
 programs_engine = declare_dependency(link_with: programs_lib,
-  dependencies: [history, sim, cc.find_library('rt', required: false)])
+  dependencies: [history, sim, libdw, cc.find_library('rt', required: false)])
