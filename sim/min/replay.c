@@ -3,6 +3,7 @@
 #include "sim/min/replay.h"
 
 #include "sim/main/isolation/isolate.h"
+#include "sim/main/run/world_memory.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -50,8 +51,7 @@ void *min_block_map(size_t bytes)
 
 static void block_unmap(void *block, size_t bytes)
 {
-    octo_memory_unpoison(block, bytes);
-    (void)munmap(block, bytes);
+    sim_block_unmap(&(struct sim_block){block, bytes});
 }
 
 void min_replay_take(const struct octo_sim_result *result, struct min_replay *replay)

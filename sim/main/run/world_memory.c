@@ -8,6 +8,9 @@
 #define DECOY_BYTES ((size_t)7 << 20)
 #define STACK_BYTES 65536u
 
+/* From <sanitizer/asan_interface.h>; NULL without AddressSanitizer. */
+void __asan_get_shadow_mapping(size_t *scale, size_t *offset) __attribute__((weak));
+
 static void *map(size_t size)
 {
     void *base = mmap(NULL, size, PROT_READ | PROT_WRITE,
@@ -36,11 +39,29 @@ bool sim_block_map(struct sim_block *block, const struct octo_sim_options *optio
     return block->base != NULL;
 }
 
+/* Unpoisoning a whole block would write hundreds of megabytes of shadow memory that no run has
+ * touched. Pages of it that are given back read as zeros, which means the same. */
+static void shadow_clear(const struct sim_block *block)
+{
+    size_t scale, offset;
+
+    __asan_get_shadow_mapping(&scale, &offset);
+    const size_t span = (size_t)sysconf(_SC_PAGESIZE) << scale;
+    const uintptr_t base = (uintptr_t)block->base;
+    const size_t head = octo_min_u64(octo_align_up(base, span) - base, block->size);
+    size_t whole = (block->size - head) / span * span;
+    if (madvise((void *)(((base + head) >> scale) + offset), whole >> scale, MADV_DONTNEED) != 0)
+        whole = 0;
+    octo_memory_unpoison(block->base, head);
+    octo_memory_unpoison((uint8_t *)block->base + head + whole, block->size - head - whole);
+}
+
 void sim_block_unmap(struct sim_block *block)
 {
     if (block->base == NULL)
         return;
-    octo_memory_unpoison(block->base, block->size);
+    if (__asan_get_shadow_mapping != NULL)
+        shadow_clear(block);
     (void)munmap(block->base, block->size);
     block->base = NULL;
 }
