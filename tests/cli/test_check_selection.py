@@ -46,6 +46,11 @@ class Changed(FolderCase):
         self.assertEqual(selected(programs), (ALWAYS | {"hashes", "docs"}, ALL - {"metrics"}))
         self.assertEqual(selected(raft, programs), (FULL - {"bugs"}, ALL))
 
+    def test_the_simulator_spares_real_nodes_unless_they_use_that_part(self):
+        self.assertEqual(selected("sim/world/world.c"), (FULL - {"bugs", "sweep"}, ALL - {"metrics"}))
+        self.assertEqual(selected("sim/min/cuts.c"), (ALWAYS | {"plans", "docs"}, ALL - {"metrics"}))
+        self.assertEqual(selected("sim/history/main.c")[1], ALL)
+
     def test_a_script_selects_the_tests_that_use_it(self):
         self.assertEqual(selected("tests/programs/test_dns.py"), (ALWAYS, {"programs-dns"}))
         self.assertEqual(selected("tests/cli/harness.py")[1], ALL - {"raft", "headers"})

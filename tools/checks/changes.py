@@ -11,7 +11,19 @@ from report import run
 RUNS = "hashes determinism seeds scenarios plans docs example bench"  # The stages that simulate linked code.
 HUNT = "bugs catches"
 COMPILES = "@lint @tidy @golden"
-LINKED = "* !programs-*"
+UNITS = f"{COMPILES} @unit @fuzz"
+PACKAGES = "installed project"
+ENGINES = "engine* libraft litmus file-protocols"  # These run other systems than the kernel.
+# Tests of real nodes. They use the simulator at most to read or check a history.
+REAL = "@cluster @bench octod* backup running directory settings divergence metrics failover discovery tls octo-load"
+
+
+def without(*groups: str) -> str:
+    return " ".join(["*", *(f"!{name}" for group in groups for name in group.split())])
+
+
+NODE = without("programs-* octo-check*", ENGINES) + " programs-pairs"
+CORE = without("programs-* octo-check*", ENGINES, PACKAGES) + " programs-pairs"
 
 # The first row that matches a path decides. A folder stands for all below it, and `*` for any text.
 #
@@ -27,16 +39,21 @@ TABLE = [
     ("sim/octo/strict/ sim/octo/checks.c",          f"{RUNS} sweep {HUNT}",  "*"),
     ("sim/faults/exempt.* sim/faults/cases.*",      f"{RUNS} sweep {HUNT}",  "*"),
     ("tests/bugs/ tools/bugs/ tools/octo-bugs",     f"plans docs {HUNT}",    "@lint view-plans octo-min-table"),
-    ("kernel/raft/ kernel/wal/ kernel/snapshot/",   f"{RUNS} sweep",         f"{LINKED} programs-pairs"),
-    ("kernel/node/ kernel/kv/ kernel/wire/",        f"{RUNS} sweep",         f"{LINKED} programs-pairs"),
-    ("server/ sim/octo/ sim/machine/ scenarios/",   RUNS,                    f"{LINKED} programs-pairs"),
-    ("shim/ tools/octod* tools/octoctl*",           "docs",                  f"{LINKED} programs-pairs"),
-    ("sim/programs/",                               "hashes docs",           f"{COMPILES} @unit @fuzz programs-*"),
+    ("kernel/raft/ kernel/wal/ kernel/snapshot/",   f"{RUNS} sweep",         CORE),
+    ("kernel/node/ kernel/kv/ kernel/wire/",        f"{RUNS} sweep",         NODE),
+    ("server/",                                     RUNS,                    NODE),
+    ("shim/ tools/octod* tools/octoctl*",           "docs",                  NODE),
+    ("sim/programs/",                               "hashes docs",           f"{UNITS} programs-*"),
+    ("sim/octo/ sim/machine/ scenarios/",           RUNS,                    without("programs-*", REAL)),
+    ("sim/view/page/",                              "docs",                  "@lint @view octo-view"),
+    ("sim/view/ sim/min/ sim/farm/",                "plans docs",            without(REAL)),
+    ("sim/history/",                                "hashes docs",           "*"),
+    ("sim/*/",                                      RUNS,                    without(REAL)),
     ("tests/programs/test_*.py",                    "",                      ""),
     ("tests/programs/ examples/programs/",          "docs",                  "@lint programs-* installed"),
     ("tests/cli/test_docs.py tests/cli/harness.py", "docs",                  ""),
     ("tests/cli/*.py tests/cluster/*.py",           "",                      ""),
-    ("tests/unit/",                                 "",                      f"{COMPILES} @unit @fuzz"),
+    ("tests/unit/",                                 "",                      UNITS),
     ("seeds/ tests/plans/",                         "seeds plans docs",      "@view plans octo-min*"),
     ("fuzz/",                                       "",                      f"{COMPILES} @fuzz octo-wal"),
     ("*",                                           f"{RUNS} sweep",         "*"),
