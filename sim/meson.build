@@ -229,6 +229,7 @@ sim_sources = elf_sources + files(
   'scenario/roots.c',
   'scenario/scenario.c',
   'scenario/sentence.c',
+  'scenario/service.c',
   'scenario/settings.c',
   'scenario/source.c',
   'scenario/start.c',

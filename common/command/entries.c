@@ -39,6 +39,7 @@ struct reader {
     bool has_key, in_list, done;
     bool joins; /* The open list becomes this one value. */
     char joined[JOINED_BYTES];
+    enum { ITEMS_NONE, ITEMS_LIST, ITEMS_KEY, ITEMS_VALUE } items; /* what `is_list` gets next */
     bool no_yaml;        /* the error is a YAML syntax error */
     bool bracket_failed; /* a value starts with '[', and may be an address instead of a list */
     yaml_mark_t bracket;
@@ -91,21 +92,34 @@ static bool entry_add(struct reader *reader, bool is_section)
     return true;
 }
 
-static bool take_text(struct reader *reader, const yaml_event_t *event)
+/* Appends a scalar and the character `end` to the texts. */
+static bool text_append(struct reader *reader, const yaml_event_t *event, char end)
 {
     char *const text = reader->entries->texts + reader->texts_used;
-    const size_t space = ENTRIES_TEXT_BYTES - reader->texts_used;
+    const size_t size = event->data.scalar.length;
 
-    if (event->data.scalar.length + ENTRY_VALUE_BYTES >= space)
+    if (size + ENTRY_VALUE_BYTES >= ENTRIES_TEXT_BYTES - reader->texts_used ||
+        size >= ENTRY_TEXT_BYTES)
         return entries_refuse(
             reader->entries, line_of(event),
-            "the section '%s' has at most %u bytes; put longer commands into files",
-            reader->section, ENTRIES_TEXT_BYTES - ENTRY_VALUE_BYTES - 1);
-    if (!scalar_copy(reader, event, text, space, "value"))
+            "a value has at most %u bytes, and all have %u; put longer commands into files",
+            ENTRY_TEXT_BYTES - 1, ENTRIES_TEXT_BYTES - ENTRY_VALUE_BYTES - 1);
+    if (!scalar_copy(reader, event, text, ENTRY_TEXT_BYTES, "value"))
         return false;
-    reader->texts_used += strlen(text) + 1;
-    reader->next.text = text;
-    (void)snprintf(reader->next.value, sizeof reader->next.value, "%s", text);
+    text[size] = end;
+    reader->texts_used += size + 1;
+    return true;
+}
+
+/* This also ends the items of an entry with `is_list`. */
+static bool take_text(struct reader *reader, const yaml_event_t *event)
+{
+    if (!reader->next.is_list)
+        reader->next.text = reader->entries->texts + reader->texts_used;
+    if (!text_append(reader, event, '\0'))
+        return false;
+    (void)snprintf(reader->next.value, sizeof reader->next.value, "%.*s",
+                   (int)ENTRY_VALUE_BYTES - 1, reader->next.text);
     return entry_add(reader, false);
 }
 
@@ -178,12 +192,60 @@ static bool take_scalar(struct reader *reader, const yaml_event_t *event)
            entry_add(reader, false);
 }
 
+static bool key_is_among(const struct reader *reader, const char *const *keys)
+{
+    const char *const *key = reader->entries->lists ? keys : NULL;
+
+    while (key != NULL && *key != NULL && strcmp(*key, reader->next.key) != 0)
+        key++;
+    return key != NULL && *key != NULL && reader->has_key;
+}
+
+/* Returns true if the list or mapping that begins now becomes an entry with `is_list`. */
+static bool items_begin(struct reader *reader, bool pairs)
+{
+    const struct entries *const entries = reader->entries;
+
+    if ((reader->depth != 3 && !is_in(reader, entries->long_section)) ||
+        !key_is_among(reader, pairs ? entries->pair_keys : entries->item_keys))
+        return false;
+    reader->items = pairs ? ITEMS_KEY : ITEMS_LIST;
+    reader->next.is_list = true;
+    reader->next.text = entries->texts + reader->texts_used;
+    return true;
+}
+
+static bool take_item(struct reader *reader, const yaml_event_t *event)
+{
+    if (event->type == YAML_SEQUENCE_END_EVENT || event->type == YAML_MAPPING_END_EVENT) {
+        reader->items = ITEMS_NONE;
+        return take_text(reader, &(yaml_event_t){.data.scalar.value = (yaml_char_t[]){0},
+                                                 .start_mark = event->start_mark});
+    }
+    if (event->type != YAML_SCALAR_EVENT)
+        return entries_refuse(reader->entries, line_of(event),
+                              "'%s' holds only texts; one with ': ' or '[' in it wants quotes",
+                              reader->next.key);
+    if (reader->items == ITEMS_KEY) {
+        reader->items = ITEMS_VALUE;
+        return text_append(reader, event, '=');
+    }
+    if (reader->items == ITEMS_VALUE) {
+        reader->items = ITEMS_KEY;
+        if (event->data.scalar.length == 0 && event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
+            reader->texts_used--;
+    }
+    return text_append(reader, event, ENTRY_ITEM_END[0]);
+}
+
 static bool take_mapping(struct reader *reader, const yaml_event_t *event)
 {
     const uint32_t line = line_of(event);
 
     if (event->data.mapping_start.tag != NULL)
         return entries_refuse(reader->entries, line, "tags (!name) are not used here");
+    if (items_begin(reader, true))
+        return true;
     if (reader->in_list)
         return entries_refuse(reader->entries, line, "a list's item is a text without ': '");
     if (is_in(reader, reader->entries->list_section))
@@ -199,15 +261,6 @@ static bool take_mapping(struct reader *reader, const yaml_event_t *event)
     }
     reader->depth++;
     return true;
-}
-
-static bool is_list_key(const struct reader *reader)
-{
-    const char *const *key = reader->entries->lists ? reader->entries->list_keys : NULL;
-
-    while (key != NULL && *key != NULL && strcmp(*key, reader->next.key) != 0)
-        key++;
-    return key != NULL && *key != NULL && reader->has_key;
 }
 
 /* Takes an item or the end of the list of such a key. */
@@ -255,7 +308,9 @@ static bool take_list(struct reader *reader, const yaml_event_t *event)
 
     if (event->data.sequence_start.tag != NULL)
         return entries_refuse(reader->entries, line, "tags (!name) are not used here");
-    if (!inner && is_list_key(reader)) {
+    if (items_begin(reader, false))
+        return true;
+    if (!inner && key_is_among(reader, reader->entries->list_keys)) {
         reader->joins = true;
         reader->joined[0] = '\0';
         return true;
@@ -296,6 +351,8 @@ static bool take_event(void *context, const yaml_event_t *event)
 {
     struct reader *const reader = context;
 
+    if (reader->items != ITEMS_NONE)
+        return take_item(reader, event);
     if (reader->joins)
         return take_joined(reader, event);
     switch (event->type) {

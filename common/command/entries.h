@@ -16,8 +16,10 @@
 #define ENTRY_KEY_BYTES     48u
 #define ENTRY_VALUE_BYTES   160u
 #define ENTRY_NAME_BYTES    160u
-#define ENTRIES_MAX         256u
-#define ENTRIES_TEXT_BYTES  16384u
+#define ENTRIES_MAX         512u
+#define ENTRY_TEXT_BYTES    16384u /* of one long value */
+#define ENTRIES_TEXT_BYTES  131072u
+#define ENTRY_ITEM_END      "\x1f" /* No value has this character. */
 #define ENTRIES_ERROR_BYTES 256u
 
 struct entry {
@@ -27,6 +29,7 @@ struct entry {
     char value[ENTRY_VALUE_BYTES]; /* as written; "" for a section */
     uint32_t line;                 /* from 1 */
     bool is_section, is_item;
+    bool is_list;     /* `text` has items, each followed by ENTRY_ITEM_END. */
     const char *text; /* the full value in the long section; `value` is its prefix */
     const char *name; /* the full key in the section of names; `key` is its prefix */
 };
@@ -59,6 +62,10 @@ struct entries {
     /* Likewise, a list for one of these keys becomes one value, with ", " between the items and
      * "\," for a comma within one. The keys end with NULL. */
     const char *const *list_keys;
+    /* Likewise, where values may be long, a list for one of `item_keys` becomes an entry with
+     * `is_list`. So does a mapping for one of `pair_keys`, with the items KEY=VALUE, or KEY if it
+     * has no value. */
+    const char *const *item_keys, *const *pair_keys;
     char texts[ENTRIES_TEXT_BYTES];
     struct entry items[ENTRIES_MAX];
     uint32_t count;

@@ -185,7 +185,7 @@ void census_observe(const struct octo_world *world, struct observations *out)
     const struct programs_run *const run = run_of(world);
     const struct census *const census = &run->census;
     uint32_t absent = census->sent_before & ~census->sent_after;
-    char name[PROGRAMS_NAME_BYTES];
+    char name[SERVICE_HOST_BYTES];
 
     if (census->writes && !census->wrote_after)
         observations_add(out, OBSERVED_MISSING_EVIDENCE,

@@ -196,8 +196,8 @@ static void operation_locate(const void *context, const struct history_source *s
     char node[8 + LINUX_HOST_BYTES] = "";
 
     if (event->node != 0)
-        (void)snprintf(node, sizeof node, " on %s", linux_name(run->model, event->node));
-    (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s%s at %" PRIu64 ".%03" PRIu64 " ms",
+        (void)snprintf(node, sizeof node, " on %.31s", linux_name(run->model, event->node));
+    (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s%.35s at %" PRIu64 ".%03" PRIu64 " ms",
                    linux_name(run->model, event->computer), node, event->time / (uint64_t)OCTO_MS,
                    event->time / 1000 % 1000);
 }

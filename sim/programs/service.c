@@ -122,7 +122,7 @@ bool service_fault_missed(const struct octo_world *world, enum octo_fault fault)
 static void computer_observe(const struct programs_run *run, struct observations *out,
                              enum observation_kind kind, uint32_t computer)
 {
-    char name[PROGRAMS_NAME_BYTES];
+    char name[SERVICE_HOST_BYTES];
 
     if (computer > LINUX_CLIENT)
         (void)snprintf(name, sizeof name, "c%u", computer - LINUX_CLIENT);

@@ -31,7 +31,7 @@ enum programs_item {
 
 enum phase {
     PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
-    PHASE_STARTING, /* With `workload` or `ready`, the run waits until the cluster serves. */
+    PHASE_STARTING, /* The run waits until the cluster serves; see serving_awaited. */
     PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
     PHASE_FINAL,    /* The clients of a workload show that it has recovered. */
     PHASE_STOPPING, /* Clients have been asked to end. */
@@ -116,11 +116,13 @@ struct programs_run {
     octo_time_ns early_ns;      /* Faults last this long before the cluster serves. */
     octo_time_ns awaited_since; /* Its time to do so counts from then. */
     bool start_is_late;         /* The end of the shared start has been put off. */
-    bool ready;                 /* The command `ready` has passed. */
-    octo_time_ns recovered_at;  /* An operation that began after healing succeeded then. 0: none. */
-    bool last_check;            /* The nodes have been stopped for their last `check-node`. */
-    struct block_pool pool;     /* for the disks */
-    const char *file_system;    /* the name of their profile, or "none" */
+    bool services_up;    /* All nodes have started and are healthy, and all jobs have ended. */
+    bool cluster_set_up; /* The command `setup-cluster` has passed. */
+    bool ready;          /* The command `ready` has passed. */
+    octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
+    bool last_check;           /* The nodes have been stopped for their last `check-node`. */
+    struct block_pool pool;    /* for the disks */
+    const char *file_system;   /* the name of their profile, or "none" */
     octo_node_id leader;
     uint32_t checks; /* bits of enum programs_check */
     uint64_t output_bytes;
@@ -270,6 +272,10 @@ void serving_await(struct octo_world *world);
 void serving_look(struct octo_world *world);
 void serving_ready_exited(struct octo_world *world, const struct linux_exit *exit);
 void serving_begin(struct octo_world *world);
+/* serving_ready_ended follows serving_ready_exited in an item; both also serve `setup-cluster`.
+ * serving_is_prepared says whether only `ready` or a first operation is still awaited. */
+void serving_ready_ended(struct octo_world *world);
+bool serving_is_prepared(const struct octo_world *world);
 
 /* ---- service.c: which clients and nodes take part -------------------------------------------- */
 

@@ -273,6 +273,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");
     if (number == PROGRAMS_ROOT && !root_check(apply))
         return false;
+    if (number == PROGRAMS_IMAGES)
+        programs->images_paths = value_list(apply->entry, "\n");
     *to = strdup(text);
     return (*to != NULL && (!prepares || registered->prepare(programs))) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
@@ -436,7 +438,7 @@ static const char *flaw(const struct octo_sim_options *options)
 
     if (programs == NULL)
         return "the host 'programs' needs a scenario with 'host: programs' (docs/programs.md)";
-    if (!programs_any(programs, PROGRAMS_NODE))
+    if (programs->cluster.role_count == 0 && programs->texts[PROGRAMS_NODE] == NULL)
         return "the section 'programs' needs the command 'node'";
     if (programs->cluster.role_count > 0 &&
         programs->cluster.roles[programs->cluster.role_count - 1].nodes >> options->node_count != 1)

@@ -9,6 +9,7 @@
 #include "sim/scenario/settings.h"
 #include "sim/scenario.h"
 #include "sim/scenario/bundles.h"
+#include "sim/scenario/service.h"
 #include "sim/scenario/trigger.h"
 #include "sim/scenario/vary.h"
 #include "sim/plan/operation.h"
@@ -37,12 +38,13 @@ static inline uint64_t programs_start_group(uint64_t seed)
 #define PROGRAMS_TEXTS(T) \
     T(NODE, "node") T(CLIENT, "client") T(SETUP, "setup") T(CHECK, "check") \
     T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") T(INVOKE, "invoke") T(READY, "ready") \
+    T(SETUP_CLUSTER, "setup-cluster") \
     T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
     T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") T(MIN_SERVING, "min-serving") \
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
     T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
-    T(EXCUSED_EXITS, "excused-exits")
+    T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose")
 /* clang-format on */
 
 enum programs_text {
@@ -93,7 +95,7 @@ enum octo_fs_profile programs_profile(const struct octo_sim_options *options);
 
 /* ---- Roles and actions (docs/clusters.md). A set of nodes has bit n for node n. ---- */
 
-#define PROGRAMS_NAME_BYTES  32u /* of a role, a host or an action */
+#define PROGRAMS_NAME_BYTES  32u /* of a role or an action */
 #define PROGRAMS_ACTIONS_MAX 16u
 #define PROGRAMS_UNSTATED    UINT32_MAX
 
@@ -108,6 +110,7 @@ struct programs_role {
     struct programs_counts counts;
     bool spared, serves;
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: that of the section `programs` applies */
+    struct service service;
 };
 
 /* These are the computers that a step or a target names. Client c is bit c - 1. */
@@ -208,7 +211,9 @@ struct programs {
     bool preempts;        /* if the key `preemption` is given */
     bool aims;            /* This is `aim`, if that is given. */
     bool time_is_stated;
-    uint32_t rot_kinds; /* bits of enum rot_how; 0: the usual ones */
+    uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
+    char **images_paths; /* This is `images`, as a list of service.h. */
+    char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
     struct vary vary;
     struct programs_cluster cluster;
 };
@@ -232,9 +237,18 @@ const char *programs_text(const struct programs *programs, octo_node_id id,
 bool programs_any(const struct programs *programs, enum programs_text text);
 /* programs_host writes and returns the host name of a node: "db2", or "n2" without roles. */
 const char *programs_host(const struct programs *programs, octo_node_id id,
-                          char name[PROGRAMS_NAME_BYTES]);
-/* These return sets: the nodes with the role of a node, those that serve, those that are off at the
- * start, and those that get no random faults. */
+                          char name[SERVICE_HOST_BYTES]);
+/* programs_service never returns NULL: without a role, all is zero. programs_named returns the
+ * nodes that have a name as their `hostname`, among their `aliases` or as their `fault-group`. */
+const struct service *programs_service(const struct programs *programs, octo_node_id id);
+uint32_t programs_named(const struct programs *programs, const char *name);
+/* programs_start_is_ordered says whether there is a health check, a dependency, a job or
+ * `setup-cluster`. programs_start_is_calm is also true of containers: no random fault may then come
+ * before the cluster serves. */
+bool programs_start_is_ordered(const struct programs *programs);
+bool programs_start_is_calm(const struct programs *programs);
+/* These return sets: the nodes with the role or the `fault-group` of a node, those that serve,
+ * those that are off at the start, and those that get no random faults. */
 uint32_t programs_peers(const struct octo_sim_options *options, octo_node_id id);
 uint32_t programs_serving(const struct octo_sim_options *options);
 uint32_t programs_spares(const struct octo_sim_options *options);

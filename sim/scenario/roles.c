@@ -3,8 +3,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
-#define ROLE_NAME_MAX 24u
+#define ROLE_KEYS_MAX 48u
 #define LETTERS       "abcdefghijklmnopqrstuvwxyz"
 
 /* A role can have these texts of its own. */
@@ -43,31 +44,69 @@ bool programs_any(const struct programs *programs, enum programs_text text)
 }
 
 const char *programs_host(const struct programs *programs, octo_node_id id,
-                          char name[PROGRAMS_NAME_BYTES])
+                          char name[SERVICE_HOST_BYTES])
 {
     const struct programs_role *const role = programs_role(programs, id);
     const uint32_t index = role != NULL ? id + 1 - nodes_nth(role->nodes, 0) : id;
 
-    (void)snprintf(name, PROGRAMS_NAME_BYTES, "%.*s%u", (int)ROLE_NAME_MAX,
-                   role != NULL ? role->name : "n", index & 0xff);
+    if (role != NULL && role->service.hostname != NULL)
+        (void)snprintf(name, SERVICE_HOST_BYTES, "%s", role->service.hostname);
+    else
+        (void)snprintf(name, SERVICE_HOST_BYTES, "%.*s%u", (int)ROLE_NAME_MAX,
+                       role != NULL ? role->name : "n", index & 0xff);
     return name;
 }
 
-uint32_t programs_peers(const struct octo_sim_options *options, octo_node_id id)
+static bool names_match(const char *name, const char *other)
+{
+    return name != NULL && other != NULL && strcasecmp(name, other) == 0;
+}
+
+uint32_t programs_named(const struct programs *programs, const char *name)
+{
+    uint32_t hosts = 0, group = 0;
+
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++) {
+        const struct programs_role *const role = &programs->cluster.roles[i];
+        if (names_match(name, role->name) || names_match(name, role->service.hostname))
+            return role->nodes;
+        for (char **alias = role->service.aliases; alias != NULL && *alias != NULL; alias++)
+            hosts |= names_match(name, *alias) ? role->nodes : 0;
+        group |= names_match(name, role->service.fault_group) ? role->nodes : 0;
+    }
+    return hosts != 0 ? hosts : group;
+}
+
+static uint32_t role_nodes(const struct octo_sim_options *options, octo_node_id id)
 {
     const struct programs_role *const role = programs_role(programs_of(options), id);
 
     return role != NULL ? role->nodes : (2u << options->node_count) - 2;
 }
 
+uint32_t programs_peers(const struct octo_sim_options *options, octo_node_id id)
+{
+    const struct programs_cluster *const cluster = &programs_of(options)->cluster;
+    const char *const group = programs_service(programs_of(options), id)->fault_group;
+    uint32_t nodes = role_nodes(options, id);
+
+    for (uint32_t i = 0; i < cluster->role_count; i++)
+        nodes |=
+            names_match(group, cluster->roles[i].service.fault_group) ? cluster->roles[i].nodes : 0;
+    return nodes;
+}
+
 uint32_t programs_serving(const struct octo_sim_options *options)
 {
     const struct programs_cluster *const cluster = &programs_of(options)->cluster;
-    uint32_t nodes = 0;
+    const uint32_t all = (2u << options->node_count) - 2;
+    uint32_t nodes = 0, jobs = 0;
 
-    for (uint32_t i = 0; i < cluster->role_count; i++)
+    for (uint32_t i = 0; i < cluster->role_count; i++) {
         nodes |= cluster->roles[i].serves ? cluster->roles[i].nodes : 0;
-    return nodes != 0 ? nodes : (2u << options->node_count) - 2;
+        jobs |= cluster->roles[i].service.job ? cluster->roles[i].nodes : 0;
+    }
+    return nodes != 0 ? nodes : jobs != all ? all & ~jobs : all;
 }
 
 /* The spares are the last nodes of their role. */
@@ -76,7 +115,7 @@ uint32_t programs_spares(const struct octo_sim_options *options)
     uint32_t nodes = 0;
 
     for (octo_node_id id = 1; id <= options->node_count; id++) {
-        if (host_count(programs_peers(options, id) >> id) <= programs_counts(options, id).spares)
+        if (host_count(role_nodes(options, id) >> id) <= programs_counts(options, id).spares)
             nodes |= 1u << id;
     }
     return nodes;
@@ -137,6 +176,12 @@ static bool is_numbered(const char *name, const char *stem)
     return strncmp(name, stem, size) == 0 && name[size + strspn(name + size, "0123456789")] == '\0';
 }
 
+bool role_name_is_reserved(const char *name)
+{
+    return is_step_word(name) || is_numbered(name, "n") || is_numbered(name, "c") ||
+           is_numbered(name, "a");
+}
+
 static bool role_add(const struct apply *apply, struct programs_cluster *cluster)
 {
     const struct entry *const entry = apply->entry;
@@ -147,18 +192,10 @@ static bool role_add(const struct apply *apply, struct programs_cluster *cluster
                               "the name of a role is part of host names, so it begins with a small "
                               "letter, and has up to %u of those, digits and '-'; not '%s'",
                               ROLE_NAME_MAX, name);
-    if (is_step_word(name) || is_numbered(name, "n") || is_numbered(name, "c") ||
-        is_numbered(name, "a"))
+    if (role_name_is_reserved(name))
         return entries_refuse(
             apply->entries, entry->line,
             "a role cannot be called '%s', because steps and targets use that name", name);
-    for (const struct programs_role *other = cluster->roles;
-         other < cluster->roles + cluster->role_count; other++) {
-        if (is_numbered(name, other->name) || is_numbered(other->name, name))
-            return entries_refuse(apply->entries, entry->line,
-                                  "the host names of the roles '%s' and '%s' could be confused",
-                                  other->name, name);
-    }
     if (!entry->is_section)
         return entries_refuse(apply->entries, entry->line,
                               "the role '%s' wants indented lines with 'count' and 'node'", name);
@@ -172,46 +209,105 @@ static bool role_add(const struct apply *apply, struct programs_cluster *cluster
     return true;
 }
 
-/* The roles take the nodes in the order of the file. */
-static bool count_read(const struct apply *apply, struct programs_role *role)
+static bool nodes_add(const struct apply *apply, uint32_t line, uint32_t count)
 {
-    uint32_t *const nodes = &apply->scenario->options.node_count;
+    const uint32_t total = apply->scenario->options.node_count += count;
 
-    if (!value_small_number(apply, UNIT_COUNT, 1, OCTO_SIM_NODES_MAX, &role->count))
-        return false;
-    if (*nodes + role->count > OCTO_SIM_NODES_MAX)
-        return entries_refuse(apply->entries, apply->entry->line,
-                              "all roles together have at most %u nodes, not %u",
-                              OCTO_SIM_NODES_MAX, *nodes + role->count);
-    role->nodes = ((1u << role->count) - 1) << (*nodes + 1);
-    *nodes += role->count;
-    return true;
+    return total <= OCTO_SIM_NODES_MAX ||
+           entries_refuse(apply->entries, line, "all roles together have at most %u nodes, not %u",
+                          OCTO_SIM_NODES_MAX, total);
 }
 
 static bool role_key_read(const struct apply *apply, struct programs_role *role)
 {
-    const char *keys[7 + ROLE_TEXTS] = {"count",       "serves",      "faults",
-                                        count_keys[0], count_keys[1], count_keys[2]};
+    const char *keys[ROLE_KEYS_MAX] = {"count",       "serves",      "faults",
+                                       count_keys[0], count_keys[1], count_keys[2]};
     size_t number = 0;
     bool faults = true;
 
     for (size_t i = 0; i < ROLE_TEXTS; i++)
         keys[6 + i] = programs_key(role_texts[i]);
+    for (size_t i = 0; service_keys[i] != NULL; i++)
+        keys[6 + ROLE_TEXTS + i] = service_keys[i];
     while (keys[number] != NULL && strcmp(keys[number], apply->entry->key) != 0)
         number++;
     if (keys[number] == NULL)
         return key_refuse(apply, keys);
+    if (number >= 6 + ROLE_TEXTS)
+        return service_key_read(apply, number - 6 - ROLE_TEXTS, &role->service);
     if (number >= 6)
         return programs_text_read(apply, role_texts[number - 6],
                                   &role->texts[role_texts[number - 6]]);
     if (number >= 3)
         return counts_read(apply, number - 3, &role->counts);
     if (number == 0)
-        return count_read(apply, role);
+        return value_small_number(apply, UNIT_COUNT, 1, OCTO_SIM_NODES_MAX, &role->count) &&
+               nodes_add(apply, apply->entry->line, role->count);
     if (!value_switch(apply, number == 1 ? &role->serves : &faults))
         return false;
     role->spared |= !faults;
     return true;
+}
+
+/* Returns what is wrong with a role as a whole, or NULL. */
+static const char *role_flaw(const struct programs_role *role)
+{
+    const struct service *const service = &role->service;
+    const char *const restart = role->texts[PROGRAMS_RESTART];
+    const bool has_words = (service->entrypoint != NULL && service->entrypoint[0] != NULL) ||
+                           (service->command != NULL && service->command[0] != NULL);
+
+    if (role->count == 0)
+        return "needs a 'count' of nodes";
+    if (role->texts[PROGRAMS_NODE] == NULL && !has_words && service->image == NULL)
+        return "needs the command 'node', a 'command' or an 'image'";
+    if (role->texts[PROGRAMS_NODE] != NULL && has_words)
+        return "has 'node', which goes without 'command' and 'entrypoint'";
+    if (service->image != NULL && role->texts[PROGRAMS_ROOT] != NULL)
+        return "has an 'image', which goes without 'root'";
+    if (service->upgrade_image != NULL && service->image == NULL)
+        return "needs an 'image' for its 'upgrade-image'";
+    if (service->hostname != NULL && role->count > 1)
+        return "has several nodes, which cannot share a 'hostname'; use 'aliases'";
+    if (service->job && (role->serves || names_match(restart, "always")))
+        return "is a job, which goes without 'serves' and 'restart: always'";
+    return NULL;
+}
+
+/* Says whether a name of `role` could be that of a node of `other`. */
+static bool is_confusable(const struct programs_role *role, const struct programs_role *other)
+{
+    const char *const host = role->service.hostname;
+
+    if (other->service.hostname != NULL)
+        return names_match(host, other->service.hostname);
+    return is_numbered(role->name, other->name) || (host != NULL && is_numbered(host, other->name));
+}
+
+/* The roles take the nodes in the order of the file. */
+static bool roles_finish(const struct apply *apply, struct programs_cluster *cluster)
+{
+    for (uint32_t i = 0, first = 1; i < cluster->role_count; first += cluster->roles[i++].count) {
+        struct programs_role *const role = &cluster->roles[i];
+        for (const struct programs_role *other = cluster->roles; other < role; other++) {
+            if (is_confusable(role, other) || is_confusable(other, role))
+                return entries_refuse(apply->entries, role->line,
+                                      "the host names of the roles '%s' and '%s' could be confused",
+                                      other->name, role->name);
+        }
+        if (role->count == 0 && role->service.stated &&
+            !nodes_add(apply, role->line, ++role->count))
+            return false;
+        const char *const flaw = role_flaw(role);
+        if (flaw != NULL)
+            return entries_refuse(apply->entries, role->line, "the role '%s' %s", role->name, flaw);
+        if (role->counts.spares > role->count)
+            return entries_refuse(apply->entries, role->line,
+                                  "the 'count' of the role '%s' includes its 'spares'", role->name);
+        role->nodes = ((1u << role->count) - 1) << first;
+        role->spared |= role->service.job; /* It ends before the faults begin. */
+    }
+    return services_link(apply->entries, cluster);
 }
 
 bool roles_read(const struct entries *entries, struct octo_scenario *scenario)
@@ -233,15 +329,8 @@ bool roles_read(const struct entries *entries, struct octo_scenario *scenario)
                 : !role_key_read(&apply, &cluster->roles[cluster->role_count - 1]))
             return false;
     }
-    for (const struct programs_role *role = cluster->roles;
-         role < cluster->roles + cluster->role_count; role++) {
-        if (role->count == 0 || role->texts[PROGRAMS_NODE] == NULL)
-            return entries_refuse(entries, role->line, "the role '%s' needs %s", role->name,
-                                  role->count == 0 ? "a 'count' of nodes" : "the command 'node'");
-        if (role->counts.spares > role->count)
-            return entries_refuse(entries, role->line,
-                                  "the 'count' of the role '%s' includes its 'spares'", role->name);
-    }
+    if (!roles_finish(&apply, cluster))
+        return false;
     return cluster->role_count > 0 ||
            entries_refuse(entries, section->line,
                           "'roles' wants a name for each role, and below it 'count' and 'node'");
@@ -266,13 +355,14 @@ bool roles_fit(const struct entries *entries, const struct octo_scenario *scenar
     }
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
         serves |= programs->cluster.roles[i].serves;
-    if (roles != NULL && programs->cluster.role_count > 1 && !serves &&
-        programs->workload != GENERATED_NONE)
+    const uint32_t serving = programs_serving(options);
+    if (roles != NULL && !serves && programs->workload != GENERATED_NONE &&
+        (serving & ~programs_peers(options, nodes_nth(serving, 0))) != 0)
         return entries_refuse(
             entries, roles->line,
             "a 'workload' needs a role with 'serves: on', which gets its operations");
     const struct entry *const blamed =
         roles != NULL ? roles : entry_find(entries, "programs", "spares");
-    return (programs_serving(options) & ~programs_spares(options)) != 0 ||
+    return (serving & ~programs_spares(options)) != 0 ||
            entries_refuse(entries, blamed->line, "not all nodes that serve can be 'spares'");
 }

@@ -8,7 +8,7 @@
 
 #include "sim/scenario/user_code.h"
 #include "sim/scenario/builtin.h"
-#include "sim/scenario/apply.h"
+#include "sim/scenario/values.h"
 #include "sim/scenario/source.h"
 
 #define FILE_BYTES_MAX 65536u
@@ -68,6 +68,8 @@ static bool text_load(const char *file, const char *text, size_t size, bool keep
     entries->group_sections[1] = "actions";
     entries->list_section = "vary";
     entries->list_keys = list_keys;
+    entries->item_keys = service_list_keys;
+    entries->pair_keys = service_pair_keys;
     entries->name_section = "require";
     const bool good = entries_read(entries, text, size) && entries_apply(entries, scenario);
     if (good && keeps)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim/scenario.h"
+#include "sim/scenario/values.h"
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 .%,-_/()"
 
@@ -44,6 +44,18 @@ static void scalar_write(const char *value, FILE *file)
     fputs(plain ? "" : "'", file);
 }
 
+static void list_write(const struct entry *entry, FILE *file)
+{
+    char **const list = value_list(entry, "");
+
+    fputs(list[0] == NULL ? " []" : "", file);
+    for (char **item = list; *item != NULL; item++) {
+        fputs("\n      - ", file);
+        scalar_write(*item, file);
+    }
+    free(list);
+}
+
 static char *text_of(const struct entries *entries)
 {
     char *text = NULL;
@@ -55,8 +67,10 @@ static char *text_of(const struct entries *entries)
         fputs(entry->group[0] != '\0' ? "    " : entry->section[0] != '\0' ? "  " : "", file);
         if (!entry->is_item)
             scalar_write(entry_name(entry), file);
-        fputs(entry->is_item ? "- " : entry->is_section ? ":" : ": ", file);
-        if (!entry->is_section)
+        fputs(entry->is_item ? "- " : entry->is_section || entry->is_list ? ":" : ": ", file);
+        if (entry->is_list)
+            list_write(entry, file);
+        else if (!entry->is_section)
             scalar_write(entry_text(entry), file);
         fputc('\n', file);
     }

@@ -2,6 +2,28 @@
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
 
+bool programs_start_is_ordered(const struct programs *programs)
+{
+    bool ordered = programs->texts[PROGRAMS_SETUP_CLUSTER] != NULL;
+
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++) {
+        const struct service *const service = &programs->cluster.roles[i].service;
+        ordered |= service->job ||
+                   (service->awaited[SERVICE_STARTED] | service->awaited[SERVICE_HEALTHY]) != 0 ||
+                   (service->health.command != NULL && service->health.command[0] != NULL);
+    }
+    return ordered;
+}
+
+bool programs_start_is_calm(const struct programs *programs)
+{
+    bool calm = programs_start_is_ordered(programs);
+
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++)
+        calm |= programs->cluster.roles[i].service.container;
+    return calm;
+}
+
 /* A start is shared only if the scenario shows that its test comes later. Programs that work alone,
  * such as tests of threads, do all that matters as soon as they run. */
 static bool has_warm_phase(const struct octo_sim_options *options)
@@ -10,7 +32,8 @@ static bool has_warm_phase(const struct octo_sim_options *options)
     const struct octo_sim_tuning *const tuning = &options->tuning;
     bool faults = options->faults != OCTO_SIM_FAULTS_NONE, steps = false;
 
-    if (programs->workload != GENERATED_NONE || programs->texts[PROGRAMS_READY] != NULL)
+    if (programs->workload != GENERATED_NONE || programs->texts[PROGRAMS_READY] != NULL ||
+        programs_start_is_ordered(programs))
         return true;
     if ((tuning->set >> OCTO_TUNE_FAULTS_FROM & 1) != 0 &&
         tuning->values[OCTO_TUNE_FAULTS_FROM] == 0)
@@ -27,10 +50,10 @@ static bool has_warm_phase(const struct octo_sim_options *options)
 /* The last seed of a group starts alone, so that faults can hit the start too. */
 void programs_start_choose(struct octo_sim_options *options)
 {
-    const bool last = options->seed % PROGRAMS_GROUP_SEEDS == 0;
-
     if (programs_of(options) == NULL)
         return;
+    const bool last =
+        options->seed % PROGRAMS_GROUP_SEEDS == 0 && !programs_start_is_calm(programs_of(options));
     options->tuning.engine_values[PROGRAMS_RULES] = 1;
     options->tuning.engine_values[PROGRAMS_START] = !has_warm_phase(options) ? PROGRAMS_START_OWN
                                                     : last                   ? PROGRAMS_START_FAULTY

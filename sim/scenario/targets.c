@@ -26,12 +26,13 @@ bool computers_named(const struct octo_sim_options *options, const char *word,
                      struct programs_computers *computers)
 {
     const struct programs *const programs = programs_of(options);
-    char name[PROGRAMS_NAME_BYTES];
+    char name[SERVICE_HOST_BYTES];
     octo_node_id numbered;
     const char *const rest = plan_node_parse(word, &numbered);
-    uint32_t found = 0;
+    const uint32_t stated = programs_named(programs, word);
+    uint32_t found = stated;
 
-    for (octo_node_id id = 1; id <= options->node_count; id++) {
+    for (octo_node_id id = 1; id <= options->node_count && stated == 0; id++) {
         const struct programs_role *const role = programs_role(programs, id);
         if ((rest != NULL && *rest == '\0' && numbered == id) ||
             strcasecmp(word, programs_host(programs, id, name)) == 0 ||
@@ -45,7 +46,7 @@ bool computers_named(const struct octo_sim_options *options, const char *word,
 bool computers_read(const struct apply *apply, bool clients, struct programs_computers *computers)
 {
     const char *text = entry_text(apply->entry);
-    char word[ENTRY_KEY_BYTES] = "";
+    char word[SERVICE_HOST_BYTES] = "";
 
     *computers = (struct programs_computers){.nodes = 0};
     for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {

@@ -100,8 +100,10 @@ bool key_refuse(const struct apply *apply, const char *const *keys)
     for (const char *const *key = keys; *key != NULL; key++) {
         if (octo_scenario_distance(entry->key, *key) < octo_scenario_distance(entry->key, best))
             best = *key;
-        (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", key > keys ? ", " : "",
-                       *key);
+        const bool fits = strlen(all) + strlen(*key) + sizeof ", , ..." <= sizeof all;
+        if (strchr(all, '.') == NULL)
+            (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s",
+                           key > keys ? ", " : "", fits ? *key : "...");
     }
     const bool near = octo_scenario_distance(entry->key, best) <= 1 + strlen(entry->key) / 3;
     return entries_refuse(apply->entries, entry->line, "unknown key '%s' in '%s'; %s%s%s",

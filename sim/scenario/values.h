@@ -8,6 +8,7 @@
 #include "sim/scenario/programs.h"
 
 #define PPM_OF_A_PERCENT 10000u
+#define ROLE_NAME_MAX    24u
 
 /* The entry that is being applied, and its context. */
 struct apply {
@@ -63,6 +64,17 @@ bool counts_read(const struct apply *apply, size_t number, struct programs_count
 bool roles_fit(const struct entries *entries, const struct octo_scenario *scenario);
 /* name_fits says whether a name has a small letter, and then those, digits, '-' and '_'. */
 bool name_fits(const char *name, size_t most);
+/* role_name_is_reserved says whether steps and targets give a name a meaning of their own. */
+bool role_name_is_reserved(const char *name);
+
+/* service.c. service_key_read takes one of `service_keys`, and services_link the dependencies of
+ * all roles. The other two lists are for struct entries. Each ends with NULL. */
+extern const char *const service_keys[], *const service_list_keys[], *const service_pair_keys[];
+bool service_key_read(const struct apply *apply, size_t number, struct service *service);
+bool services_link(const struct entries *entries, struct programs_cluster *cluster);
+/* value_list returns the items of a list, or else the parts of the value between `separators`, and
+ * then NULL. One free() releases all of it. */
+char **value_list(const struct entry *entry, const char *separators);
 
 /* actions.c. actions_name takes the names of the section `actions`, before the entries that use
  * them, and actions_read the rest, once the nodes are known. request_of returns the request that a

@@ -58,7 +58,7 @@ void exits_listen(struct octo_world *world, octo_node_id id, const char *line)
     if (words == NULL || run_of(world)->computers[id].command != PROGRAMS_NODE)
         return;
     while (*(words += strspn(words, ", \t\n")) != '\0') {
-        char wanted[ENTRIES_TEXT_BYTES];
+        char wanted[ENTRY_TEXT_BYTES];
         size_t size = 0;
         for (; strchr(",\n", *words) == NULL; words++) {
             words += words[0] == '\\' && words[1] == ',';

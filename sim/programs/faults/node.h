@@ -4,6 +4,7 @@
 #define OCTO_SIM_PROGRAMS_FAULTS_NODE_H
 
 #include "sim/programs/linux/linux.h"
+#include "sim/scenario/service.h"
 
 enum node_computer {
     COMPUTER_OFF,
@@ -11,20 +12,22 @@ enum node_computer {
     COMPUTER_FAILING, /* Its power has failed at a file operation, in this instant. */
 };
 
-/*     DOWN --> [SETTING_UP | CHECKING] --> RUNNING --> [STOPPING] --> DOWN
+/*     DOWN --> [SETTING_UP | CHECKING] --> [WAITING] --> RUNNING --> [STOPPING] --> DOWN
  *
  * A fault leads from any state to DOWN. */
 enum node_state {
     NODE_DOWN,
     NODE_SETTING_UP,
     NODE_CHECKING,
+    NODE_WAITING, /* Its dependencies hold its first start back. */
     NODE_RUNNING,
-    NODE_STOPPING, /* It has got SIGTERM. */
-    NODE_FINISHED, /* It has passed its last check, or has given up on a rotten disk. */
+    NODE_STOPPING, /* It has got its stop signal. */
+    NODE_FINISHED, /* Its job or its last check has passed, or it has given up on a rotten disk. */
 };
 
 /* These say why a command may end. The first that applies is its row in the table of exits.c. */
 enum exit_context {
+    EXIT_JOB_DONE,
     EXIT_ANNOUNCED, /* It has printed a text of `excused-exits`. */
     EXIT_DISK_ERROR,
     EXIT_IN_SETUP,
@@ -55,6 +58,11 @@ struct node {
     octo_time_ns announced_at, panicked_at;
     enum exit_context excuse; /* of its latest exit */
     octo_time_ns back_off_ns; /* Its supervisor has last waited this long. */
+
+    bool reached[SERVICE_CONDITIONS]; /* Each stays true for the rest of the run. */
+    bool health_runs;
+    octo_time_ns health_since; /* Its latest health check has begun or ended then. */
+    char health_line[160];     /* what that has last printed, or how it has ended */
 };
 
 /* ---- node.c ---------------------------------------------------------------------------------- */
@@ -72,6 +80,8 @@ void node_power_cut(struct octo_world *world, octo_node_id id);
 /* node_terminate begins an orderly stop. node_stopped takes a node that is up down now. */
 void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down);
 void node_stopped(struct octo_world *world, octo_node_id id, octo_time_ns down, const char *how);
+/* node_proceed starts the command of a node that is WAITING, if it may start now. */
+void node_proceed(struct octo_world *world, octo_node_id id);
 /* node_check_last ends a node that works alone, for its last `check-node`. */
 void node_check_last(struct octo_world *world, octo_node_id id);
 /* node_command_ended follows node_exited in an item. */

@@ -1,5 +1,6 @@
 /* execve. The model finds the program and the interpreters of scripts, and loader.c loads it. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/loader.h"
 #include "sim/programs/tracer/storage.h"
 

@@ -16,7 +16,7 @@
 
 #define LINUX_CLIENTS_MAX   64u
 #define LINUX_ACTIONS_MAX   16u
-#define LINUX_HOST_BYTES    32u
+#define LINUX_HOST_BYTES    64u
 #define LINUX_VARIABLES_MAX 24u
 #define LINUX_LINE_MIB      64u /* A longer line of output makes the run undecided. */
 #define LINUX_ITEMS         8u  /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
@@ -36,6 +36,8 @@ struct linux_model;
 #define LINUX_CLIENT    OCTO_SIM_NODES_MAX
 #define LINUX_ACTION    (LINUX_CLIENT + LINUX_CLIENTS_MAX)
 #define LINUX_COMPUTERS (LINUX_ACTION + LINUX_ACTIONS_MAX + 1)
+/* The health check of node n has the owner LINUX_HEALTH + n, which is no computer. */
+#define LINUX_HEALTH    128u
 
 #define LINUX_SITE_BYTES  104u
 #define LINUX_STACK_BYTES 4400u
@@ -148,9 +150,17 @@ void linux_input_end(struct linux_model *model, uint32_t number);
 void linux_start_guest(struct linux_model *model, uint32_t node, uint32_t owner,
                        const char *command);
 void linux_kill_guests(struct linux_model *model, uint32_t node, uint32_t owner);
+/* linux_start_program is linux_start if `owner` is the node, and otherwise linux_start_guest, but
+ * without a shell: it looks for argv[0] in PATH. linux_environment copies the variables that all
+ * later commands of a node get, each as NAME=VALUE, or as NAME to remove one. Later ones win, and
+ * those of the settings win over all. Both lists end with NULL. */
+void linux_start_program(struct linux_model *model, uint32_t node, uint32_t owner,
+                         char *const *argv);
+void linux_environment(struct linux_model *model, uint32_t node, char *const *variables);
 /* linux_pause keeps the threads of a client from running until that virtual time. */
 void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns until);
-/* linux_signal sends a signal to every process of a computer. linux_kill ends them at once. */
+/* linux_signal sends a signal to every process of a computer, or only to the first of a container.
+ * linux_kill ends them at once. */
 void linux_signal(struct linux_model *model, uint32_t computer, int signal);
 void linux_kill(struct linux_model *model, uint32_t number);
 /* linux_unplug precedes linux_kill if the power fails. All connections vanish without a packet. */
@@ -173,7 +183,7 @@ void linux_output_add(struct linux_model *model, uint32_t computer, const char *
 bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *name,
                    const char *text);
 
-/* linux_sync follows linux_wipe, and makes all files of a node durable. linux_power_off applies a
+/* linux_sync makes all files of a node durable. linux_power_off applies a
  * power loss to a node that has a disk and no processes. linux_disk_failed says whether a file
  * operation has got an injected error since linux_start. */
 void linux_sync(struct linux_model *model, uint32_t number);

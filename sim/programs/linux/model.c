@@ -1,5 +1,6 @@
 /* This creates the model and its computers, and has the services that all calls use. */
 #include "sim/decisions/table.h"
+#include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/sockets.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/programs/tracer/storage.h"

@@ -34,7 +34,7 @@ typedef uint64_t guest_ptr;
 #define SEGMENTS_MAX    4096u /* of System V shared memory */
 #define PIPE_BYTES_MAX  (1u << 20)
 #define ALL_CORES       ((1u << CORES) - 1)
-#define INIT_ID         1 /* That process is root's, and exists only in /proc. */
+#define INIT_ID         1 /* Outside of containers, that process exists only in /proc. */
 #define CAPABILITY_LAST 40u
 #define SLACK_NS        (50 * US) /* A timeout ends this much late, unless the thread says otherwise. */
 #define TICK_NS         (10 * OCTO_MS) /* the unit of times and of /proc */
@@ -100,6 +100,7 @@ struct computer {
     octo_node_id node; /* 0 for a client: that is its endpoint of the world's links */
     uint8_t actor;     /* in the keys of decisions */
     char name[LINUX_HOST_BYTES];
+    char **environment;        /* of linux_environment, or NULL */
     char label[8];             /* "n2" or "c1", even if it has a role */
     octo_time_ns paused_until; /* of a client; the world pauses nodes */
     uint32_t address;
@@ -480,9 +481,8 @@ void signals_drop(struct computer *computer, struct pending_signal **list);
 
 /* ---- processes.c ----------------------------------------------------------------------------- */
 
-/* process_first makes the first process of a computer. process_exit makes one a zombie, and tells
+/* process_exit makes a process a zombie, and tells
  * the observer if `reported`. thread_end ends one thread of several. */
-void process_first(struct computer *computer, uint32_t owner, struct tracee *tracee, bool piped);
 void process_exit(struct process *process, int status, bool reported);
 /* These are in crashes.c. crash_caught precedes the entry into a handler. crash_examine precedes
  * the end of a process, and returns false if that is no crash. */
@@ -522,9 +522,6 @@ void futex_wake_shared(struct thread *thread, guest_ptr address);
  * there. They return true if there was such a lock. */
 bool futexes_release(struct thread *thread);
 bool futexes_release_all(struct process *process);
-
-/* shell_load loads /bin/sh into the first process of a computer, or makes the run undecided. */
-void shell_load(struct thread *thread);
 
 /* space_begin gives a process an address space without a program. space_inherit gives a child
  * that of its parent, or a copy. */

@@ -1,5 +1,6 @@
 /* The life of processes and threads: clone and exit. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/threads.h"
 
 #include <linux/sched.h>
