@@ -384,6 +384,8 @@ test('programs-aims', python, args: [runner, files('programs/test_aims.py'), mes
   depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-clusters', python, args: [runner, files('programs/test_clusters.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
+test('programs-services', python, args: [runner, files('programs/test_services.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
   suite: 'lint', kwargs: usual)
 if shim_sources.length() > 0

@@ -1,6 +1,6 @@
 /* This starts the commands of a scenario with their variables, and passes their ends and the
  * engine's items on. */
-#include "sim/programs/state.h"
+#include "sim/programs/supervisor.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -56,7 +56,7 @@ void command_reset(struct octo_world *world, uint32_t computer)
     state->started = world->now;
 }
 
-void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
+static void shell_start(struct octo_world *world, uint32_t computer, enum programs_text command)
 {
     struct programs_run *const run = run_of(world);
     const octo_node_id id = computer <= LINUX_CLIENT ? computer : 0;
@@ -65,9 +65,6 @@ void command_start(struct octo_world *world, uint32_t computer, enum programs_te
     FILE *const out = open_memstream(&text, &size);
 
     octo_assert(out != NULL);
-    command_reset(world, computer);
-    run->computers[computer].operates |= command == PROGRAMS_CLIENT;
-    run->computers[computer].command = command;
     command_variables(world, id, out);
     if (id != 0)
         command_members(world, id, out);
@@ -87,6 +84,20 @@ void command_start(struct octo_world *world, uint32_t computer, enum programs_te
     free(text);
 }
 
+void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
+{
+    struct computer_state *const state = &run_of(world)->computers[computer];
+
+    command_reset(world, computer);
+    state->operates |= command == PROGRAMS_CLIENT;
+    state->command = command;
+    supervisor_prepare(world, computer);
+    if (node_has(world, computer, command))
+        shell_start(world, computer, command);
+    else
+        supervisor_launch(world, computer);
+}
+
 /* ---- Ending ---------------------------------------------------------------------------------- */
 
 static bool client_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -98,7 +109,7 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
         driver_exited(world, exit);
         return false;
     }
-    if (command == PROGRAMS_READY) {
+    if (command == PROGRAMS_READY || command == PROGRAMS_SETUP_CLUSTER) {
         if (exit->first && phase == PHASE_STARTING)
             serving_ready_exited(world, exit);
         return exit->first && phase == PHASE_STARTING;
@@ -114,6 +125,10 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
 
 void command_exited(struct octo_world *world, const struct linux_exit *exit)
 {
+    if (exit->computer > LINUX_HEALTH) {
+        health_exited(world, exit);
+        return;
+    }
     if (!world->over && (exit->computer <= LINUX_CLIENT  ? node_exited
                          : exit->computer < FIRST_ACTION ? client_exited
                                                          : action_exited)(world, exit))
@@ -127,11 +142,9 @@ static void client_command_ended(struct octo_world *world, uint32_t computer)
     struct programs_run *const run = run_of(world);
 
     linux_kill(run->model, computer);
-    if (run->computers[computer].command == PROGRAMS_READY) {
-        if (!run->ready || run->phase != PHASE_STARTING)
-            return;
-        serving_begin(world);
-        clients_start(world);
+    if (run->computers[computer].command == PROGRAMS_READY ||
+        run->computers[computer].command == PROGRAMS_SETUP_CLUSTER) {
+        serving_ready_ended(world);
     } else if (run->stall[0] != '\0') {
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s; the command 'check' passes", run->stall);
     } else {

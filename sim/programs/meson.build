@@ -2,12 +2,12 @@
 fatal_line_sources = files('exceptions.c', 'fatal_line.c', 'log_lines.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
-    'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'swarm.c', 'phases.c',
+    'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'supervisor.c', 'swarm.c', 'phases.c',
     'driver.c', 'exit_report.c', 'judge.c', 'sanitizers.c', 'service.c', 'serving.c',
     'linux/controls.c', 'linux/groups.c', 'linux/prctl.c', 'linux/refusals.c', 'linux/resources.c',
     'linux/addresses.c', 'linux/attributes.c', 'linux/calls.c', 'linux/clocks.c', 'linux/connections.c',
     'linux/datagrams.c', 'linux/descriptors.c', 'linux/devices.c', 'linux/disk.c', 'linux/exec.c', 'linux/futexes.c',
-    'linux/identity.c', 'linux/image.c', 'linux/inspect.c', 'linux/interfaces.c', 'linux/listings.c', 'linux/locks.c',
+    'linux/identity.c', 'linux/image.c', 'linux/inspect.c', 'linux/interfaces.c', 'linux/launch.c', 'linux/listings.c', 'linux/locks.c',
     'linux/memory.c', 'linux/messages.c', 'linux/model.c', 'linux/names.c', 'linux/options.c', 'linux/pipes.c',
     'linux/polling.c', 'linux/processes.c', 'linux/queue.c', 'linux/regular.c', 'linux/root.c', 'linux/scheduler.c',
     'linux/signals.c', 'linux/sockets.c', 'linux/timers.c', 'linux/transfers.c', 'linux/tree.c',

@@ -1,5 +1,5 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
-#include "sim/programs/state.h"
+#include "sim/programs/supervisor.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -136,6 +136,11 @@ static void sanitizer_judge(struct octo_world *world, uint32_t computer, const c
 
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors)
 {
+    if (computer > LINUX_HEALTH) {
+        (void)line_clean(text, size);
+        health_line(world, computer, text);
+        return;
+    }
     struct programs_run *const run = run_of(world);
     const char *const name = linux_name(run->model, computer);
     char why[OCTO_WHY_BYTES];

@@ -1,6 +1,6 @@
 /* This follows which clients and nodes take part in a run, and why operations fail, so that a
  * report can say what a run that passes has not tested. */
-#include "sim/programs/state.h"
+#include "sim/programs/supervisor.h"
 
 #include <inttypes.h>
 
@@ -170,7 +170,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const bool serves = (programs_serving(&world->options) >> id & 1) != 0;
-        if ((roles_in_service(world) >> id & 1) == 0)
+        if ((roles_in_service(world) >> id & 1) == 0 || service_of(world, id)->job)
             continue;
         if (!run->computers[id].served && run->census.operated && serves)
             computer_observe(run, out, OBSERVED_IDLE_NODE, id);

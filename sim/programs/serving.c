@@ -1,6 +1,7 @@
-/* With `workload` or `ready`, the times of a scenario count from when the cluster serves. This
- * waits for that, and then moves the faults and the steps there. */
-#include "sim/programs/state.h"
+/* With `workload`, `ready` or an ordered start, the times of a scenario count from when the cluster
+ * serves. This waits for the services, then for `setup-cluster`, and then for `ready` or a first
+ * operation. Then it moves the faults and the steps there. */
+#include "sim/programs/supervisor.h"
 
 #include <inttypes.h>
 
@@ -29,7 +30,8 @@ static bool awaits_setup(const struct programs_run *run)
 
 bool serving_awaited(const struct octo_world *world)
 {
-    return generates(world) || run_of(world)->programs->texts[PROGRAMS_READY] != NULL;
+    return generates(world) || run_of(world)->programs->texts[PROGRAMS_READY] != NULL ||
+           supervisor_orders(world);
 }
 
 static bool early_faults_drawn(struct octo_world *world)
@@ -52,12 +54,39 @@ void serving_configure(struct octo_world *world)
         return;
     if (world->options.faults != OCTO_SIM_FAULTS_NONE && !programs_disks_fail(&world->options) &&
         !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && !awaits_setup(run) &&
-        early_faults_drawn(world))
+        !programs_start_is_calm(run->programs) && early_faults_drawn(world))
         run->early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);
     /* A window has to begin among the faults, wherever they come to lie. */
     swarm->window_ns = octo_min_u64(swarm->window_ns, swarm->faults_to_ns - swarm->faults_from_ns);
     swarm->origin_ns = OCTO_NEVER;
     swarm->faults_from_ns = swarm->faults_to_ns = swarm->faults_end_ns = FAR_NS;
+}
+
+bool serving_is_prepared(const struct octo_world *world)
+{
+    return run_of(world)->services_up &&
+           (run_of(world)->cluster_set_up || !has(world, PROGRAMS_SETUP_CLUSTER));
+}
+
+/* Begins what follows the services or `setup-cluster`. */
+static void stage_begin(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+
+    run->awaited_since = octo_max_u64(run->awaited_since, world->now);
+    if (!serving_is_prepared(world)) {
+        command_start(world, FIRST_CLIENT, PROGRAMS_SETUP_CLUSTER);
+    } else if (awaits_setup(run)) {
+        if (!generates(world)) /* Often it is a client that finds the system ready. */
+            clients_start(world);
+    } else if (has(world, PROGRAMS_READY)) {
+        command_start(world, FIRST_CLIENT, PROGRAMS_READY);
+    } else if (generates(world)) {
+        driver_wake(world);
+    } else {
+        serving_begin(world);
+        clients_start(world);
+    }
 }
 
 void serving_await(struct octo_world *world)
@@ -68,12 +97,9 @@ void serving_await(struct octo_world *world)
     run->awaited_since = world->now + run->early_ns;
     faults_between(world, run->early_ns != 0 ? world->now : FAR_NS,
                    run->early_ns != 0 ? world->now + run->early_ns : FAR_NS);
-    if (run->programs->texts[PROGRAMS_READY] == NULL)
-        driver_wake(world);
-    else if (!awaits_setup(run))
-        command_start(world, FIRST_CLIENT, PROGRAMS_READY);
-    else if (!generates(world)) /* Often it is a client that finds the system ready. */
-        clients_start(world);
+    run->services_up = !supervisor_orders(world);
+    if (run->services_up)
+        stage_begin(world);
 }
 
 void serving_begin(struct octo_world *world)
@@ -82,6 +108,12 @@ void serving_begin(struct octo_world *world)
 
     octo_assert(run->phase == PHASE_STARTING);
     text_request(world, 0, "serves", "the cluster serves");
+    /* Few entry points sync what their first start has written. */
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (service_of(world, id)->container && node_is_set_up(world, id) &&
+            node_of(world, id)->computer == COMPUTER_ON)
+            linux_sync(run->model, id);
+    }
     phase_begin(world, PHASE_WORK);
     world->swarm.origin_ns = world->now;
     world->swarm.faults_end_ns = world->now + run->time_ns;
@@ -107,19 +139,66 @@ void serving_ready_exited(struct octo_world *world, const struct linux_exit *exi
         return;
     if (ready_began_in_faults(run))
         run->awaited_since = octo_max_u64(run->awaited_since, world->now);
-    exit_describe(world, exit, "the command 'ready'", why, sizeof why);
+    exit_describe(world, exit,
+                  serving_is_prepared(world) ? "the command 'ready'"
+                                             : "the command 'setup-cluster'",
+                  why, sizeof why);
     service_failed(world, exit->computer, why);
 }
 
-/* `ready` runs less and less often while a cluster takes long to start. */
+void serving_ready_ended(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+
+    if (!run->ready || run->phase != PHASE_STARTING)
+        return;
+    if (serving_is_prepared(world)) {
+        serving_begin(world);
+        clients_start(world);
+    } else {
+        run->cluster_set_up = true;
+        run->ready = false;
+        stage_begin(world);
+    }
+}
+
+static const char *stage_text(const struct octo_world *world)
+{
+    if (!serving_is_prepared(world))
+        return "the command 'setup-cluster' has not passed";
+    if (awaits_setup(run_of(world)))
+        return "no program has written " PROGRAMS_SDK_SETUP;
+    return has(world, PROGRAMS_READY) ? "the command 'ready' has not passed"
+                                      : "no operation has succeeded";
+}
+
+static void serving_fail(struct octo_world *world)
+{
+    const uint64_t seconds = (world->now - run_of(world)->phase_since) / (uint64_t)OCTO_SECOND;
+    char why[OCTO_WHY_BYTES] = "the cluster does not serve; ", complaint[COMPLAINT_BYTES];
+    const size_t used = strlen(why);
+
+    if (run_of(world)->services_up)
+        (void)snprintf(why + used, sizeof why - used, "%s within %" PRIu64 " s", stage_text(world),
+                       seconds);
+    else
+        supervisor_explain(world, why + used, sizeof why - used);
+    if (liveness_is_on(world))
+        commands_stalled(world, why);
+    else
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s%s", why,
+                    service_complaint(world, complaint));
+}
+
+/* A command runs less and less often while a cluster takes long to start. */
 void serving_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    const bool asks = run->programs->texts[PROGRAMS_READY] != NULL && !awaits_setup(run);
+    const bool prepared = serving_is_prepared(world);
+    const bool asks = !prepared || (has(world, PROGRAMS_READY) && !awaits_setup(run));
     const octo_time_ns lasted = world->now - run->phase_since;
     const octo_time_ns limit = octo_max_u64(START_NS, programs_value(world, PROGRAMS_RECOVERY));
     const bool overdue = world->now >= run->awaited_since + limit;
-    char why[OCTO_WHY_BYTES], complaint[COMPLAINT_BYTES];
 
     if (run->sdk.set_up && !asks) {
         serving_begin(world);
@@ -131,18 +210,13 @@ void serving_look(struct octo_world *world)
         linux_kill(run->model, FIRST_CLIENT);
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);
     } else if (overdue) {
-        (void)snprintf(why, sizeof why, "the cluster does not serve; %s within %" PRIu64 " s",
-                       asks                ? "the command 'ready' has not passed"
-                       : awaits_setup(run) ? "no program has written " PROGRAMS_SDK_SETUP
-                                           : "no operation has succeeded",
-                       lasted / (uint64_t)OCTO_SECOND);
-        if (liveness_is_on(world))
-            commands_stalled(world, why);
-        else
-            world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s%s", why,
-                        service_complaint(world, complaint));
+        serving_fail(world);
+    } else if (!run->services_up) {
+        supervisor_look(world);
+        if (run->services_up)
+            stage_begin(world);
     } else if (asks && !linux_runs(run->model, FIRST_CLIENT) && !run->ready &&
                world->now >= run->computers[FIRST_CLIENT].started + READY_PAUSE_NS + lasted / 8) {
-        command_start(world, FIRST_CLIENT, PROGRAMS_READY);
+        command_start(world, FIRST_CLIENT, prepared ? PROGRAMS_READY : PROGRAMS_SETUP_CLUSTER);
     }
 }

@@ -149,7 +149,7 @@ static bool environment_read(const struct apply *apply, char ***to)
 static bool host_check(const struct apply *apply, const char *name, size_t size)
 {
     return (size > 0 && size < SERVICE_HOST_BYTES && strspn(name, HOST_LETTERS) == size &&
-            name[0] != '.') ||
+            name[0] != '.' && name[size - 1] != '.' && strstr(name, "..") == NULL) ||
            item_refuse(apply, "a name of up to 63 letters, digits, '-', '_' and '.'", name);
 }
 

@@ -29,14 +29,14 @@ bool computers_named(const struct octo_sim_options *options, const char *word,
     char name[SERVICE_HOST_BYTES];
     octo_node_id numbered;
     const char *const rest = plan_node_parse(word, &numbered);
-    const uint32_t stated = programs_named(programs, word);
+    /* Plans rely on nN being node N, whatever a service is called. */
+    const bool is_number =
+        rest != NULL && *rest == '\0' && numbered >= 1 && numbered <= options->node_count;
+    const uint32_t stated = is_number ? 1u << numbered : programs_named(programs, word);
     uint32_t found = stated;
 
     for (octo_node_id id = 1; id <= options->node_count && stated == 0; id++) {
-        const struct programs_role *const role = programs_role(programs, id);
-        if ((rest != NULL && *rest == '\0' && numbered == id) ||
-            strcasecmp(word, programs_host(programs, id, name)) == 0 ||
-            (role != NULL && strcasecmp(word, role->name) == 0))
+        if (strcasecmp(word, programs_host(programs, id, name)) == 0)
             found |= 1u << id;
     }
     computers->nodes |= found;

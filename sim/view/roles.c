@@ -4,10 +4,11 @@
 #include <ctype.h>
 #include <string.h>
 
-#define NAME_LETTERS  "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define NAME_LETTERS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define NAME_MAX_SIZE 24u
 
-/* Reads "etcd:1,db:3", as far as it has that form. */
+/* Reads "etcd:1,db:3,web", as far as it has that form. A name without a count is that of one host.
+ */
 static void hosts_read(struct view *view, struct text list)
 {
     for (uint32_t id = 1; list.size > 0; list = (struct text){list.at + 1, list.size - 1}) {
@@ -15,10 +16,13 @@ static void hosts_read(struct view *view, struct text list)
         while (size < list.size &&
                memchr(NAME_LETTERS, list.at[size], sizeof NAME_LETTERS - 1) != NULL)
             size++;
-        if (size == 0 || size > NAME_MAX_SIZE || size == list.size || list.at[size] != ':')
+        if (size == 0 || size > NAME_MAX_SIZE || id == VIEW_NODES)
             return;
         const char *const name = list.at;
-        list = (struct text){list.at + size + 1, list.size - size - 1};
+        const bool counted = size < list.size && list.at[size] == ':';
+        list = (struct text){list.at + size + counted, list.size - size - counted};
+        if (!counted)
+            (void)snprintf(view->hosts[id++], WORD_BYTES, "%.*s", (int)size, name);
         const uint64_t count = text_digits(&list);
         for (uint32_t index = 1; index <= count && id < VIEW_NODES; index++)
             (void)snprintf(view->hosts[id++], WORD_BYTES, "%.*s%u", (int)size, name, index);

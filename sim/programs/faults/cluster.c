@@ -12,9 +12,12 @@ void cluster_create(struct octo_world *world)
     const struct programs_cluster *const cluster = &programs->cluster;
     struct octo_roles *const roles = &world->roles;
 
-    roles->count = cluster->role_count;
-    for (uint32_t i = 0; i < roles->count; i++)
-        roles->nodes[i] = (uint16_t)cluster->roles[i].nodes;
+    roles->count = 0;
+    for (octo_node_id id = 1; cluster->role_count > 0 && id <= world->options.node_count; id++) {
+        const uint32_t peers = programs_peers(&world->options, id);
+        if (nodes_nth(peers, 0) == id)
+            roles->nodes[roles->count++] = (uint16_t)peers;
+    }
     roles->spared = (uint16_t)programs_spared(&world->options);
     roles->off = programs->makes_images ? 0 : (uint16_t)programs_spares(&world->options);
     for (enum target_family family = 0; family < TARGET_FAMILIES; family++) {

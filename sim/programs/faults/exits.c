@@ -1,6 +1,6 @@
 /* This judges how the processes of a node end. The report of a sanitizer is a crash by itself. */
 #include "common/command/command.h"
-#include "sim/programs/state.h"
+#include "sim/programs/supervisor.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -22,6 +22,7 @@ enum ruling { CRASH, FAILED, ALLOWED, EXCUSED };
 /* clang-format off */
 static const enum ruling RULINGS[EXIT_UNASKED + 1][ENDINGS] = {
     /*                           cleanly  status   signal   panic    abort    SIGSEGV */
+    [EXIT_JOB_DONE] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
     [EXIT_ANNOUNCED] =          {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
     [EXIT_DISK_ERROR] =         {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
     [EXIT_IN_SETUP] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
@@ -80,6 +81,8 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
                                           programs_value(world, PROGRAMS_RECOVERY);
     const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);
 
+    if (service_of(world, id)->job && node->state == NODE_RUNNING && ending == ENDS_CLEANLY)
+        return EXIT_JOB_DONE;
     if (node->announced_at != 0 && supervised)
         return EXIT_ANNOUNCED;
     if (node->set_up && linux_disk_failed(run_of(world)->model, id))
@@ -125,18 +128,20 @@ static enum ending ending_of(const struct octo_world *world, const struct linux_
     return exit->status != 0 ? ENDS_WITH_STATUS : ENDS_CLEANLY;
 }
 
-/* Says whether the whole command ends with this process. `node` may leave a daemon behind. */
+/* Says whether the whole command ends with this process. `node` may leave a daemon behind, except
+ * in a container or a job. */
 static bool ends_command(const struct octo_world *world, const struct linux_exit *exit,
                          enum exit_context context)
 {
     const bool failed = exit->first && exit->status != 0;
+    const struct service *const service = service_of(world, exit->computer);
+    const bool last = service->container || service->job ? exit->first : exit->last;
 
     if (context == EXIT_IN_SHUTDOWN || context == EXIT_IN_REMOVAL)
-        return exit->last;
+        return last;
     if (run_of(world)->computers[exit->computer].command != PROGRAMS_NODE)
         return exit->first;
-    return failed ||
-           (exit->last && (context <= EXIT_DISK_ERROR || !works_alone(world, exit->computer)));
+    return failed || (last && (context <= EXIT_DISK_ERROR || !works_alone(world, exit->computer)));
 }
 
 static const char *command_name(const struct octo_world *world, octo_node_id id)
@@ -145,8 +150,11 @@ static const char *command_name(const struct octo_world *world, octo_node_id id)
 
     if (run->computers[id].command == PROGRAMS_SETUP)
         return run->programs->makes_images ? "the command 'setup-once'" : "the command 'setup'";
-    return run->computers[id].command == PROGRAMS_NODE ? "the command 'node'"
-                                                       : "the command 'check-node'";
+    if (run->computers[id].command != PROGRAMS_NODE)
+        return "the command 'check-node'";
+    if (service_of(world, id)->job)
+        return "the job";
+    return node_has(world, id, PROGRAMS_NODE) ? "the command 'node'" : "the service";
 }
 
 bool node_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -170,6 +178,11 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
     else if (exit->first || ruling == CRASH)
         case_judged(world, CHECK_EXIT);
     if (ruling == CRASH || ruling == FAILED) {
+        if (ending == ENDS_CLEANLY && service_of(world, id)->stated)
+            (void)snprintf(
+                run_of(world)->evidence, PROGRAMS_EVIDENCE_BYTES,
+                "  hint      if it is meant to end, give the role '%s' the key 'job: on'\n",
+                programs_role(run_of(world)->programs, id)->name);
         exit_break(world, exit, ruling == CRASH ? OCTO_PROPERTY_CRASH : OCTO_PROPERTY_ALWAYS,
                    ending >= ENDS_BY_ABORT ? exit->name : command_name(world, id));
         return false;

@@ -1,7 +1,5 @@
 /* This leads a node through its states (node.h). */
-#include "sim/programs/state.h"
-
-#include <signal.h>
+#include "sim/programs/supervisor.h"
 
 #define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
 #define EXCUSED_NS       (500 * OCTO_MS)    /* after a disk error or a text of `excused-exits` */
@@ -34,9 +32,14 @@ static void first_line_trace(const struct octo_world *world)
     const struct programs_cluster *const cluster = &run->programs->cluster;
     struct text_line roles = {.size = 0};
 
-    for (uint32_t i = 0; i < cluster->role_count; i++)
-        text_add(&roles, "%s%s:%u", i == 0 ? " roles=" : ",", cluster->roles[i].name,
-                 cluster->roles[i].count);
+    for (uint32_t i = 0; i < cluster->role_count; i++) {
+        const struct programs_role *const role = &cluster->roles[i];
+        text_add(&roles, "%s", i == 0 ? " roles=" : ",");
+        if (role->service.hostname != NULL)
+            text_add(&roles, "%.24s", role->service.hostname);
+        else
+            text_add(&roles, "%s:%u", role->name, role->count);
+    }
     text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s%s",
                  world->options.node_count, run->clients, run->file_system, roles.text);
 }
@@ -48,13 +51,28 @@ static void command_begin(struct octo_world *world, octo_node_id id, enum node_s
                                                   [NODE_RUNNING] = PROGRAMS_NODE};
     struct node *const node = node_of(world, id);
 
+    if (state == NODE_RUNNING && node->reached[SERVICE_COMPLETED])
+        state = NODE_FINISHED;
+    else if (state == NODE_RUNNING && supervisor_holds(world, id))
+        state = NODE_WAITING;
     node->state = state;
+    node->reached[SERVICE_STARTED] |= state == NODE_RUNNING;
+    node->health_runs = false;
     node->announced_at = node->panicked_at = 0;
-    command_start(world, id, commands[state]);
+    if (state != NODE_FINISHED && state != NODE_WAITING)
+        command_start(world, id, commands[state]);
     if (state == NODE_RUNNING)
         event_tell(world, &(struct node_event){.kind = EVENT_START, .node = id});
     if (run_of(world)->phase == PHASE_SETUP)
         work_begin_maybe(world);
+}
+
+void node_proceed(struct octo_world *world, octo_node_id id)
+{
+    if (node_of(world, id)->state == NODE_WAITING && !supervisor_holds(world, id)) {
+        output_trace(world, id, "health", "its dependencies are met");
+        command_begin(world, id, NODE_RUNNING);
+    }
 }
 
 void node_start(struct octo_world *world, octo_node_id id)
@@ -167,6 +185,11 @@ void node_stopped(struct octo_world *world, octo_node_id id, octo_time_ns down, 
     node_keep_down(world, id, world->quiet ? 0 : down);
 }
 
+static octo_time_ns stop_ns(const struct octo_world *world, octo_node_id id)
+{
+    return service_of(world, id)->stop_ns != 0 ? service_of(world, id)->stop_ns : NODE_STOP_NS;
+}
+
 void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down)
 {
     struct node *const node = node_of(world, id);
@@ -179,8 +202,8 @@ void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down
         node_stopped(world, id, node->down_ns, "it has been stopped");
     } else if (node->state != NODE_STOPPING) {
         node->state = NODE_STOPPING;
-        node->stop_by = world->now + NODE_STOP_NS;
-        linux_signal(run_of(world)->model, id, SIGTERM);
+        node->stop_by = world->now + stop_ns(world, id);
+        linux_signal(run_of(world)->model, id, supervisor_stop_signal(world, id));
     }
 }
 
@@ -212,14 +235,18 @@ void nodes_look(struct octo_world *world)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct node *const node = node_of(world, id);
+        if (run->services_up) /* A step has held it back during the start. */
+            node_proceed(world, id);
         /* A node cannot stop while it is paused. */
         if (host_is_paused(world, id) && !programs_rules_are_old(&world->options))
-            node->stop_by = world->now + NODE_STOP_NS;
+            node->stop_by = world->now + stop_ns(world, id);
         if (node->state != NODE_STOPPING || world->now < node->stop_by)
             continue;
         observations_add(&run->reached, OBSERVED_KILLED_SHUTDOWN, linux_name(run->model, id), 1);
         node_stopped(world, id, node->down_ns,
-                     "it is killed, because it has not stopped after SIGTERM");
+                     service_of(world, id)->stated
+                         ? "it is killed, because it has not stopped after its signal"
+                         : "it is killed, because it has not stopped after SIGTERM");
     }
     linux_clocks_look(run->model);
 }
@@ -284,7 +311,8 @@ void node_command_ended(struct octo_world *world, octo_node_id id)
     struct node *const node = node_of(world, id);
     const enum node_state state = node->state;
 
-    if (state == NODE_DOWN || state == NODE_FINISHED || node->computer == COMPUTER_FAILING)
+    if (state == NODE_DOWN || state == NODE_WAITING || state == NODE_FINISHED ||
+        node->computer == COMPUTER_FAILING)
         return;
     processes_end(world, id);
     if (run_of(world)->computers[id].command == PROGRAMS_NODE)
@@ -293,6 +321,10 @@ void node_command_ended(struct octo_world *world, octo_node_id id)
         setup_ended(world, id);
     } else if (state == NODE_STOPPING) {
         node_stopped(world, id, node->down_ns, "it has stopped in good order");
+    } else if (node->excuse == EXIT_JOB_DONE) {
+        output_trace(world, id, "health", "its job has completed");
+        node->reached[SERVICE_COMPLETED] = true;
+        node->state = NODE_FINISHED;
     } else if (node->excuse == EXIT_IN_CHECK) {
         check_ended(world, id);
     } else if (state == NODE_RUNNING && world->now < node->leaves_until) {

@@ -1,5 +1,6 @@
 /* fcntl and ioctl. What Linux could do to a file and the model cannot is refused by its name. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/launch.h"
 
 #include <asm/termbits.h>
 #include <linux/fiemap.h>
@@ -244,7 +245,9 @@ static int64_t kind_request(struct thread *thread, struct file *file, uint32_t r
         return socket_request(thread, file, request, argument);
     if (file_is_pty(file) && meant == FOR_TERMINALS)
         return pty_control(thread, file, request, argument);
-    if (file->kind == &terminal_kind && meant == FOR_TERMINALS) {
+    const struct service *const service = computer_service(thread->computer);
+    if (file->kind == &terminal_kind && (!service->container || service->tty) &&
+        meant == FOR_TERMINALS) {
         const int64_t result = terminal_control(thread, request, argument);
         return result == -ENOTTY && !is_job_control(request) ? ioctl_refuse(thread, ENOTTY, request)
                                                              : result;

@@ -394,7 +394,6 @@ void linux_sync(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
 
-    octo_assert(computer->spared);
     if (computer->disk != NULL) {
         inodes_visit(computer->disk, stores_take, 0);
         inodes_visit(computer->disk, changes_sync, UINT64_MAX);

@@ -2,10 +2,11 @@
  * computer itself: no partition hides it, and its only fault is look-up-failed. */
 #include "sim/faults/exempt.h"
 #include "sim/programs/linux/dns_message.h"
+#include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/sockets.h"
 #include "sim/world/vacuous.h"
 
-#define DNS_HOSTS    (LINUX_COMPUTERS + LINUX_CLIENT)
+#define DNS_HOSTS    (LINUX_COMPUTERS + LINUX_CLIENT * (2 + SERVICE_ALIASES_MAX))
 #define DNS_PORT     53u
 #define ANSWER_NS    (200 * US)
 #define FAILURE_NS   (100 * OCTO_MS)   /* This covers the retries of a resolver. */
@@ -40,15 +41,23 @@ bool dns_is_at(struct inet address)
 
 static size_t hosts_list(const struct linux_model *model, struct dns_host hosts[DNS_HOSTS])
 {
+    const struct programs *const programs = model->settings.inputs;
     size_t count = 0;
 
     hosts[count++] = (struct dns_host){"localhost", INADDR_LOOPBACK};
     for (uint32_t i = 1; i < LINUX_COMPUTERS; i++) {
         const struct computer *const computer = model->computers[i];
-        if (computer != NULL)
+        if (computer == NULL)
+            continue;
+        const struct service *const service = computer_service(computer);
+        if (computer->node != 0)
             hosts[count++] = (struct dns_host){computer->name, computer->address};
-        if (computer != NULL && strcmp(computer->name, computer->label) != 0)
+        if (programs_named(programs, computer->label) == 0) /* A service may be called n1. */
             hosts[count++] = (struct dns_host){computer->label, computer->address};
+        if (service->stated)
+            hosts[count++] = (struct dns_host){programs_role(programs, i)->name, computer->address};
+        for (char **alias = service->aliases; alias != NULL && *alias != NULL; alias++)
+            hosts[count++] = (struct dns_host){*alias, computer->address};
     }
     return count;
 }

@@ -13,6 +13,7 @@
 
 #define NAME_BYTES_MAX  255u
 #define LABEL_BYTES_MAX 63u
+#define RECORDS_MAX     15u
 #define LIFE_SECONDS    5u
 
 enum { TYPE_A = 1, TYPE_PTR = 12, TYPE_ANY = 255, CLASS_INTERNET = 1 };
@@ -50,6 +51,11 @@ static size_t name_size(const uint8_t *name, size_t size)
     return 0;
 }
 
+static int lower(int letter)
+{
+    return letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter;
+}
+
 /* Compares a well-formed name, in any case, with a text that has dots between its labels. */
 static bool name_is(const uint8_t *name, const char *text)
 {
@@ -57,8 +63,7 @@ static bool name_is(const uint8_t *name, const char *text)
         if (strcspn(text, ".") != *name)
             return false;
         for (size_t i = 1; i <= *name; i++, text++) {
-            const int lower = name[i] >= 'A' && name[i] <= 'Z' ? name[i] - 'A' + 'a' : name[i];
-            if (lower != *text)
+            if (lower(name[i]) != lower(*text))
                 return false;
         }
         text += *text == '.';
@@ -105,28 +110,30 @@ bool dns_query_read(const uint8_t *bytes, size_t size, const struct dns_host *ho
 {
     if (size < DNS_HEADER_BYTES || (word_at(bytes + 2) & FLAG_ANSWER) != 0)
         return false;
-    *query = (struct dns_query){.bytes = bytes, .size = DNS_HEADER_BYTES};
+    *query = (struct dns_query){.bytes = bytes, .size = DNS_HEADER_BYTES, .end = hosts + count};
     query->code = question_read(query, size, hosts, count);
     octo_assert(query->size <= size);
     return true;
 }
 
-static uint8_t *record_put(uint8_t *at, const struct dns_query *query)
+static uint8_t *record_put(uint8_t *at, const struct dns_query *query, const struct dns_host *host)
 {
-    const struct dns_host *const host = query->host;
-    const size_t label = strlen(host->name);
-
-    octo_assert(label <= LABEL_BYTES_MAX);
+    octo_assert(strlen(host->name) <= LABEL_BYTES_MAX);
     at = word_put(at, NAME_POINTER | DNS_HEADER_BYTES);
     at = word_put(at, query->reverse ? TYPE_PTR : TYPE_A);
     at = word_put(at, CLASS_INTERNET);
     at = word_put(word_put(at, 0), LIFE_SECONDS);
     if (!query->reverse)
         return word_put(word_put(word_put(at, 4), host->address >> 16), host->address);
-    at = word_put(at, label + 2);
-    *at++ = (uint8_t)label;
-    memcpy(at, host->name, label + 1);
-    return at + label + 1;
+    at = word_put(at, strlen(host->name) + 2);
+    for (const char *label = host->name; *label != '\0'; label += *label == '.') {
+        const size_t size = strcspn(label, ".");
+        *at++ = (uint8_t)size;
+        at = (uint8_t *)memcpy(at, label, size) + size;
+        label += size;
+    }
+    *at = 0;
+    return at + 1;
 }
 
 size_t dns_answer_write(const struct dns_query *query, uint8_t answer[DNS_ANSWER_BYTES])
@@ -141,7 +148,18 @@ size_t dns_answer_write(const struct dns_query *query, uint8_t answer[DNS_ANSWER
     uint8_t *at = word_put(answer + 2, repeated | FLAG_ANSWER | FLAG_AUTHORITATIVE |
                                            FLAG_RECURSION_AVAILABLE | query->code);
     at = word_put(at, query->size > DNS_HEADER_BYTES);
-    at = word_put(at, has_record);
-    memset(at, 0, 4);
-    return has_record ? (size_t)(record_put(answer + query->size, query) - answer) : query->size;
+    uint8_t *end = answer + query->size;
+    const struct dns_host *last = NULL;
+    size_t count = 0;
+    for (const struct dns_host *host = query->host;
+         has_record && host < query->end && count < RECORDS_MAX; host++) {
+        if (last == NULL || (host->address != last->address && !query->reverse &&
+                             name_is(query->bytes + DNS_HEADER_BYTES, host->name))) {
+            end = record_put(end, query, host);
+            last = host;
+            count++;
+        }
+    }
+    memset(word_put(at, count), 0, 4);
+    return (size_t)(end - answer);
 }

@@ -19,8 +19,9 @@ enum dns_code {
     DNS_REFUSED
 };
 
+/* Those with the same address are adjacent. */
 struct dns_host {
-    const char *name; /* one label of at most 63 bytes, in lower case */
+    const char *name; /* at most 63 bytes, with dots between its labels */
     uint32_t address; /* in host order */
 };
 
@@ -29,7 +30,8 @@ struct dns_query {
     size_t size;          /* of its header and question, which the answer repeats */
     enum dns_code code;   /* The caller may replace it before dns_answer_write. */
     uint16_t type;
-    const struct dns_host *host; /* the one that it asks about, or NULL */
+    const struct dns_host *host; /* the first that it asks about, or NULL */
+    const struct dns_host *end;  /* of all hosts */
     bool reverse;                /* It names the host by its address. */
 };
 
@@ -37,8 +39,9 @@ struct dns_query {
  * message gets no answer, because it has no whole header or is an answer itself. */
 bool dns_query_read(const uint8_t *bytes, size_t size, const struct dns_host *hosts, size_t count,
                     struct dns_query *query);
-/* dns_answer_write returns the size of the answer. A host has an A record, and its address has a
- * PTR record. For other types, such as AAAA, the answer has no error and no data. */
+/* dns_answer_write returns the size of the answer. A name has an A record for each of its hosts, at
+ * most 15, and an address has one PTR record. For other types, such as AAAA, the answer has no
+ * error and no data. */
 size_t dns_answer_write(const struct dns_query *query, uint8_t answer[DNS_ANSWER_BYTES]);
 
 #endif

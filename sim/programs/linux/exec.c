@@ -75,15 +75,22 @@ static int arguments_read(const struct thread *thread, uint64_t address, uint64_
     return -E2BIG;
 }
 
-static void process_renew(struct thread *thread, struct inode *program, const char *path)
+static void process_name(struct thread *thread, const char *path)
 {
     struct process *const process = thread->process;
     const char *const slash = strrchr(path, '/');
 
-    process->program = program;
-    process->execed = true;
     (void)snprintf(process->name, sizeof process->name, "%.15s", slash != NULL ? slash + 1 : path);
     memcpy(thread->name, process->name, sizeof thread->name);
+}
+
+static void process_renew(struct thread *thread, struct inode *program, const char *path)
+{
+    struct process *const process = thread->process;
+
+    process->program = program;
+    process->execed = true;
+    process_name(thread, path);
     thread->id = process->id;
     thread->clear_id_at = 0;
     for (int signal = 1; signal <= SIGNALS; signal++)
@@ -179,24 +186,73 @@ int64_t call_execveat(struct thread *thread, int at, guest_ptr path, guest_ptr a
     return error;
 }
 
-void shell_load(struct thread *thread)
+/* Finds the program of a command as execvp does, and writes its path. */
+static int64_t command_find(struct thread *thread, const struct launch *launch,
+                            char path[PATH_BYTES], struct place *place)
 {
-    struct executable executable = {.program.inode = NULL};
-    struct place shell;
-    int64_t error = path_resolve(thread, HERE, "/bin/sh", RESOLVE_FOLLOW, &shell);
+    const char *const name = launch->argv[0];
+    const char *folder = strchr(name, '/') != NULL ? "" : launch->searched;
 
+    for (int size;; folder += size + 1) {
+        size = (int)strcspn(folder, ":");
+        if (snprintf(path, PATH_BYTES, "%.*s%s%s", size, folder, size > 0 ? "/" : "", name) >=
+            (int)PATH_BYTES)
+            return -ENAMETOOLONG;
+        const int64_t error = path_resolve(thread, HERE, path, RESOLVE_FOLLOW, place);
+        if (folder[size] == '\0' ||
+            (error == 0 && place->inode != NULL && S_ISREG(place->inode->mode) &&
+             (place->inode->mode & 0111) != 0))
+            return error;
+    }
+}
+
+/* A script needs a process with other arguments. */
+static int64_t interpreter_spawn(struct thread *thread, const struct launch *launch,
+                                 const struct command_line *line)
+{
+    struct linux_model *const model = model_of(thread);
+    struct byte_string argv = {.size = 0};
+
+    string_append(model, &argv, line->words + line->first,
+                  (WORDS_MAX - line->first) * sizeof *line->words);
+    for (char *const *word = launch->argv; *word != NULL; word++)
+        string_append(model, &argv, word + 1, sizeof *word);
+    struct tracee *const tracee =
+        tracer_spawn(model->tracer, thread->computer->clock, (void *)argv.bytes,
+                     launch->environment, launch->random);
+    model_free(model, argv.bytes);
+    if (tracee == NULL)
+        return -EAGAIN;
+    tracer_kill(thread->tracee);
+    thread->tracee = tracee;
+    return 0;
+}
+
+void program_launch(struct thread *thread, const struct launch *launch)
+{
+    const char *const name = launch->argv[0];
+    char path[PATH_BYTES];
+    struct command_line line = {.words[WORDS_MAX - 1] = path, .first = WORDS_MAX - 1};
+    struct executable executable = {.program.inode = NULL};
+    struct place place;
+
+    process_name(thread, name);
+    int64_t error = command_find(thread, launch, path, &place);
+    const bool found = error == 0 && place.inode != NULL;
+    if (error == 0 && (error = program_find(thread, &place, &line)) == 0)
+        error = executable_read(thread, place.inode, &executable);
+    if (error == 0 && line.first < WORDS_MAX - 1)
+        error = interpreter_spawn(thread, launch, &line);
     space_begin(thread);
-    if (error == 0 && (error = executable_open(thread, shell.inode)) == 0)
-        error = executable_read(thread, shell.inode, &executable);
     thread->process->program = executable.program.inode;
     if (error == 0 && !executable_load(thread, &executable))
         error = -ENOEXEC;
     if (error != 0 && error != CALL_SETTLED)
-        (void)model_undecided(thread, "cannot start: %s gives %s, and commands need a shell",
-                              error == -ELIBBAD || (error == -ENOENT && shell.inode != NULL)
-                                  ? "the interpreter of /bin/sh"
-                                  : "/bin/sh",
-                              strerrorname_np((int)-error));
+        (void)model_undecided(
+            thread, "cannot start: %s%s gives %s%s",
+            error == -ELIBBAD || (error == -ENOENT && found) ? "the interpreter of " : "", name,
+            strerrorname_np((int)-error),
+            strcmp(name, "/bin/sh") == 0 ? ", and commands need a shell" : "");
     executable_close(model_of(thread), &executable);
 }
 

@@ -16,6 +16,8 @@ int64_t call_gettid(struct thread *thread)
 
 int64_t call_getppid(struct thread *thread)
 {
+    if (thread->process->id == INIT_ID)
+        return 0;
     return thread->process->parent != NULL ? thread->process->parent->id : INIT_ID;
 }
 

@@ -22,7 +22,7 @@ static int process_send(struct thread *caller, int id, const siginfo_t *info)
     const struct thread *const named = thread_find(caller->computer, id);
     struct process *const process = named != NULL ? named->process : process_find(caller, id);
 
-    if (id == INIT_ID)
+    if (id == INIT_ID && process == NULL)
         return -EPERM;
     return id > 0 && process != NULL ? user_send(process, NULL, info) : -ESRCH;
 }
@@ -51,7 +51,7 @@ int64_t call_kill(struct thread *thread, int id, int signal)
     const int group = id == 0 ? caller->group : -id;
     for (struct process *process = thread->computer->processes; process != NULL;
          process = process->next) {
-        if (process != caller && (id == -1 || process->group == group))
+        if (process != caller && (id == -1 ? process->id != INIT_ID : process->group == group))
             result = user_send(process, NULL, &info);
     }
     return id != -1 && caller->group == group ? user_send(caller, NULL, &info) : result;

@@ -11,11 +11,9 @@
 
 #define FIRST_ID       100
 #define FIRST_PORT     40000u
-#define NODE_NETWORK   0x0a000000u                   /* 10.0.0.N */
-#define CLIENT_NETWORK 0x0a000100u                   /* 10.0.1.C */
-#define ACTION_NETWORK 0x0a000300u                   /* 10.0.3.A */
-#define NO_LEAK_CHECK  "LSAN_OPTIONS=detect_leaks=0" /* That check needs ptrace. */
-#define SHELL_SEARCHES "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" INPUTS_TOOLS
+#define NODE_NETWORK   0x0a000000u /* 10.0.0.N */
+#define CLIENT_NETWORK 0x0a000100u /* 10.0.1.C */
+#define ACTION_NETWORK 0x0a000300u /* 10.0.3.A */
 
 /* ---- Memory ---------------------------------------------------------------------------------- */
 
@@ -287,96 +285,6 @@ void linux_item(struct linux_model *model, const struct octo_item *item)
         datagram_item(model, item);
 }
 
-/* The environment is the same wherever the simulator runs. */
-static struct tracee *shell_spawn(struct computer *computer, const char *command)
-{
-    const uint32_t nodes = computer->model->world->options.node_count;
-    char own[32], address[32], count[32], clients[32],
-        all[32 + 12 * OCTO_SIM_NODES_MAX] = "OCTO_ADDRESSES=";
-    char *const argv[] = {"/bin/sh", "-c", (char *)command, NULL};
-    char *environment[17 + LINUX_VARIABLES_MAX] = {("PATH=" SHELL_SEARCHES),
-                                                   "HOME=/octo/work",
-                                                   "USER=octo",
-                                                   "LOGNAME=octo",
-                                                   "LC_ALL=C.UTF-8",
-                                                   "TZ=UTC",
-                                                   "TERM=dumb",
-                                                   "NO_COLOR=1",
-                                                   NO_LEAK_CHECK,
-                                                   ("OCTO_FILES=" INPUTS_FILES),
-                                                   own,
-                                                   address,
-                                                   count,
-                                                   all,
-                                                   clients,
-                                                   NULL};
-    uint8_t random[TRACER_RANDOM_BYTES];
-
-    (void)snprintf(own, sizeof own, "OCTO_%s=%s",
-                   computer->node != 0               ? "NODE"
-                   : computer->number > LINUX_ACTION ? "OPERATOR"
-                                                     : "CLIENT",
-                   computer->label + 1);
-    (void)snprintf(address, sizeof address, "OCTO_ADDRESS=10.0.%u.%s",
-                   computer->address >> 8 & 0xff, computer->label + 1);
-    (void)snprintf(count, sizeof count, "OCTO_NODES=%u", nodes);
-    (void)snprintf(clients, sizeof clients, "OCTO_CLIENTS=%u", computer->model->settings.clients);
-    for (uint32_t id = 1; id <= nodes; id++)
-        (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s10.0.0.%u",
-                       id > 1 ? " " : "", id);
-    size_t used = 0;
-    while (environment[used] != NULL)
-        used++;
-    memcpy(environment + used, computer->model->settings.environment,
-           sizeof computer->model->settings.environment);
-    model_random(computer, random, sizeof random);
-    return tracer_spawn(computer->model->tracer, computer->clock, argv, environment, random);
-}
-
-static void shell_start(struct computer *computer, uint32_t owner, const char *command, bool piped)
-{
-    struct octo_world *const world = computer->model->world;
-    struct tracee *const tracee = shell_spawn(computer, command);
-
-    if (tracee != NULL)
-        process_first(computer, owner, tracee, piped);
-    else
-        world->engine->checks->undecided(world, "the host cannot start another process");
-}
-
-static void command_run(struct linux_model *model, uint32_t number, const char *command, bool piped)
-{
-    struct computer *const computer = model->computers[number];
-
-    octo_assert(computer->processes == NULL);
-    linux_input_end(model, number);
-    computer->incarnation++;
-    computer->draws = 0;
-    computer->lack_count = 0;
-    computer->disk_failed = false;
-    (void)computer_wall(computer);
-    memset(computer->dialed, 0, sizeof computer->dialed);
-    memset(computer->datagrams, 0, sizeof computer->datagrams);
-    shell_start(computer, number, command, piped);
-}
-
-void linux_start(struct linux_model *model, uint32_t number, const char *command)
-{
-    command_run(model, number, command, false);
-}
-
-void linux_start_piped(struct linux_model *model, uint32_t number, const char *command)
-{
-    command_run(model, number, command, true);
-}
-
-void linux_start_guest(struct linux_model *model, uint32_t node, uint32_t owner,
-                       const char *command)
-{
-    (void)computer_wall(model->computers[node]);
-    shell_start(model->computers[node], owner, command, false);
-}
-
 void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns until)
 {
     octo_assert(computer > LINUX_CLIENT);
@@ -386,10 +294,17 @@ void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns unti
 void linux_signal(struct linux_model *model, uint32_t computer, int signal)
 {
     const siginfo_t info = signal_info(signal, SI_USER, 1);
+    struct process *const first = model->computers[computer]->processes;
 
+    if (first != NULL && computer_service(model->computers[computer])->container) {
+        if (signal == SIGKILL) /* Process 1 ignores it only from within. */
+            process_exit(first, signal, true);
+        else
+            signal_process(first, &info);
+        return;
+    }
     /* A process that ends leaves the list, and its link stays readable. */
-    for (struct process *process = model->computers[computer]->processes; process != NULL;
-         process = process->next)
+    for (struct process *process = first; process != NULL; process = process->next)
         signal_process(process, &info);
 }
 

@@ -1,6 +1,7 @@
 /* The names in /proc and /sys, and how their files are read. The names of a process get their
  * inodes when a program first looks at them, and exist for whoever has a process with that ID. */
 #include "sim/programs/linux/proc.h"
+#include "sim/programs/linux/launch.h"
 
 #include <stdlib.h>
 
@@ -34,7 +35,7 @@ static struct process *init_make(struct computer *computer)
 /* The ID of any thread names its process too. */
 static struct process *process_named(struct computer *computer, int id)
 {
-    if (id == INIT_ID)
+    if (id == INIT_ID && !computer_has_init(computer))
         return init_make(computer);
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
         if (process->id == id)
@@ -327,7 +328,7 @@ int proc_link_read(const struct thread *thread, const struct inode *link, char t
         return snprintf(text, PATH_BYTES, "%d", thread->process->id);
     if (kind == PROC_THREAD_SELF)
         return snprintf(text, PATH_BYTES, "%d/task/%d", thread->process->id, thread->id);
-    if (link->proc.process == INIT_ID)
+    if (link->proc.process == INIT_ID && !computer_has_init(thread->computer))
         return -EACCES;
     if (!view_find(thread->computer, &link->proc, &view))
         return -ENOENT;
@@ -373,7 +374,8 @@ uint32_t proc_list(struct computer *computer, struct inode *directory, int **num
          entry++)
         (void)name_find(computer, directory, entry->name, &unused);
     if (own->kind == PROC_PROCESSES) {
-        number_add(&view, INIT_ID);
+        if (!computer_has_init(computer))
+            number_add(&view, INIT_ID);
         for (const struct process *process = computer->processes; process != NULL;
              process = process->next)
             number_add(&view, process->id);

@@ -212,7 +212,7 @@ static void cmdline_describe(struct proc_view *view)
     const struct stack_layout layout = layout_of(view->process);
     struct byte_string *const text = &view->text;
 
-    if (view->process->id == INIT_ID)
+    if (view->process->id == INIT_ID && !view->process->first)
         string_append(view->computer->model, text, "init", sizeof "init");
     memory_print(view, layout.arguments, layout.environment);
     if (text->size == 0 || text->bytes[text->size - 1] == '\0')

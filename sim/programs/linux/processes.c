@@ -83,7 +83,8 @@ static struct process *process_add(struct computer *computer)
     return *link = process;
 }
 
-void process_first(struct computer *computer, uint32_t owner, struct tracee *tracee, bool piped)
+struct thread *process_first(struct computer *computer, uint32_t owner, struct tracee *tracee,
+                             bool piped)
 {
     struct process *const process = process_add(computer);
     struct file *const terminal = file_create(computer, &terminal_kind, sizeof *terminal, O_RDWR);
@@ -97,13 +98,13 @@ void process_first(struct computer *computer, uint32_t owner, struct tracee *tra
     process->options.dumpable = true;
     process->directory = computer->mounts[MOUNT_WORK];
     process->umask = 022;
-    memcpy(process->name, "sh", sizeof "sh");
+    process->reaps_orphans = process->id == INIT_ID;
     limits_init(process);
     errors->errors = piped;
     (void)descriptor_add(process, input, 0);
     (void)descriptor_add(process, terminal, 0);
     (void)descriptor_add(process, errors, 0);
-    shell_load(thread_add(process, tracee, process->id));
+    return thread_add(process, tracee, process->id);
 }
 
 static struct process *process_copy(struct process *parent)

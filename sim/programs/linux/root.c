@@ -1,5 +1,6 @@
 /* What programs see in place of those files of the host that describe it, or that change. */
 #include "sim/programs/linux/files.h"
+#include "sim/programs/linux/launch.h"
 #include "sim/programs/tracer/storage.h"
 
 _Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
@@ -129,13 +130,21 @@ static bool text_mount(struct computer *computer, enum mount mount, const char *
 /* The DNS server has the names of the other computers. */
 static bool hosts_mount(struct computer *computer)
 {
-    const bool has_role = strcmp(computer->name, computer->label) != 0;
-    char text[64 + LINUX_HOST_BYTES];
+    const bool has_role = strcmp(computer->name, computer->label) != 0 &&
+                          programs_named(computer->model->settings.inputs, computer->label) == 0;
+    struct linux_model *const model = computer->model;
+    struct byte_string text = {.size = 0};
 
-    (void)snprintf(text, sizeof text, "127.0.0.1 localhost\n10.0.%u.%u %s%s%s\n",
-                   computer->address >> 8 & 0xff, computer->address & 0xff, computer->name,
-                   has_role ? " " : "", has_role ? computer->label : "");
-    return text_mount(computer, MOUNT_HOSTS, text);
+    string_add(model, &text, "127.0.0.1 localhost\n10.0.%u.%u %s%s%s\n",
+               computer->address >> 8 & 0xff, computer->address & 0xff, computer->name,
+               has_role ? " " : "", has_role ? computer->label : "");
+    for (char **host = computer_service(computer)->extra_hosts; host != NULL && *host != NULL;
+         host++)
+        string_add(model, &text, "%s %.*s\n", strchr(*host, '=') + 1, (int)strcspn(*host, "="),
+                   *host);
+    const bool made = text_mount(computer, MOUNT_HOSTS, text.bytes);
+    model_free(model, text.bytes);
+    return made;
 }
 
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size)

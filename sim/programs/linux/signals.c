@@ -8,6 +8,8 @@
 #define UNBLOCKABLE (BIT(SIGKILL) | BIT(SIGSTOP))
 #define HARMLESS    (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
 #define STOPPING    (BIT(SIGSTOP) | BIT(SIGTSTP) | BIT(SIGTTIN) | BIT(SIGTTOU))
+#define CRASHING \
+    (BIT(SIGABRT) | BIT(SIGSEGV) | BIT(SIGBUS) | BIT(SIGILL) | BIT(SIGFPE) | BIT(SIGTRAP))
 #define ACTION_FLAGS                                                                   \
     (SA_NOCLDSTOP | SA_NOCLDWAIT | SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER | \
      SA_RESETHAND | HAS_RESTORER)
@@ -115,11 +117,14 @@ static void pending_discard(struct process *process, uint64_t set)
         list_discard(process->computer, &thread->pending, set);
 }
 
+/* Process 1 gets only the signals that it handles. On Linux its abort() therefore ends in SIGSEGV;
+ * here a crash keeps its signal, so that it has the same report in a container and outside. */
 static bool is_ignored(const struct process *process, int signal)
 {
     const uint64_t handler = process->actions[signal].handler;
+    const uint64_t harmless = process->id == INIT_ID ? ~CRASHING : HARMLESS;
 
-    return handler == IGNORE || (handler == DEFAULT && (BIT(signal) & HARMLESS) != 0);
+    return handler == IGNORE || (handler == DEFAULT && (BIT(signal) & harmless) != 0);
 }
 
 /* ---- Sending --------------------------------------------------------------------------------- */

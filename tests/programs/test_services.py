@@ -1,0 +1,158 @@
+"""The keys of a role that describe a service (docs/services.md), with the programs of the host."""
+import json
+import unittest
+
+from test_clusters import IDLES, Cluster
+
+SLEEPS = ["sleep", "1000"]
+
+
+class Services(Cluster):
+    def roles(self, roles, programs={}, **sections):
+        """JSON is YAML too."""
+        (self.folder / "test.yaml").write_text(json.dumps(
+            {"name": "test", "summary": "a test", "host": "programs", "mix": "none",
+             "programs": {"time": "1s", "check": "true", **programs}, **({"roles": roles} if roles else {}),
+             **sections}, indent=2, ensure_ascii=False))
+
+    def first(self, kind, pattern=""):
+        return self.seen(kind, pattern)[0][0]
+
+    def refusal(self, **how):
+        return self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=2, **how).stderr
+
+
+class Commands(Services):
+    def test_words_reach_the_program_and_the_plan_unchanged(self):
+        words = ["", "a b", "$HOME", "it's", "x, y\\", "#: -", "\u00fc\t\"", "l" * 200]
+        script = self.folder / "show"
+        script.write_text('#!/bin/sh -e\nprintf "<%s>\\n" "$0" "$@"\n')
+        script.chmod(0o755)
+        self.roles({"list": {"entrypoint": "show", "command": words, "job": "on",
+                             "environment": {"PATH": "/nowhere:/octo/files"}},
+                    "text": {"command": r'''printf '<%s>\n' "a \"b\" \c" '' d\ e''', "job": "on"}})
+        self.assertEqual(self.output("list1").splitlines(), [f"<{word}>" for word in ["/octo/files/show", *words]])
+        self.assertEqual((self.folder / "kept/text1.log").read_text(), '<a "b" \\c>\n<>\n<d e>\n')
+        self.replays()
+
+    def test_variables(self):
+        self.roles({"my-app": {"command": "env", "job": "on", "setup": "echo setup=$A",
+                               "environment": ["A=1", "A=x=y", "EMPTY=", "TZ", "a.b=c", "VARIED=role", "GIVEN=role"]}},
+                   vary={"VARIED": ["seed"]})
+        self.traced()
+        lines = self.logs("n1")
+        self.assertLessEqual({"setup=x=y", "A=x=y", "EMPTY=", "a.b=c", "VARIED=seed", "OCTO_ROLE=my-app",
+                              "OCTO_HOSTS_MY_APP=my-app1", "OCTO_RELEASE=1"}, set(lines))
+        self.assertFalse({"A=1", "TZ=UTC", "TZ", "VARIED=role"} & set(lines))
+
+    def test_missing_program(self):
+        self.roles({"app": {"command": "nosuch"}})
+        self.assertIn("app1 cannot start: nosuch gives ENOENT", self.traced(verdict="undecided")["why"])
+
+    def test_names(self):
+        self.roles({"db": {"hostname": "Main.example_x", "aliases": "n2, pg", "extra-hosts": {"far": "192.0.2.1"},
+                           "node": f"uname -n; getent hosts far; {IDLES}"},
+                    "web": {"count": 2, "aliases": ["front"], "command": SLEEPS}, "old": {"count": 1, "node": IDLES}},
+                   {"check": "for name in db pg n2 main.example_x web front web2 old; do "
+                             "echo $name $(getent hosts $name | cut -d' ' -f1); done; echo $(getent hosts 10.0.0.1)"},
+                   steps=["at 100ms pause pg for 100ms"])
+        self.traced()
+        self.assertEqual(self.logs("c1"), [
+            "db 10.0.0.1", "pg 10.0.0.1", "n2 10.0.0.1", "main.example_x 10.0.0.1", "web 10.0.0.2 10.0.0.3",
+            "front 10.0.0.2 10.0.0.3", "web2 10.0.0.3", "old", "10.0.0.1 Main.example_x"])
+        self.assertEqual([line.split() for line in self.logs("n1")], [["Main.example_x"], ["192.0.2.1", "far"]])
+        self.assertEqual(self.nodes_with("fault", "pause"), {"n1"})
+
+    def test_stop_signal_and_timeout(self):
+        self.roles({"app": {"node": "trap 'echo got' USR1; while :; do sleep 9; done 2>&-", "stop-signal": "SIGUSR1",
+                            "stop-timeout": "500ms"}}, steps=["at 100ms terminate app"])
+        self.traced()
+        self.assertEqual(self.logs("n1"), ["got"])
+        self.assertAlmostEqual(self.first("exit", "killed"), 650, delta=51)
+
+    def test_process_1(self):
+        shows = "echo $$ $PPID $(test -t 1 && echo tty) $LC_ALL; (trap 'echo child' TERM; sleep 99 & wait) & wait"
+        self.roles({"bare": {"container": "on", "node": f"kill -9 1; (echo log); {shows}",
+                             "stop-timeout": "300ms"},
+                    "helped": {"init": "on", "tty": "on", "node": shows}}, steps=["at 100ms terminate all"])
+        self.traced()
+        self.assertEqual(self.logs("n1")[:2], ["log", "1 0"])
+        self.assertEqual(self.logs("n2")[0], "100 1 tty")
+        self.assertEqual(self.nodes_with("exit", "killed"), {"n1"})
+        self.assertEqual(self.nodes_with("exit", "good order"), {"n2"})
+        self.assertFalse(self.seen("log", "child"))
+
+    def test_container_ends_with_its_command(self):
+        self.roles({"app": {"container": "on", "node": "sleep 1000 &"}})
+        self.assertEqual(self.traced(verdict="broken")["property"], "crash")
+
+    def test_fault_group_has_one_majority(self):
+        members = {f"kv{i}": {"command": SLEEPS, "fault-group": "kv"} for i in range(3)}
+        self.roles(members, steps=["at 100ms erase disk of kv0", "at 900ms pause kv for 10ms"])
+        self.traced()
+        self.assertLessEqual({"n2", "n3"}, self.nodes_with("fault", "pause"))
+        self.roles(members, steps=["at 100ms erase disk of kv0, kv1"])
+        self.assertIn("erase-budget", self.refusal())
+
+
+class Start(Services):
+    ORDERED = {"web": {"node": f"echo web; {IDLES}", "depends-on": {"migrate": "completed", "db": "started"}},
+               "migrate": {"node": "echo migrates; sleep 1; test -e tried || { : >tried; exit 1; }", "job": "on",
+                           "restart": "on-failure", "depends-on": {"db": "healthy"}},
+               "db": {"node": f"sleep 2.5; : >up; {IDLES}", "health": "test -e up"}}
+
+    def test_order(self):
+        self.roles(self.ORDERED, {"setup-cluster": "echo forms; test -e formed || { : >formed; exit 1; }",
+                                  "ready": "echo asks; test -e asked || { : >asked; exit 1; }"},
+                   steps=["at 100ms stop db", "at 200ms restart web, migrate"])
+        self.traced()
+        self.assertEqual([detail for *_, detail in self.seen("log")],
+                         ["migrates"] * 2 + ["web"] + ["c1 forms"] * 2 + ["c1 asks"] * 2 + ["web"])
+        self.assertEqual([detail for *_, detail in self.seen("health", "check")],
+                         ["the check exits with status 1"] * 2 + ["the check passes"])
+        self.assertLess(self.first("health", "passes"), self.first("log", "migrates"))
+        self.assertLess(self.seen("log", "web")[1][0], self.seen("boot")[-1][0])
+
+    def test_no_fault_hits_the_start(self):
+        self.roles(self.ORDERED, faults={"kill": "on", "power-loss": "on"})
+        for seed in 1, 16:
+            self.traced(seed=seed)
+            self.assertLess(self.first("serves"), self.first("fault", "kill|power"))
+            self.assertNotIn("n2", self.nodes_with("fault", "kill|power"))
+        self.replays(16)
+
+    def test_start_that_fails(self):
+        slow = {"command": SLEEPS, "health-interval": "50s"}
+        for role, programs, kind, why in [
+                (slow | {"health": "echo no quorum; false"}, {}, "liveness", "check of db1 has not passed.*no quorum"),
+                (slow | {"health": SLEEPS, "health-timeout": "1s"}, {}, "liveness", "it times out"),
+                ({"command": SLEEPS, "job": "on"}, {}, "liveness", "the job of db1 has not passed"),
+                ({"command": "false", "job": "on"}, {}, "crash", "the job on db1 exits with status 1"),
+                (slow, {"setup-cluster": "sleep 50; echo no; false"}, "liveness", "'setup-cluster' has not passed")]:
+            with self.subTest(why):
+                self.roles({"web": {"command": SLEEPS, "depends-on": "db"}, "db": role}, programs)
+                run = self.traced(verdict="broken")
+                self.assertEqual(run["property"], kind)
+                self.assertRegex(run["why"], why)
+
+
+class Mistakes(Services):
+    def test_refusals(self):
+        for keys, message in [
+                ({"command": "echo $HOME"}, "runs without a shell"), ({"command": "echo 'a"}, "quotes in pairs"),
+                ({"command": []}, "needs the command"), ({"command": [["a"]]}, "holds only texts"),
+                ({"node": "x"}, "goes without 'command'"), ({"environment": "A=1 B=2"}, "a list of NAME=VALUE"),
+                ({"hostname": "a b"}, "up to 63"), ({"hostname": "x", "count": 2}, "cannot share"),
+                ({"hostname": "web1"}, "could be confused"), ({"aliases": ["x"] * 17}, "more than 16"),
+                ({"depends-on": "cache"}, "roles of this scenario"), ({"depends-on": "web"}, "cycle"),
+                ({"depends-on": {"web": "healthy"}}, "no health check"), ({"depends_on": "x"}, "'depends-on'?"),
+                ({"depends-on": {"web": "completed"}}, "job: on"), ({"stop-signal": "HALT"}, "a signal"),
+                ({"volumes": ["v:/a/../b"]}, "NAME:/PATH"), ({"volumes": ["/a/", "v://a"]}, "two volumes at /a"),
+                ({"job": "on", "restart": "always"}, "is a job"), ({"folder": "srv"}, "absolute")]:
+            with self.subTest(keys):
+                self.roles({"db": {"command": SLEEPS} | keys, "web": {"command": SLEEPS, "depends-on": ["db"]}})
+                self.assertIn(message, self.refusal())
+
+
+if __name__ == "__main__":
+    unittest.main()
