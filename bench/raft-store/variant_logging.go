@@ -1,0 +1,10 @@
+//go:build logging
+
+package main
+
+import "github.com/hashicorp/go-hclog"
+
+func init() {
+	logger.SetLevel(hclog.Debug)
+	logger.Debug("starting")
+}
