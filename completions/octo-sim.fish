@@ -21,6 +21,7 @@ complete -c octo-sim -l history -r -F -d 'write the operations of programs in ED
 complete -c octo-sim -l keep -r -F -d 'save the output and directories of programs'
 complete -c octo-sim -l sweep -r -F -d 'cut the power of programs at each file operation'
 complete -c octo-sim -l calls -d 'trace the system calls of programs'
+complete -c octo-sim -l env -x -d 'set a variable for the programs'
 complete -c octo-sim -l memory-hash -d 'report a hash of the memory of programs'
 complete -c octo-sim -l fail-on-warning -d 'fail if a run has a warning'
 complete -c octo-sim -l no-checkpoints -d 'begin every run at the start'

@@ -238,6 +238,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	For programs: begin every run of a range or a sweep at the start, not at a copy of an
 	earlier run. No result changes.
 
+*--env* _NAME_=_VALUE_
+	For programs: set this variable for all of them, for example to turn on debug logs in
+	a replay. It may be given for up to 8 names, and a recorded plan keeps them.
+
 *--memory-hash*
 	For programs: also report a hash of their writable memory at the end of the run.
 

@@ -236,6 +236,7 @@ sim_sources = elf_sources + files(
   'scenario/targets.c',
   'scenario/trigger.c',
   'scenario/values.c',
+  'scenario/environment.c',
   'scenario/vary.c',
   'scenario/workloads.c',
   'workload/clients.c',

@@ -352,6 +352,8 @@ test('programs-proc', python, args: [runner, files('programs/test_proc.py'), mes
   depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-sanitizers', python, args: [runner, files('programs/test_sanitizers.py'), meson.project_build_root(),
   'Sanitizers'], depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
+test('programs-logging', python, args: [runner, files('programs/test_logging.py'), meson.project_build_root()],
+  depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-vary', python, args: [runner, files('programs/test_vary.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-assertions', python, args: [runner, files('programs/test_assertions.py'), meson.project_build_root(),

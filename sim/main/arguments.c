@@ -64,6 +64,12 @@ static bool branch_take(void *values, const char *value)
            command_number(value + length + 1, 0, UINT64_MAX, &arguments->branch_seed);
 }
 
+static bool env_take(void *values, const char *value)
+{
+    (void)values;
+    return environment_set(&environment_given, value);
+}
+
 #define INTO(field) COMMAND_INTO(struct sim_program, arguments.field)
 #define OUTPUT      "the name of a file, or - for standard output"
 
@@ -118,6 +124,8 @@ static const struct command_flag flags[] = {
      INTO(until), 1, UINT64_MAX},
     {"dump", 0, "NODE", "show this node's view at --until, or at the end of the run",
      COMMAND_NUMBER, INTO(dump), 1, OCTO_SIM_NODES_MAX},
+    {"env", 0, "NAME=VALUE", "programs: set this variable for all of them, also in a replay",
+     COMMAND_CUSTOM, .take = env_take, .wants = ENVIRONMENT_WANTS},
     {"history", 0, "FILE", "programs: write their operations in Jepsen's EDN", COMMAND_TEXT,
      INTO(history)},
     {"keep", 0, "FOLDER",
@@ -377,6 +385,10 @@ bool sim_inspection_fits(const struct sim_program *program)
             "--history, --keep, --calls and --memory-hash are for scenarios with 'host: programs'");
         return false;
     }
+    if (!programs && environment_given.count > 0) {
+        sim_complain(program, "--env is for scenarios with 'host: programs'");
+        return false;
+    }
     if (wanted->keep != NULL && mkdir(wanted->keep, 0777) != 0) {
         sim_complain(program, "cannot make the folder '%s': %s; --keep wants a new one",
                      quote(wanted->keep).text, strerror(errno));
@@ -402,6 +414,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
 
     *arguments = (struct sim_arguments){.options = octo_sim_options_default(), .until = UINT64_MAX};
     arguments->options.host = OCTO_SIM_HOST_USUAL;
+    environment_given.count = 0;
     if (!take_all(program, argc, argv, &given))
         return false;
     if (arguments->shown || arguments->list_scenarios)

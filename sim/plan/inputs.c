@@ -1,4 +1,4 @@
-/* The headers of a plan for programs: the number of clients, the values of `vary`, and the inputs
+/* The headers of a plan for programs: the number of clients, the variables, and the inputs
  * that the run depends on. */
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
@@ -37,6 +37,25 @@ static bool setting_pin(struct octo_sim_options *options, const char *text)
     return false;
 }
 
+static bool setting_inherit(struct programs *programs, const char *text)
+{
+    char setting[VARY_SETTING_BYTES] = "", digits[3];
+
+    for (size_t size = 0; *text != '\0'; size++) {
+        uint64_t byte = (unsigned char)*text++;
+        if (byte == '%') {
+            (void)snprintf(digits, sizeof digits, "%.2s", text);
+            if (strlen(digits) != 2 || !plan_number(digits, 16, UINT8_MAX, &byte))
+                return false;
+            text += 2;
+        }
+        if (byte == 0 || size + 1 == sizeof setting)
+            return false;
+        setting[size] = (char)byte;
+    }
+    return environment_inherit(&programs->environment, setting);
+}
+
 static const char *const starts[] = {[PROGRAMS_START_OWN] = "own",
                                      [PROGRAMS_START_SHARED] = "shared",
                                      [PROGRAMS_START_FAULTY] = "faulty"};
@@ -71,6 +90,11 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     for (uint32_t i = 0; i < programs->vary.count; i++) {
         setting_escape(vary_setting(options, i), path);
         fprintf(file, "vary %s\n", path);
+    }
+    const struct environment *const environment = environment_in_use(&programs->environment);
+    for (uint32_t i = 0; i < environment->count; i++) {
+        setting_escape(environment->settings[i], path);
+        fprintf(file, "env %s\n", path);
     }
     if (programs->folder != NULL && !programs->packs && strpbrk(programs->folder, "#\n\r") == NULL)
         fprintf(file, "folder %s\n", programs->folder);
@@ -118,6 +142,9 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     } else if (strncmp(text, "vary ", 5) == 0) {
         if (!setting_pin(&plan->options, value))
             wants = "vary wants NAME=VALUE, with a variable and a value that the scenario lists";
+    } else if (strncmp(text, "env ", 4) == 0) {
+        if (!setting_inherit(programs, value))
+            wants = "env wants " ENVIRONMENT_WANTS;
     } else if (strncmp(text, "start ", 6) == 0) {
         if (!start_read(&plan->options, value))
             wants = "start wants own, shared or faulty";

@@ -145,6 +145,10 @@ static bool create(struct octo_world *world)
         (void)programs_host(run->programs, id, settings.hosts[id]);
     for (uint32_t i = 0; i < run->programs->vary.count; i++)
         settings.environment[2 + i] = vary_setting(&world->options, i);
+    const struct environment *const given = environment_in_use(&run->programs->environment);
+    for (uint32_t i = 0; i < given->count; i++)
+        settings.environment[2 + run->programs->vary.count + i] = given->settings[i];
+    settings.logs_draw = programs_rules_are_old(&world->options);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
     settings.tests_threads =

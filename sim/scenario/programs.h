@@ -11,6 +11,7 @@
 #include "sim/scenario/bundles.h"
 #include "sim/scenario/service.h"
 #include "sim/scenario/trigger.h"
+#include "sim/scenario/environment.h"
 #include "sim/scenario/vary.h"
 #include "sim/plan/operation.h"
 #include "sim/results/input_log.h"
@@ -215,6 +216,7 @@ struct programs {
     char **images_paths; /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
     struct vary vary;
+    struct environment environment; /* of a plan; see environment_in_use */
     struct programs_cluster cluster;
 };
 

@@ -5,8 +5,7 @@
 
 #include <stdlib.h>
 
-#define DIGITS       "0123456789"
-#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_" DIGITS
+#define SHELL_PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789./+-@%:"
 
 _Static_assert(ENTRY_KEY_BYTES + ENTRY_VALUE_BYTES <= VARY_SETTING_BYTES, "every setting fits");
 _Static_assert(VARY_VARIABLES_MAX <= 8 * (PROGRAMS_VARY_LAST + 1 - PROGRAMS_VARY),
@@ -20,13 +19,12 @@ static bool variable_add(const struct apply *apply, struct vary *vary)
     const struct entry *const entry = apply->entry;
     const char *const name = entry->key;
 
-    if (*name == '\0' || strspn(name, DIGITS) > 0 || name[strspn(name, NAME_LETTERS)] != '\0')
+    if (*name == '\0' || name[environment_name_size(name)] != '\0')
         return entries_refuse(entries, entry->line,
                               "'%s' is no name of an environment variable: use letters, digits "
                               "and '_', and begin with a letter",
                               name);
-    if (strncmp(name, "OCTO_", 5) == 0 || strcmp(name, PROGRAMS_SDK_FILE_VARIABLE) == 0 ||
-        strcmp(name, PROGRAMS_SDK_FOLDER_VARIABLE) == 0)
+    if (environment_is_reserved(name))
         return entries_refuse(entries, entry->line, "'%s' cannot vary, because %s", name,
                               *name == 'O' ? "the names that begin with OCTO_ are reserved"
                                            : "Octo sets it");
@@ -159,7 +157,7 @@ void vary_quote(const char *setting, FILE *out)
 {
     const char *const value = vary_value(setting);
 
-    if (*value != '\0' && value[strspn(value, NAME_LETTERS "./+-@%:")] == '\0') {
+    if (*value != '\0' && value[strspn(value, SHELL_PLAIN)] == '\0') {
         fputs(setting, out);
         return;
     }

@@ -181,6 +181,11 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         command_measure_text(COMMAND_TIME, arguments->branch_ns, word, sizeof word);
         line_add(&line, " --branch %s:%llu", word, (unsigned long long)arguments->branch_seed);
     }
+    for (uint32_t i = 0; i < environment_given.count; i++) {
+        char setting[4 * VARY_SETTING_BYTES + 8];
+        shell_word(environment_given.settings[i], setting, sizeof setting);
+        line_add(&line, " --env %s", setting);
+    }
     if (arguments->replay != NULL) {
         shell_word(arguments->replay, word, sizeof word);
         line_add(&line, " --replay %s", word);

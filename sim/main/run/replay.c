@@ -64,7 +64,7 @@ static void programs_judge(const struct sim_program *program, const struct octo_
                     outcome->caveat, sizeof outcome->caveat);
     }
     if (packed == NULL || packed->hash == outcome->result.hash || outcome->stopped ||
-        program->arguments.branches)
+        program->arguments.branches || environment_given.count > 0)
         return;
     (void)snprintf(outcome->stale, sizeof outcome->stale,
                    "this is not the run that was packed, whose trace hash was %016" PRIx64,

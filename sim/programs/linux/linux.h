@@ -17,7 +17,7 @@
 #define LINUX_CLIENTS_MAX   64u
 #define LINUX_ACTIONS_MAX   16u
 #define LINUX_HOST_BYTES    64u
-#define LINUX_VARIABLES_MAX 24u
+#define LINUX_VARIABLES_MAX 32u
 #define LINUX_LINE_MIB      64u /* A longer line of output makes the run undecided. */
 #define LINUX_ITEMS         8u  /* It uses so many kinds of item, from OCTO_ITEM_ENGINE. */
 #define LINUX_OUTPUT        "/octo/output" /* A node finds the lines of linux_output_add here. */
@@ -100,10 +100,11 @@ struct linux_settings {
     uint32_t clients, actions;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
-    const char *cores;       /* Each crash leaves a core file in this folder, unless it is NULL. */
-    bool preempts;           /* Seeds preempt threads between system calls. */
-    bool tests_threads;      /* The scenario has only short tests, so preemption may cost more. */
-    bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
+    const char *cores;  /* Each crash leaves a core file in this folder, unless it is NULL. */
+    bool logs_draw;     /* Released plans: a write to the terminal is scheduled like any call. */
+    bool preempts;      /* Seeds preempt threads between system calls. */
+    bool tests_threads; /* The scenario has only short tests, so preemption may cost more. */
+    bool keeps_output;  /* LINUX_OUTPUT exists, and what a node prints is a promise. */
     struct block_pool *pool; /* for the nodes' disks; NULL: they have none, and lose nothing */
     enum octo_fs_profile file_system;
     bool disks_fail; /* File operations may get errors. */

@@ -286,6 +286,7 @@ struct thread {
     bool retry;
     bool found_nothing; /* It polls in vain, or only reads a timer or its CPU time. */
     bool continued;     /* Its process has been stopped and continued during the call. */
+    bool logged;        /* It has written to the terminal, which does not count in `steps`. */
     bool put_back;      /* Its call ends without effect, and is made again. */
     bool announced;     /* The observer has heard that it is about to make that call. */
     enum wait wait;

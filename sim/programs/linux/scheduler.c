@@ -1,5 +1,8 @@
 /* One thread runs at a time, until it waits or is preempted. Each has a time at which it runs next,
- * and the world's queue orders them. Computing takes no virtual time. */
+ * and the world's queue orders them. Computing takes no virtual time.
+ *
+ * A thread's draws are keyed by its count of steps. A write to the terminal is no step: it draws
+ * nothing and does not end a stretch, so that more logging leaves the schedule as it is. */
 #include "sim/programs/linux/threads.h"
 
 #include <inttypes.h>
@@ -10,6 +13,7 @@
 #define PREEMPTION_NS (300 * US) /* at most */
 #define STREAK_STEPS  100u       /* A thread is preempted after so many stops in a row. */
 #define STREAK_NS     (100 * US)
+#define STREAK_WRITES 1000u      /* The same holds for so many writes to the terminal. */
 #define SPIN_NS       (500 * US) /* A thread that waits in a loop sleeps this much longer each time. */
 #define SPIN_MOST_NS  (20 * OCTO_MS)
 #define POLLS_FREE    1000u /* After so many idle polls, each takes POLL_NS more than the last. */
@@ -150,8 +154,10 @@ static void thread_spin(struct thread *thread)
 static void thread_compute(struct thread *thread)
 {
     struct stop *const stop = &thread->call;
+    const bool continues = thread->logged;
 
-    if (preemption_at_start(thread))
+    thread->logged = false;
+    if (!continues && preemption_at_start(thread))
         return;
     preemption_leave(thread);
     for (loops_begin(thread);;) {
@@ -323,6 +329,10 @@ static void thread_step(struct thread *thread)
     call_finish(thread, put_back ? CALL_RESTARTS : result);
     if (thread->process == NULL)
         return;
+    if (thread->logged) {
+        thread->steps--;
+        return;
+    }
     if (!waited)
         thread_preempt_maybe(thread);
     call_pace(thread, result, waited);
@@ -346,13 +356,19 @@ static void thread_run(struct thread *thread)
         thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;
     thread->computer->clock->until_slow = TRACER_SLOW_PERIOD;
     model->interrupted = false;
-    for (uint32_t steps = 0; steps < STREAK_STEPS && !model->interrupted; steps++) {
+    for (uint32_t steps = 0, writes = 0; steps < STREAK_STEPS && !model->interrupted;) {
         if (thread->process->stopped)
             return;
         thread_step(thread);
         if (thread->process == NULL || thread->retry || thread->wake != OCTO_NEVER || world->over ||
             thread->computer->powerless)
             return;
+        if (!thread->logged) {
+            steps++;
+        } else if (++writes == STREAK_WRITES) {
+            thread_sleep(thread, STREAK_WRITES * CALL_CPU_NS);
+            return;
+        }
     }
     thread_sleep(thread, STREAK_NS);
 }
