@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -113,12 +114,16 @@ func (m *machine) Restore(source io.ReadCloser) error {
 	return json.NewDecoder(source).Decode(&m.contents)
 }
 
+// persistTime stands for the encoding of a large state, because computing takes no virtual time.
+const persistTime = 20 * time.Millisecond
+
 type machineSnapshot struct {
 	mutex *sync.Mutex
 	contents
 }
 
 func (s *machineSnapshot) Persist(sink raft.SnapshotSink) error {
+	time.Sleep(persistTime)
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	return json.NewEncoder(sink).Encode(s.contents)
