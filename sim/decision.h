@@ -78,7 +78,8 @@ OCTO_C_BEGIN
     D(ACTION, "action")                       /* a window's action of an operator of programs */   \
     D(RELEASE, "release")                     /* a window's upgrade or rollback of programs */     \
     D(CLIENT_FAULT, "client-fault")           /* a window's fault of a client that is a program */ \
-    D(PREEMPTION, "preemption")               /* whether a thread of a program is preempted */
+    D(PREEMPTION, "preemption")               /* whether a thread of a program is preempted */     \
+    D(WAIT, "wait")                           /* a plan of programs waits for an event */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

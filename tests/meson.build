@@ -380,6 +380,8 @@ test('programs-availability', python, args: [runner, files('programs/test_availa
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-faults', python, args: [runner, files('programs/test_faults.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-waits', python, args: [runner, files('programs/test_waits.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-random-faults', python, args: [runner, files('programs/test_random_faults.py'), meson.project_build_root()],
   depends: octo_sim, suite: 'cli', kwargs: usual)
 test('programs-aims', python, args: [runner, files('programs/test_aims.py'), meson.project_build_root()],

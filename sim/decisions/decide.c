@@ -2,12 +2,14 @@
 #include "sim/world/guard.h"
 #include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
+#include "sim/world/survey.h"
 
 /* If a run failed before its healing phase, a replay that does not fail continues for this long. */
 #define AFTER_BREAK_NS (2 * OCTO_SECOND)
 
 static _Thread_local struct octo_plan *recorder;
 static _Thread_local struct plan_settings *settings;
+_Thread_local const struct run_survey *run_survey;
 _Thread_local void (*plan_key_asked)(const struct octo_key *key);
 
 /* The latest decision. world_value returns its values. */
@@ -24,6 +26,29 @@ static bool is_branched(const struct octo_world *world, const struct octo_key *k
            key->purpose != OCTO_DECIDE_DRAWING && key->purpose != OCTO_DECIDE_STAGE;
 }
 
+/* A line that floats takes the first message of its link from its time on. */
+static struct plan_slot *slot_find(const struct octo_world *world, struct octo_key key)
+{
+    const struct octo_world_plan *const plan = world->plan;
+
+    if (plan->course.follows && key.purpose != OCTO_DECIDE_PREEMPTION &&
+        key.purpose != OCTO_DECIDE_DRAWING) {
+        key.actor = plan_name_of(plan, key.actor);
+        key.target = key.purpose != OCTO_DECIDE_DISK ? plan_name_of(plan, key.target) : key.target;
+    }
+    if (plan_key_asked != NULL)
+        plan_key_asked(&key);
+    for (uint32_t i = 0; i < plan->floating_count; i++) {
+        const struct octo_plan_line *const line = &plan->floating[i].entry->line;
+        if (!plan->floating[i].matched && line->key.purpose == key.purpose &&
+            line->key.actor == key.actor && line->key.target == key.target &&
+            (line->key.detail == 0 || line->key.detail == key.detail) &&
+            plan_due(plan, plan_line_from(line)) <= world->now)
+            return &plan->floating[i];
+    }
+    return plan_slot_of(plan, &key);
+}
+
 /* Begins a decision. Returns the plan's line for the key, or NULL if it has none. */
 static const struct plan_slot *plan_asked(struct octo_world *world, const struct octo_key *key)
 {
@@ -31,9 +56,7 @@ static const struct plan_slot *plan_asked(struct octo_world *world, const struct
     current.recorded = PLAN_NO_LINE;
     if (world->plan == NULL || is_branched(world, key))
         return NULL;
-    if (plan_key_asked != NULL)
-        plan_key_asked(key);
-    struct plan_slot *slot = plan_slot_of(world->plan, key);
+    struct plan_slot *slot = slot_find(world, *key);
     if (slot->name == 0)
         return NULL;
     slot->matched = true;
@@ -136,6 +159,10 @@ static void record(const struct octo_world *world, const struct octo_key *key, u
     } else if (current.entry != NULL) {
         line = current.entry->line;
     }
+    if (current.entry != NULL && plan_line_floats(&current.entry->line))
+        plan_line_float(
+            &line, octo_max_u64(plan_shifted(world->plan, plan_line_from(&current.entry->line)),
+                                octo_min_u64(world->plan->course.run_ns, world->now)));
     if (fault == 0)
         line.at_ns = world->now; /* a window's fault comes later: see plan_note_affected */
     current.recorded = plan_record_line(&line);
@@ -348,6 +375,13 @@ uint32_t plan_record_line(const struct octo_plan_line *line)
     octo_wrap_suspended = false;
     host_memory_require(added); /* An incomplete recording would mislead. */
     return recorder->count - 1;
+}
+
+void plan_record_text(enum plan_value name, const char *text)
+{
+    host_memory_require(recorder == NULL ||
+                        plan_line_set_bytes(recorder, &recorder->lines[recorder->count - 1], name,
+                                            text, (uint32_t)strlen(text)));
 }
 
 void octo_plan_record(struct octo_plan *plan)

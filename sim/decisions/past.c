@@ -65,7 +65,7 @@ static uint64_t operations_digest(const struct run_past *past, const struct octo
         if (line->key.purpose != OCTO_PLAN_OP)
             continue;
         all |= !line->timed;
-        clients[line->key.actor] |= line->at_ns <= past->now;
+        clients[line->key.actor] |= line->at_ns <= past->clock;
         if (all || clients[line->key.actor])
             digest = line_hash(plan, line, digest);
     }
@@ -78,11 +78,13 @@ static bool line_is_past(const struct run_past *past, const struct octo_plan_lin
         return false;
     if (line->key.purpose == OCTO_DECIDE_BRANCH)
         return plan_line_value(line, VALUE_FROM) < past->now;
+    if (plan_line_floats(line))
+        return plan_line_from(line) <= past->clock;
     struct octo_key key = line->key;
     /* The site of such a line is armed when its period begins, which asks for this key. */
     if (key.purpose == OCTO_DECIDE_PREEMPTION && key.detail == PLAN_PREEMPTION_AT_SITE)
         key.identity[0] = key.attempt = 0;
-    return line->timed ? line->at_ns <= past->now : key_was_asked(past, &key);
+    return line->timed ? line->at_ns <= past->clock : key_was_asked(past, &key);
 }
 
 /* The stall of a thread is cut short at its beginning, if healing comes before its end. A branch
@@ -93,15 +95,31 @@ static octo_time_ns horizon_of(const struct run_past *past, const struct octo_pl
         return OCTO_NEVER;
     if (line->key.purpose != OCTO_DECIDE_PREEMPTION)
         return 0;
-    return plan_line_has(line, VALUE_DELAY) ? past->now + plan_line_value(line, VALUE_DELAY)
+    return plan_line_has(line, VALUE_DELAY) ? past->clock + plan_line_value(line, VALUE_DELAY)
                                             : OCTO_NEVER;
+}
+
+/* The next timed line may be a wait that listens already. */
+static uint64_t listener_digest(const struct run_past *past, const struct octo_plan *plan)
+{
+    const struct octo_plan_line *next = NULL;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        if (line->timed && line->key.purpose != OCTO_PLAN_OP && line->at_ns > past->clock &&
+            (next == NULL || line->at_ns < next->at_ns))
+            next = line;
+    }
+    return next != NULL && plan_line_is_wait(next) && plan_line_from(next) <= past->clock
+               ? line_hash(plan, next, 0)
+               : 0;
 }
 
 static uint64_t plan_digest(const struct run_past *past, const struct octo_plan *plan)
 {
     const bool calm = plan->base == OCTO_BASE_CALM;
     uint64_t digest = operations_digest(past, plan);
-    octo_time_ns horizon = past->now + 1;
+    octo_time_ns horizon = past->clock + 1;
 
     for (uint32_t i = 0; i < plan->count; i++) {
         if (!line_is_past(past, &plan->lines[i]))
@@ -109,9 +127,9 @@ static uint64_t plan_digest(const struct run_past *past, const struct octo_plan 
         digest = line_hash(plan, &plan->lines[i], digest);
         horizon = octo_max_u64(horizon, horizon_of(past, &plan->lines[i]));
     }
-    const uint64_t header[] = {plan->base, plan->luck,
+    const uint64_t header[] = {plan->base, plan->luck, listener_digest(past, plan),
                                calm ? octo_min_u64(plan->quiet_ns, horizon) : 0,
-                               calm ? octo_min_u64(plan->stage_ns, past->now + 1) : 0};
+                               calm ? octo_min_u64(plan->stage_ns, past->clock + 1) : 0};
     return octo_hash(header, sizeof header, digest);
 }
 
@@ -131,6 +149,8 @@ void past_take(struct run_past *past, const struct octo_world *world, struct run
 {
     octo_assert(queue_next_time(world->queue) > world->now);
     past->now = world->now;
+    past->clock = world->plan != NULL ? octo_max_u64(plan_clock(world), world->plan->course.plan_ns)
+                                      : world->now;
     past->quiet = world->quiet;
     past->shared = world->start.shared;
     if (source.plan != NULL)
@@ -151,8 +171,19 @@ static void progress_move(struct octo_world *world, const struct octo_world_plan
 {
     struct octo_world_plan *const table = world->plan;
 
-    table->faults_done = former->faults_done;
+    table->faults_done = plan_branched(world) ? table->fault_count : former->faults_done;
+    table->course = former->course;
     octo_assert(table->faults_done <= table->fault_count);
+    plan_wait_find(world);
+    for (uint32_t old = 0, i = 0; old < former->floating_count; old++) {
+        const struct plan_slot *const slot = &former->floating[old];
+        for (bool sought = slot->matched; sought && i < table->floating_count; i++) {
+            table->floating[i].matched = table->floating[i].name == slot->name &&
+                                         plan_line_from(&table->floating[i].entry->line) ==
+                                             plan_line_from(&slot->entry->line);
+            sought = !table->floating[i].matched;
+        }
+    }
     for (uint32_t i = 0; i < plan->count; i++) {
         struct plan_slot *const slot = plan_slot_of(table, &plan->lines[i].key);
         if (slot->name != 0)

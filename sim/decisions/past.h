@@ -16,6 +16,7 @@ struct run_source {
 
 /* It has no pointers, so processes can share it. */
 struct run_past {
+    octo_time_ns clock; /* the latest time that the plan has reached, on its own clock */
     octo_time_ns now;
     bool quiet, shared;
     uint64_t digest;

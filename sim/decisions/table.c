@@ -1,6 +1,7 @@
 /* A world's copy of its plan, and what the run reveals about the plan: which lines never matched,
  * and which did not do what they say. */
 #include "sim/decisions/table.h"
+#include "sim/faults/timed.h"
 #include "sim/workload/generated/op_lines.h"
 #include "sim/scenario/programs.h"
 
@@ -20,8 +21,8 @@ size_t octo_plan_room(uint32_t lines)
 {
     return octo_align_up(sizeof(struct octo_world_plan) + 2048 +
                              (size_t)slots_for(lines) * sizeof(struct plan_slot) +
-                             (size_t)lines *
-                                 (sizeof(struct plan_entry) + 2 * sizeof(struct octo_plan_line)),
+                             (size_t)lines * (sizeof(struct plan_entry) + sizeof(struct plan_slot) +
+                                              2 * sizeof(struct octo_plan_line)),
                          4096);
 }
 
@@ -68,13 +69,17 @@ static bool lines_install(struct octo_world *world, const struct octo_plan *plan
                           struct plan_entry *others)
 {
     struct octo_world_plan *table = world->plan;
+    octo_time_ns until = table->branches.lines_until;
 
+    /* After a wait, only the run shows which lines come before a branch. */
+    for (uint32_t i = 0; i < plan->count; i++)
+        until = plan_line_is_wait(&plan->lines[i]) ? OCTO_NEVER : until;
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *line = &plan->lines[i];
         const bool operation = line->key.purpose == OCTO_PLAN_OP;
         struct plan_entry *entry = NULL;
         if (line->key.purpose == OCTO_DECIDE_BRANCH ||
-            (!operation && line->timed && line->at_ns > table->branches.lines_until))
+            (!operation && line->timed && line->at_ns > until))
             continue;
         if (needs_entry(line)) {
             entry = operation     ? &table->operations[table->operation_count++]
@@ -85,9 +90,12 @@ static bool lines_install(struct octo_world *world, const struct octo_plan *plan
                 return false;
             table->has_commands |= entry->command.bytes != NULL;
         }
-        if (!operation && !line->timed)
-            *plan_slot_of(table, &line->key) =
-                (struct plan_slot){.name = octo_key_hash(0, &line->key) | 1,
+        if (operation || line->timed)
+            continue;
+        struct plan_slot *const slot = plan_line_floats(line)
+                                           ? &table->floating[table->floating_count++]
+                                           : plan_slot_of(table, &line->key);
+        *slot = (struct plan_slot){.name = octo_key_hash(0, &line->key) | 1,
                                    .bits = line->bits,
                                    .entry = entry,
                                    .number = i,
@@ -95,6 +103,7 @@ static bool lines_install(struct octo_world *world, const struct octo_plan *plan
                                    .none = line->none};
     }
     qsort(table->faults, table->fault_count, sizeof *table->faults, by_time);
+    plan_wait_find(world);
     return true;
 }
 
@@ -115,10 +124,11 @@ static bool source_keep(struct octo_world *world, const struct octo_plan *plan)
 bool plan_install(struct octo_world *world, const struct octo_plan *plan)
 {
     const uint32_t slots = slots_for(plan->count);
-    uint32_t entries = 0, operations = 0, faults = 0;
+    uint32_t entries = 0, operations = 0, faults = 0, floating = 0;
 
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *line = &plan->lines[i];
+        floating += plan_line_floats(line);
         entries += needs_entry(line);
         operations += line->key.purpose == OCTO_PLAN_OP;
         faults += line->key.purpose != OCTO_PLAN_OP && line->timed;
@@ -141,10 +151,13 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
         .faults = all + operations,
         .stale_line = PLAN_NO_LINE,
     };
-    table->slots = octo_arena_alloc(&world->arena, slots * sizeof *table->slots);
+    table->slots = octo_arena_alloc(&world->arena, (slots + floating) * sizeof *table->slots);
     table->data = octo_arena_alloc(&world->arena, (size_t)plan->data_size + 1);
     if (table->slots == NULL || table->data == NULL)
         return false;
+    table->floating = table->slots + slots;
+    for (uint8_t id = 0; id <= OCTO_SIM_NODES_MAX; id++)
+        table->course.nodes[id] = id;
     memset(table->slots, 0, slots * sizeof *table->slots);
     if (plan->data_size > 0)
         memcpy(table->data, plan->data, plan->data_size);
@@ -166,12 +179,72 @@ bool plan_wants(const struct octo_world *world, enum octo_mark probe)
 
 octo_time_ns plan_quiet_ns(const struct octo_world *world)
 {
-    return world->plan->quiet_ns;
+    return plan_due(world->plan, world->plan->quiet_ns);
 }
 
 octo_time_ns plan_permanent_ns(const struct octo_world *world)
 {
-    return world->plan->stage_ns;
+    return plan_due(world->plan, world->plan->stage_ns);
+}
+
+/* ---- The plan's clock and names -------------------------------------------------------------- */
+
+void plan_wait_find(struct octo_world *world)
+{
+    struct octo_world_plan *const plan = world->plan;
+
+    plan->next_wait = plan->faults_done;
+    while (plan->next_wait < plan->fault_count &&
+           !plan_line_is_wait(&plan->faults[plan->next_wait].line))
+        plan->next_wait++;
+    if (plan->next_wait == plan->fault_count ||
+        plan_line_trigger(&world->options, plan->data, &plan->faults[plan->next_wait].line,
+                          &plan->trigger) != NULL)
+        plan->trigger.kind = EVENT_NONE;
+}
+
+static octo_time_ns clock_stop(const struct octo_world_plan *plan)
+{
+    return plan->next_wait < plan->fault_count ? plan->faults[plan->next_wait].line.at_ns
+                                               : OCTO_NEVER;
+}
+
+static octo_time_ns time_moved(octo_time_ns time, octo_time_ns from, octo_time_ns to)
+{
+    return time >= from ? to + octo_min_u64(time - from, OCTO_NEVER - to)
+                        : to - octo_min_u64(from - time, to);
+}
+
+octo_time_ns plan_clock(const struct octo_world *world)
+{
+    const struct plan_course *const course = &world->plan->course;
+
+    return octo_min_u64(time_moved(world->now, course->run_ns, course->plan_ns),
+                        clock_stop(world->plan));
+}
+
+octo_time_ns plan_shifted(const struct octo_world_plan *plan, octo_time_ns time)
+{
+    return time_moved(time, plan->course.plan_ns, plan->course.run_ns);
+}
+
+octo_time_ns plan_due(const struct octo_world_plan *plan, octo_time_ns time)
+{
+    return time < clock_stop(plan) ? plan_shifted(plan, time) : OCTO_NEVER;
+}
+
+uint8_t plan_node(const struct octo_world_plan *plan, uint64_t name)
+{
+    return name <= OCTO_SIM_NODES_MAX ? plan->course.nodes[name] : (uint8_t)name;
+}
+
+uint8_t plan_name_of(const struct octo_world_plan *plan, uint64_t node)
+{
+    uint8_t name = (uint8_t)node;
+
+    while (plan_node(plan, name) != node)
+        name = plan_node(plan, name);
+    return name;
 }
 
 /* ---- Staleness ------------------------------------------------------------------------------- */
@@ -186,7 +259,7 @@ uint32_t octo_world_unmatched(const struct octo_world *world, uint32_t *first)
     *first = UINT32_MAX;
     if (plan == NULL || plan->branches.lines_until != OCTO_NEVER)
         return 0;
-    for (uint32_t i = 0; i <= plan->mask; i++) {
+    for (uint32_t i = 0; i <= plan->mask + plan->floating_count; i++) {
         const struct plan_slot *slot = &plan->slots[i];
         if (slot->name == 0 || slot->matched)
             continue;
@@ -223,6 +296,9 @@ bool octo_world_stale(const struct octo_world *world, uint32_t *line,
     }
     if (!world->over || octo_world_unmatched(world, line) == 0)
         return false;
-    (void)snprintf(why, OCTO_PLAN_ERROR_BYTES, "the line never matched");
+    if (timed_wait_missed(world, why) && world->plan->course.missed == 0)
+        *line = world->plan->faults[world->plan->next_wait].number;
+    else
+        (void)snprintf(why, OCTO_PLAN_ERROR_BYTES, "the line never matched");
     return true;
 }

@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_DECISIONS_TABLE_H
 #define OCTO_SIM_DECISIONS_TABLE_H
 
+#include "sim/plan/waits.h"
 #include "sim/world/world.h"
 
 #define PLAN_NO_LINE UINT32_MAX
@@ -32,6 +33,16 @@ struct plan_branches {
     octo_time_ns no_return;   /* OCTO_NEVER: there is none, or it is already in the trace */
 };
 
+/* How the clock and the names of a plan differ from those of its run (sim/faults/timed.h). */
+struct plan_course {
+    bool follows;                          /* A wait has ended. */
+    octo_time_ns plan_ns, run_ns;          /* These two were the same moment. */
+    octo_time_ns listens_ns;               /* The run has last given up a wait then. */
+    uint8_t nodes[OCTO_SIM_NODES_MAX + 1]; /* by their names in the plan */
+    uint32_t matches;                      /* of the next line's trigger */
+    uint32_t missed; /* 1 more than the index in `faults` of the first wait in vain, or 0 */
+};
+
 struct octo_world_plan {
     struct octo_plan source; /* for programs, a copy from which the run can be repeated */
     enum octo_plan_base base;
@@ -43,6 +54,11 @@ struct octo_world_plan {
     uint8_t *data;
     struct plan_entry *faults; /* the timed ones, by time and then by line */
     uint32_t fault_count, faults_done;
+    uint32_t next_wait;     /* in `faults`; fault_count: none is left */
+    struct trigger trigger; /* of that line */
+    struct plan_course course;
+    struct plan_slot *floating; /* the lines that name a message by its time, behind `slots` */
+    uint32_t floating_count;
     struct plan_entry *operations; /* the `op` lines */
     uint32_t operation_count;
     bool has_commands;
@@ -62,6 +78,18 @@ static inline struct plan_slot *plan_slot_of(const struct octo_world_plan *plan,
         at = (at + 1) & plan->mask;
     return &plan->slots[at];
 }
+
+/* plan_wait_find sets `next_wait` and `trigger`, once `faults_done` has changed. */
+void plan_wait_find(struct octo_world *world);
+/* plan_clock returns the plan's time now. plan_shifted returns the run's time for one of the plan.
+ * plan_due does too, or returns OCTO_NEVER while a wait holds that time back. */
+octo_time_ns plan_clock(const struct octo_world *world);
+octo_time_ns plan_shifted(const struct octo_world_plan *plan, octo_time_ns time);
+octo_time_ns plan_due(const struct octo_world_plan *plan, octo_time_ns time);
+/* plan_node returns the node that has a name of the plan now, and plan_name_of is its reverse. Both
+ * return other actors unchanged. */
+uint8_t plan_node(const struct octo_world_plan *plan, uint64_t name);
+uint8_t plan_name_of(const struct octo_world_plan *plan, uint64_t node);
 
 /* plan_stale notes that a line did not do what it says. Only the first note is kept. */
 __attribute__((format(printf, 3, 4))) void plan_stale(struct octo_world *world,
@@ -83,6 +111,8 @@ const struct plan_entry *plan_current(void);
  * to it and returns the index. */
 struct octo_plan *plan_recorder(void);
 uint32_t plan_record_line(const struct octo_plan_line *line);
+/* plan_record_text adds a value to its last line, if there is a recording. */
+void plan_record_text(enum plan_value name, const char *text);
 
 /* workload_record_end removes the commands and results that a replay must not rely on. */
 void workload_record_end(struct octo_plan *plan, const struct octo_world *world,

@@ -11,6 +11,7 @@
 #include "sim/world/network.h"
 #include "sim/decisions/table.h"
 #include "sim/faults/schedule.h"
+#include "sim/faults/timed.h"
 
 #define FLAPS 6u /* approximate number of state changes of a flapping partition */
 
@@ -329,8 +330,8 @@ static octo_time_ns first_window(const struct octo_world *world)
 
 /* The item of a timed line equals that of a drawn fault, because the order of items at one instant
  * depends on their contents. Returns false if the purpose is no family. */
-static bool family_item(const struct octo_world *world, uint8_t purpose, octo_time_ns at_ns,
-                        struct octo_item *item)
+bool schedule_item_of(const struct octo_world *world, uint8_t purpose, octo_time_ns at_ns,
+                      struct octo_item *item)
 {
     const octo_time_ns first = first_window(world);
     const uint64_t window = at_ns < first ? 0 : 1 + (at_ns - first) / world->swarm.window_ns;
@@ -341,46 +342,9 @@ static bool family_item(const struct octo_world *world, uint8_t purpose, octo_ti
         if (families[i].purpose == purpose)
             item->token = families[i].what;
     }
-    if (world->swarm.aimed_lines)
+    if (world->swarm.aimed_lines || purpose == OCTO_DECIDE_WAIT)
         *item = (struct octo_item){.time = at_ns, .kind = OCTO_ITEM_SCHEDULE, .token = WHAT_AIMED};
     return item->token != 0;
-}
-
-/* Returns false if no timed line is left. */
-static bool timed_item(const struct octo_world *world, struct octo_item *item)
-{
-    const struct octo_world_plan *plan = world->plan;
-
-    if (plan == NULL || plan->faults_done == plan->fault_count)
-        return false;
-    const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
-    return family_item(world, line->key.purpose, line->at_ns, item);
-}
-
-void schedule_timed_queue(struct octo_world *world)
-{
-    struct octo_item item;
-
-    if (timed_item(world, &item))
-        world_at(world, item.time, item.kind, item.subject, item.token);
-}
-
-void schedule_timed_drop(struct octo_world *world)
-{
-    struct octo_item item;
-
-    if (timed_item(world, &item))
-        queue_remove(world->queue, &item);
-}
-
-static const struct plan_entry *timed_due(const struct octo_world *world)
-{
-    const struct octo_world_plan *plan = world->plan;
-
-    if (plan == NULL || plan->faults_done == plan->fault_count ||
-        plan->faults[plan->faults_done].line.at_ns != world->now)
-        return NULL;
-    return &plan->faults[plan->faults_done];
 }
 
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line)
@@ -393,62 +357,6 @@ void schedule_inject(struct octo_world *world, const struct octo_plan_line *line
         pause_inject(world, line);
     else if (line->key.purpose == OCTO_DECIDE_DAMAGE)
         damage_inject(world, line);
-}
-
-/* Returns whether the line had an effect. */
-static bool timed_inject(struct octo_world *world, const struct plan_entry *entry)
-{
-    const struct octo_plan_line *line = &entry->line;
-    const octo_node_id leader = host_leader(world);
-
-    if (line->none) {
-        plan_injected(world, line);
-        return false;
-    }
-    if (world_faults_off(world)) {
-        plan_stale(world, entry, "no faults are injected at that time");
-        return false;
-    }
-    if (plan_line_has(line, VALUE_LEADER) && plan_line_value(line, VALUE_LEADER) != leader)
-        plan_stale(world, entry, leader == 0 ? "there is no leader" : "the leader is n%u", leader);
-    world->schedule.injected = false;
-    if (line->key.actor > world->options.node_count && line->key.actor < OCTO_ACTOR_CLIENT) {
-        plan_stale(world, entry, "the cluster has no such node");
-    } else if (world->engine->injector != NULL) {
-        const char *const obstacle = world->engine->injector->line(world, line);
-        if (obstacle == NULL)
-            return true;
-        plan_stale(world, entry, "the fault had no effect: %s", obstacle);
-    } else if (operator_decides((enum octo_decision)line->key.purpose) ||
-               line->fault == OCTO_FAULT_TERMINATE) {
-        plan_stale(world, entry, "the fault had no effect: only programs have it");
-    } else {
-        schedule_inject(world, line);
-    }
-    if (!world->schedule.injected)
-        plan_stale(world, entry, "the fault had no effect: %s",
-                   line->key.purpose == OCTO_DECIDE_DAMAGE
-                       ? "the fault budget forbids it, or the sector holds no data"
-                       : "the node was already down or paused");
-    return world->schedule.injected;
-}
-
-void schedule_timed_inject(struct octo_world *world)
-{
-    bool majority = false;
-
-    if (timed_due(world) == NULL)
-        return;
-    world->schedule.timed = true;
-    for (const struct plan_entry *entry; (entry = timed_due(world)) != NULL;) {
-        world->plan->faults_done++;
-        if (timed_inject(world, entry) && plan_line_has(&entry->line, VALUE_MAJORITY))
-            majority = true;
-    }
-    if (majority)
-        crash_majority_count(world);
-    world->schedule.timed = false;
-    schedule_timed_queue(world);
 }
 
 /* ---- Items ----------------------------------------------------------------------------------- */
@@ -544,7 +452,7 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
 
     world->schedule.injecting = (uint8_t)family;
     world->schedule.injected = false;
-    if (family != OCTO_DECIDE_NONE && timed_due(world) != NULL) {
+    if (family != OCTO_DECIDE_NONE && timed_is_due(world)) {
         schedule_timed_inject(world);
     } else {
         drawn_item(world, window, token);

@@ -56,6 +56,9 @@ octo_time_ns schedule_offset(const struct octo_world *world, uint64_t bits);
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);
 void aimed_inject(struct octo_world *world);
 
+/* schedule_item_of makes the item of a timed line, or returns false if its purpose has none. */
+bool schedule_item_of(const struct octo_world *world, uint8_t purpose, octo_time_ns at_ns,
+                      struct octo_item *item);
 /* schedule_timed_inject injects the lines of the plan that are due now, in their order. */
 void schedule_timed_inject(struct octo_world *world);
 

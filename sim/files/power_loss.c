@@ -6,6 +6,7 @@
  * stay the same when earlier operations are removed. */
 #include "sim/files/volume.h"
 #include "sim/decisions/table.h"
+#include "sim/world/survey.h"
 #include "sim/world/vacuous.h"
 
 #include <inttypes.h>
@@ -172,6 +173,11 @@ static enum fs_outcome survivor_draw(const struct judge *judge, struct fs_change
     return outcome;
 }
 
+static const char *word_of(const struct fs_change *change)
+{
+    return change->op == OCTO_FS_OPEN ? "create" : simfs_detail_text(FS_DETAIL + change->op);
+}
+
 static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 {
     const struct judge *const judge = context;
@@ -188,7 +194,10 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         change->outcome = survivor_draw(judge, change, outcomes, bits);
     } else {
         key.purpose = OCTO_DECIDE_FILE_LOST;
-        const bool named = listed(world, &key, !judge->keeps_others);
+        const char *const loses = judge->volume->loses;
+        const bool named =
+            listed(world, &key, !judge->keeps_others) ||
+            (loses != NULL && plan_loses(loses, word_of(change), simfs_change_path(change)));
         change->outcome = named || !judge->keeps_others ? FS_LOST : FS_WHOLE;
         change->cause = named ? FS_CHOSEN : FS_BY_DEFAULT;
     }
@@ -197,6 +206,9 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         change->outcome = FS_WHOLE;
         change->cause = FS_CHOSEN;
     }
+    if (change->outcome != FS_WHOLE && run_survey != NULL)
+        run_survey->lost(run_survey->context, world->now, judge->volume->host->id, word_of(change),
+                         simfs_change_path(change));
 }
 
 /* The line of a change that has not survived says which later step it was not synced before. */
@@ -204,8 +216,7 @@ static void describe(const struct fs_change *change, struct text_line *line)
 {
     const enum octo_fs_op op = change->op;
 
-    text_add(line, "%s %s", op == OCTO_FS_OPEN ? "create" : simfs_detail_text(FS_DETAIL + op),
-             simfs_change_path(change));
+    text_add(line, "%s %s", word_of(change), simfs_change_path(change));
     if (op == OCTO_FS_WRITE || op == OCTO_FS_ALLOCATE || op == OCTO_FS_PUNCH)
         text_add(line, " offset=%" PRIu64 " length=%" PRIu64, change->offset, change->size);
     if (op == OCTO_FS_TRUNCATE)
@@ -271,7 +282,9 @@ void simfs_files_lose(struct fs_volume *volume)
     simfs_advance(&volume->fs, volume->world->now);
     struct judge judge = judge_draw(volume, &key);
     key.detail = FS_DETAIL_OTHERS;
-    judge.keeps_others = volume->fs.all.count > 0 && listed(volume->world, &key, true);
+    judge.keeps_others =
+        volume->loses != NULL || (volume->fs.all.count > 0 && listed(volume->world, &key, true));
     simfs_power_loss(&volume->fs, &(struct fs_judge){&judge, ask, report});
     volume->aimed = 0;
+    volume->loses = NULL;
 }

@@ -3,8 +3,8 @@
 #include "sim/files/volume.h"
 
 #include "sim/faults/schedule.h"
+#include "sim/scenario/trigger.h"
 
-#include <fnmatch.h>
 #include <inttypes.h>
 
 #define SECTORS     (FS_BLOCK / FS_SECTOR)
@@ -39,10 +39,8 @@ static bool is_matched(const struct fs_inode *inode, const char *patterns)
     for (size_t size; *(patterns += strspn(patterns, SEPARATORS)) != '\0'; patterns += size) {
         size = strcspn(patterns, SEPARATORS);
         (void)snprintf(pattern, sizeof pattern, "%.*s", (int)size, patterns);
-        for (const char *tail = path; *tail != '\0'; tail++) {
-            if ((tail == path || tail[-1] == '/') && fnmatch(pattern, tail, 0) == 0)
-                return true;
-        }
+        if (trigger_path_matches(pattern, path))
+            return true;
     }
     return false;
 }

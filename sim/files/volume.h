@@ -23,9 +23,10 @@ struct fs_volume {
     bool late_errors; /* A failed sync may return 0, and leave its error to the next one. */
     bool rots;        /* The fault budget allows its sectors to rot. */
     struct rot_aim rot_aim;
-    bool aims;       /* Power losses favour the moments at which bugs are likeliest. */
-    uint32_t aimed;  /* Power losses are more likely at this many further operations. */
-    uint32_t streak; /* This many have occurred at operations since the last acknowledgement. */
+    const char *loses; /* The power loss in progress loses only this, as in `loses=`; or NULL. */
+    bool aims;         /* Power losses favour the moments at which bugs are likeliest. */
+    uint32_t aimed;    /* Power losses are more likely at this many further operations. */
+    uint32_t streak;   /* This many have occurred at operations since the last acknowledgement. */
     /* If this is set, it turns the drawn chance of a power loss at an operation into its own.
      * Power losses then also favour the outcomes that need the fewest tries. */
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);

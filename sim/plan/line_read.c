@@ -227,7 +227,7 @@ static bool is_node(uint8_t actor)
     return actor >= 1 && actor <= OCTO_SIM_NODES_MAX;
 }
 
-/* Returns what is wrong with a timed action, upgrade or fault of a client, or NULL. */
+/* Returns what is wrong with a timed action, upgrade, wait or fault of a client, or NULL. */
 static const char *operator_check(const struct octo_plan_line *line)
 {
     const struct octo_key *key = &line->key;
@@ -252,12 +252,12 @@ static const char *timed_check(struct octo_plan_line *line)
     const bool partition = key->purpose == OCTO_DECIDE_PARTITION;
     const bool crash = key->purpose == OCTO_DECIDE_CRASH;
 
-    if (operator_decides((enum octo_decision)key->purpose))
+    if (operator_decides((enum octo_decision)key->purpose) || plan_line_is_wait(line))
         return operator_check(line);
     if (!partition && !crash && key->purpose != OCTO_DECIDE_PAUSE &&
         key->purpose != OCTO_DECIDE_DAMAGE)
         return "time= goes only with crash, partition, pause, damage, action, release, "
-               "client-fault and op";
+               "client-fault, wait and op";
     if (line->fault == 0 && !line->none && (partition || key->purpose == OCTO_DECIDE_PAUSE))
         line->fault = partition ? OCTO_FAULT_PARTITION_SYMMETRIC : OCTO_FAULT_PAUSE;
     const struct octo_plan_line window = {
@@ -328,10 +328,10 @@ static bool values_parse(const struct fields *fields, struct octo_plan *plan,
     }
     /* A line of format 1 may lack `bits=`, too. Its bits are then 0. */
     line->readable = line->timed && line->key.purpose != OCTO_PLAN_OP;
-    line->readable |=
-        !fields->bits && !line->none &&
-        (line->names[0] != VALUE_UNUSED || fields->values[VALUE_SEED] != NULL ||
-         (form.accepted == 0 && !form.random) || line->key.purpose == OCTO_DECIDE_STEP);
+    line->readable |= !fields->bits && !line->none &&
+                      (line->names[0] != VALUE_UNUSED || fields->values[VALUE_SEED] != NULL ||
+                       ((form.accepted & ~(1ull << VALUE_FROM)) == 0 && !form.random) ||
+                       line->key.purpose == OCTO_DECIDE_STEP);
     return true;
 }
 
@@ -373,6 +373,8 @@ bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *l
         wrong = operation_check(line, &fields);
     else if (line->timed)
         wrong = timed_check(line);
+    else if (plan_line_is_wait(line))
+        wrong = "a wait wants time=";
     else if (!decision_check(line, shown, error))
         return false;
     return wrong != NULL ? plan_refuse(error, shown, wrong)

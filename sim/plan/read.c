@@ -3,6 +3,7 @@
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/waits.h"
 
 #include <unistd.h>
 
@@ -255,8 +256,8 @@ static bool is_late_header(const char *text)
 static void line_trim(char *text)
 {
     char *comment = text[0] == '|' || is_header(text, "expect") ? NULL : strchr(text, '#');
-    if (is_header(text, "op") || is_header(text, "client-command"))
-        comment = text + plan_span(text, "#"); /* a command may contain '#' */
+    if (comment != NULL && strstr(text, "=\"") != NULL)
+        comment = text + plan_span(text, "#"); /* a value in quotes may contain '#' */
     if (comment != NULL)
         *comment = '\0';
     size_t length = strlen(text);
@@ -443,6 +444,9 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     if (line.timed && line.key.purpose != OCTO_PLAN_OP &&
         !nodes_exist(&line, plan->options.node_count))
         return plan_refuse(reason, start, "expected only nodes of the cluster");
+    const char *const flaw = plan_line_flaw(plan, &line);
+    if (flaw != NULL)
+        return plan_refuse(reason, start, flaw);
     return line_add(plan, &line, &reading->operations, reason);
 }
 

@@ -223,6 +223,8 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
 
     if (line->none)
         return timed;
+    if (plan_line_is_wait(line))
+        return (struct plan_form){V(TRIGGER) | V(FROM) | V(LEADER), V(TRIGGER), NULL, false};
     if (line->key.purpose == OCTO_DECIDE_CRASH)
         timed = (struct plan_form){.required = V(DOWN), .accepted = V(AGAIN) | V(MAJORITY)};
     else if (line->key.purpose == OCTO_DECIDE_PARTITION)
@@ -243,6 +245,8 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
         timed.accepted |= V(SEED);
     else
         timed.required = V(FOR);
+    if (line->fault == OCTO_FAULT_POWER_LOSS)
+        timed.accepted |= V(LOSES);
     timed.accepted |= timed.required | V(LEADER) | V(AIM);
     return timed;
 }
@@ -292,7 +296,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
 {
     static const uint64_t accepted[OCTO_DECISION_COUNT] = {
         [OCTO_DECIDE_MESSAGE_LATENCY] = V(TAKES),
-        [OCTO_DECIDE_MESSAGE_DELAYED] = V(DELAY),
+        [OCTO_DECIDE_MESSAGE_DELAYED] = V(DELAY) | V(FROM),
+        [OCTO_DECIDE_MESSAGE_LOST] = V(FROM),
         [OCTO_DECIDE_CLOCK] = V(OFFSET) | V(DRIFT) | V(STEP),
         [OCTO_DECIDE_CLIENT_COMMAND] = V(COMMAND) | V(BYTES) | V(MALFORMED) | V(RESULT),
         [OCTO_DECIDE_CLIENT_TARGET] = V(NODE),
@@ -335,9 +340,9 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
             "kill power-loss start restart pause cut cut-one-way heal fill-disk hang-disk "
             "fail-disk slow-disk step-clock upgrade erase-disk terminate rollback run damage");
     case OCTO_DECIDE_BRANCH:
+    case OCTO_DECIDE_CONNECTION_RESET:
         return (struct plan_form){.accepted = V(FROM), .random = true};
-    case OCTO_DECIDE_MESSAGE_LOST: /* These happen or do not, and have no parameters. */
-    case OCTO_DECIDE_MESSAGE_DUPLICATED:
+    case OCTO_DECIDE_MESSAGE_DUPLICATED: /* These happen or do not, and have no parameters. */
     case OCTO_DECIDE_CLIENT_READ:
     case OCTO_DECIDE_CLIENT_TOLD:
     case OCTO_DECIDE_CLIENT_OPENS:

@@ -11,6 +11,7 @@
 #define PLAN_TIME_MAX_TEXT  "31536000s (365 days)"
 #define PLAN_COMMAND_BYTES  4096u /* command_bytes_max of a simulated node */
 #define PLAN_TEXT_BYTES     8192u /* limit on the text of a command */
+#define PLAN_PATTERN_BYTES  256u  /* of a trigger, or a list of losses */
 #define PLAN_RESULT_BYTES   64u   /* Longer results are not recorded. */
 /* longest wait of the healing phase for a timed operation */
 #define PLAN_IDLE_NS        (600 * OCTO_SECOND)
@@ -75,7 +76,9 @@ enum plan_type {
     V(RESULT, "result", BYTES, 0, PLAN_RESULT_BYTES)                          \
     V(REPEAT, "repeat", NUMBER, 1,                                            \
       PLAN_OPERATIONS_MAX) /* only in the text: the reader copies the line */ \
-    V(AIM, "aim", TEXT, 0, 127)
+    V(AIM, "aim", TEXT, 0, 127)                                               \
+    V(TRIGGER, "trigger", TEXT, 0, PLAN_PATTERN_BYTES - 1)                    \
+    V(LOSES, "loses", TEXT, 0, PLAN_PATTERN_BYTES - 1)
 
 enum plan_value {
     VALUE_UNUSED = 0,
@@ -128,6 +131,11 @@ bool plan_line_set_bytes(struct octo_plan *plan, struct octo_plan_line *line, en
 static inline bool plan_line_has_command(const struct octo_plan_line *line)
 {
     return plan_line_has(line, VALUE_COMMAND) || plan_line_has(line, VALUE_BYTES);
+}
+
+static inline bool plan_line_is_wait(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_WAIT;
 }
 
 /* A change makes a command malformed. It is never 0, and its lowest byte is `byte`. */

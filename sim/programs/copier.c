@@ -71,8 +71,7 @@ static void plan_changed(struct octo_world *world, const struct octo_world_plan 
     if (!run->driver.planned)
         return;
     op_lines_move(&run->driver.lines, world, former);
-    if (run->phase == PHASE_WORK)
-        driver_wake(world);
+    lines_moved(world);
 }
 
 const struct world_copier programs_copier = {freeze, split, adopt, plan_changed};

@@ -3,6 +3,7 @@
 #include "sim/history/finding.h"
 #include "sim/history/lost_append.h"
 #include "sim/programs/state.h"
+#include "sim/world/survey.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -47,6 +48,8 @@ static void operation_cite_as(const struct octo_world *world, const struct histo
 {
     const struct history_event *const event = event_at(&run_of(world)->history, source->called);
 
+    if (run_survey != NULL)
+        run_survey->cited(run_survey->context, operations_lane(event->computer) - 1, event->time);
     text_request(world, 0, "cites", "client=%u sequence=%u began-ns=%" PRIu64 "%s",
                  operations_lane(event->computer), event->operation + 1, event->time, role);
 }

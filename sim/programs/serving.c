@@ -119,6 +119,8 @@ void serving_begin(struct octo_world *world)
     world->swarm.faults_end_ns = world->now + run->time_ns;
     faults_between(world, world->now + run->faults_from_ns, world->now + run->faults_to_ns);
     steps_begin(world);
+    event_tell(world, &(struct node_event){.kind = EVENT_SERVING,
+                                           .node = run->leader != 0 ? run->leader : 1});
 }
 
 /* A fault may leave `ready` waiting for long or for ever, as on a half-open connection. That says

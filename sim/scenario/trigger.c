@@ -4,6 +4,7 @@
 #include "sim/scenario/values.h"
 
 #include <fnmatch.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -115,17 +116,24 @@ const char *trigger_parse(const struct octo_sim_options *options, const char **t
     *trigger = (struct trigger){.kind = EVENT_LINE, .count = 1};
     if (!timing_take(text, trigger) || trigger->delay_ns > OCTO_SIM_STEP_MAX_NS)
         return "a trigger begins with 'when', 'before', or a time up to 10m and 'after'";
+    const char *end = *text;
+    if (!trigger->before && take(&end, "the") && take(&end, "cluster") && take(&end, "serves")) {
+        trigger->kind = EVENT_SERVING;
+        trigger->nodes = UINT32_MAX;
+        *text = end;
+        return NULL;
+    }
     if (!subject_take(options, text, trigger))
         return "a trigger wants a node of the scenario, a role, 'any node', 'the leader' or 'a "
                "follower'";
     if (trigger->before)
         trigger->kind = EVENT_CREATE;
-    const enum event_kind last = trigger->before ? EVENT_SYNC : EVENT_KIND_COUNT - 1;
+    const enum event_kind last = trigger->before ? EVENT_SYNC : EVENT_WRITE;
     while (!take(text, KINDS[trigger->kind].verb)) {
         if (trigger->kind++ == last)
             return trigger->before
                        ? "'before' wants creates, renames, deletes or syncs"
-                       : "a trigger wants prints, creates, renames, deletes, syncs, "
+                       : "a trigger wants prints, creates, renames, deletes, syncs, writes, "
                          "accepts, starts, exits, answers, gets, leads, reaches or rots";
     }
     if (KINDS[trigger->kind].object != OBJECT_NOTHING) {
@@ -141,7 +149,7 @@ const char *trigger_parse(const struct octo_sim_options *options, const char **t
 
 /* ---- Matching -------------------------------------------------------------------------------- */
 
-static bool path_matches(const char *pattern, const char *path)
+bool trigger_path_matches(const char *pattern, const char *path)
 {
     for (const char *tail = path; tail != NULL && *tail != '\0'; tail++) {
         if ((tail == path || tail[-1] == '/') && fnmatch(pattern, tail, 0) == 0)
@@ -159,8 +167,8 @@ bool trigger_matches(const struct trigger *trigger, const struct node_event *eve
     case OBJECT_PHRASE:
         return strstr(event->text, trigger->text) != NULL;
     case OBJECT_PATH:
-        return path_matches(trigger->text, event->text) ||
-               path_matches(trigger->text, event->target);
+        return trigger_path_matches(trigger->text, event->text) ||
+               trigger_path_matches(trigger->text, event->target);
     case OBJECT_NAME:
         return strcspn(event->text, " ") == strlen(trigger->text) &&
                strncmp(event->text, trigger->text, strlen(trigger->text)) == 0;
@@ -168,6 +176,12 @@ bool trigger_matches(const struct trigger *trigger, const struct node_event *eve
         break;
     }
     return true;
+}
+
+bool trigger_fires(const struct trigger *trigger, const struct node_event *event, uint32_t rank,
+                   uint32_t *matches)
+{
+    return trigger_matches(trigger, event, rank) && ++*matches >= trigger->count;
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */
@@ -206,6 +220,10 @@ void event_describe(const struct node_event *event, char text[TRIGGER_TEXT_BYTES
     const enum object object = KINDS[event->kind].object;
     char shown[SHOWN_BYTES] = "";
 
+    if (event->kind == EVENT_SERVING) {
+        (void)snprintf(text, TRIGGER_TEXT_BYTES, "the cluster serves");
+        return;
+    }
     if (object == OBJECT_PHRASE)
         phrase_write(event->text, shown);
     else if (object == OBJECT_PATH)
@@ -215,4 +233,30 @@ void event_describe(const struct node_event *event, char text[TRIGGER_TEXT_BYTES
     (void)snprintf(text, TRIGGER_TEXT_BYTES,
                    object != OBJECT_NOTHING ? "%sn%u %s '%s'" : "%sn%u %s%s",
                    event->before ? "before " : "", event->node, KINDS[event->kind].verb, shown);
+}
+
+void trigger_write(const struct trigger *trigger, char *text, size_t size)
+{
+    static const char *const suffixes[] = {"th", "st", "nd", "rd"};
+    const uint32_t digit = trigger->count / 10 % 10 == 1 ? 0 : trigger->count % 10;
+    const char *const quote = trigger->text[0] == '\0'              ? ""
+                              : strchr(trigger->text, '\'') == NULL ? "'"
+                              : strchr(trigger->text, '"') == NULL  ? "\""
+                                                                    : "";
+    char timing[32] = "when", node[16] = "any node", count[32] = "";
+    const char *const subject = trigger->kind == EVENT_SERVING     ? "the cluster"
+                                : trigger->rank == OCTO_SIM_LEADER ? "the leader"
+                                : trigger->rank != 0               ? "a follower"
+                                                                   : node;
+
+    if (trigger->delay_ns != 0)
+        (void)snprintf(timing, sizeof timing, "%" PRIu64 "ns after", trigger->delay_ns);
+    if (__builtin_popcount(trigger->nodes) == 1)
+        (void)snprintf(node, sizeof node, "n%d", __builtin_ctz(trigger->nodes));
+    if (trigger->count > 1)
+        (void)snprintf(count, sizeof count, " for the %u%s time", trigger->count,
+                       suffixes[digit < 4 ? digit : 0]);
+    (void)snprintf(text, size, "%s %s %s%s%s%s%s%s", trigger->before ? "before" : timing, subject,
+                   KINDS[trigger->kind].verb, trigger->text[0] != '\0' ? " " : "", quote,
+                   trigger->text, quote, count);
 }

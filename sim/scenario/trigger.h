@@ -2,7 +2,7 @@
  * sim/.
  *
  *     trigger = ("when" | "before" | [TIME] "after") pattern
- *     pattern = subject verb [text] ["for the" ORDINAL "time"]
+ *     pattern = subject verb [text] ["for the" ORDINAL "time"] | "the cluster serves"
  *     subject = "any node" | ["any"] ROLE | HOST | "the leader" | "a follower"
  *
  * Each word is a keyword only at its place, so a role may have any of them as its name. */
@@ -21,7 +21,7 @@
     E(DELETE, "deletes", PATH) E(SYNC, "syncs", PATH) E(CONNECTION, "accepts", NOTHING) \
     E(START, "starts", NOTHING) E(EXIT, "exits", NOTHING) E(OPERATION, "answers", NOTHING) \
     E(ACTION, "gets", NAME) E(LEADER, "leads", NOTHING) E(PROBE, "reaches", NAME) \
-    E(ROT, "rots", NOTHING)
+    E(ROT, "rots", NOTHING) E(WRITE, "writes", PATH) E(SERVING, "serves", NOTHING)
 /* clang-format on */
 
 enum event_kind {
@@ -62,6 +62,16 @@ const char *trigger_parse(const struct octo_sim_options *options, const char **t
 
 /* trigger_matches ignores the count. `rank` is that of the event's node now. */
 bool trigger_matches(const struct trigger *trigger, const struct node_event *event, uint32_t rank);
+
+/* trigger_fires counts a match in *matches, and says whether the trigger fires at it. */
+bool trigger_fires(const struct trigger *trigger, const struct node_event *event, uint32_t rank,
+                   uint32_t *matches);
+/* trigger_path_matches says whether a shell pattern matches a path, or the part after one of its
+ * slashes. The path may be NULL. */
+bool trigger_path_matches(const char *pattern, const char *path);
+
+/* trigger_write is the reverse of trigger_parse, but writes "any node" for a role of several. */
+void trigger_write(const struct trigger *trigger, char *text, size_t size);
 
 /* event_describe writes a pattern that matches the event, such as "n2 renames 'state.tmp'". Of a
  * line it keeps the longest phrase without digits. */

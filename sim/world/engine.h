@@ -126,6 +126,8 @@ struct world_injector {
     const char *(*line)(struct octo_world *world, const struct octo_plan_line *line);
     /* heal ends the faults, except that nodes outside of the set stay down. */
     void (*heal)(struct octo_world *world, uint32_t nodes);
+    /* moved follows a change of the plan's clock, perhaps during a system call. */
+    void (*moved)(struct octo_world *world);
 };
 
 /* These supply the engine's text for the trace. Every member is optional. */

@@ -182,7 +182,7 @@ Test(plan, lines_survive_text)
     for (uint32_t i = 0; i < 2000; i++) {
         const uint64_t bits = octo_mix(i);
         struct octo_plan_line line = {
-            .key = {.purpose = (uint8_t)(1 + i % (OCTO_DECISION_COUNT - 1)),
+            .key = {.purpose = (uint8_t)(1 + i % (OCTO_DECIDE_WAIT - 1)),
                     .detail = (uint8_t)(i & 8 ? bits >> 56 : 1 + (bits >> 56) % 12),
                     .actor = (uint8_t)(1 + bits % 9 + (i & 16 ? OCTO_ACTOR_CLIENT : 0)),
                     .target = (uint8_t)((bits >> 8) % 15 % 9),

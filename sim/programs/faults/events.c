@@ -1,12 +1,32 @@
-/* This passes what nodes do to the triggers of steps, the policies and the table of exits. */
+/* This passes what nodes do to the triggers, the policies and the table of exits. */
+#include "sim/faults/timed.h"
 #include "sim/programs/state.h"
+#include "sim/world/survey.h"
 
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
 {
     const struct programs_run *const run = run_of(world);
     const uint32_t aimed = run->policies.aims && !before ? MOMENT_EVENTS : 0;
 
-    return ((run->programs->cluster.awaited | aimed) >> kind & 1) != 0;
+    return ((run->programs->cluster.awaited | aimed) >> kind & 1) != 0 ||
+           timed_awaits(world, kind) || run_survey != NULL;
+}
+
+static void triggers_tell(struct octo_world *world, const struct node_event *event)
+{
+    const octo_node_id leader = host_leader(world);
+    uint32_t rank = 0;
+
+    if (world_healed(world) ||
+        (!node_is_set_up(world, event->node) && event->kind != EVENT_SERVING))
+        return;
+    if (leader != 0 && (roles_peers(world, leader) >> event->node & 1) != 0)
+        rank = leader == event->node ? OCTO_SIM_LEADER : OCTO_SIM_FOLLOWER;
+    if (run_survey != NULL && !run_of(world)->programs->makes_images)
+        run_survey->event(run_survey->context, world->now, event, leader, world->events);
+    steps_listen(world, event, rank);
+    if (timed_listen(world, event, rank) && timed_is_due(world))
+        linux_interrupt(run_of(world)->model);
 }
 
 void event_tell(struct octo_world *world, const struct node_event *event)
@@ -18,7 +38,7 @@ void event_tell(struct octo_world *world, const struct node_event *event)
         exits_listen(world, event->node, event->text);
     if (!events_heard(world, event->kind, event->before))
         return;
-    steps_listen(world, event);
+    triggers_tell(world, event);
     if (!event->before)
         search_listen(world, event);
 }

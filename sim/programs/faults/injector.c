@@ -198,6 +198,8 @@ static void stop_apply(struct octo_world *world, const struct fault *fault)
         node_terminate(world, id, fault->held ? 1 : fault->length_ns);
         return;
     }
+    if (fault->loses != NULL && node->computer != COMPUTER_OFF)
+        linux_volume(run_of(world)->model, id)->loses = fault->loses;
     if (node->state != NODE_DOWN) {
         host_crash(world, id, power_loss, fault->kind);
     } else if (power_loss && node->computer == COMPUTER_ON) {
@@ -297,6 +299,8 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
         return "the sector holds no data that is synced";
     if (fault->origin <= FROM_PLAN)
         line_record(world, fault);
+    if (fault->aim[0] != '\0')
+        output_trace(world, fault->node, "aim", "%s", fault->aim);
     if (fault->client != 0)
         client_fault_apply(world, fault);
     else

@@ -3,7 +3,7 @@
  *     programs --> events --> policies (seeds) --+
  *                     |                          +--> injector --> nodes, links, disks, clients
  *                     +-----> triggers, steps ---+       |
- *                             lines of a plan ---+       +--> the plan, the counts, the exemptions
+ *                     +-----> lines of a plan ---+       +--> the plan, the counts, the exemptions
  *
  * Who proposes. The policies (policies.h), the steps of the scenario (steps.c) and the timed lines
  * of a plan (lines.c) each describe a `struct fault`. None of them touches a node. Faults with a
@@ -56,6 +56,7 @@ struct fault {
     uint32_t number;                        /* of the action for RUN, and otherwise of the step */
     const struct octo_plan_line *sector;    /* for DAMAGE that is no step */
     uint64_t bits;                          /* With these, a policy leaves the sector open. */
+    const char *loses;                      /* as `loses=` of a line, or NULL */
     char aim[TRIGGER_TEXT_BYTES];           /* the event that it follows, or "" */
 };
 
@@ -85,6 +86,8 @@ void injector_heal(struct octo_world *world, uint32_t nodes);
 const char *line_inject(struct octo_world *world, const struct octo_plan_line *line);
 void line_record(const struct octo_world *world, const struct fault *fault);
 void line_aim_record(const char *aim);
+/* lines_moved is `moved` of struct world_injector. */
+void lines_moved(struct octo_world *world);
 /* line_terminate injects a released plan's line `engine what=restart` for this tick. */
 void line_terminate(struct octo_world *world, uint64_t tick);
 
@@ -103,7 +106,7 @@ struct step_run {
 
 /* steps_listen counts an event for the triggers, and step_item handles OCTO_ITEM_STEP. steps_judge
  * reports the steps that have not taken place, at the end of a run. */
-void steps_listen(struct octo_world *world, const struct node_event *event);
+void steps_listen(struct octo_world *world, const struct node_event *event, uint32_t rank);
 void step_item(struct octo_world *world, const struct octo_item *item);
 void steps_judge(struct octo_world *world);
 /* steps_observe names the triggers that have not come. */

@@ -49,23 +49,15 @@ static const struct form *form_of_line(const struct octo_plan_line *line)
     return NULL;
 }
 
-static void text_read(const struct octo_world *world, const struct octo_plan_line *line,
-                      enum plan_value name, char text[TRIGGER_TEXT_BYTES])
-{
-    const struct plan_bytes bytes = plan_line_bytes(world->plan->data, line, name);
-
-    (void)snprintf(text, TRIGGER_TEXT_BYTES, "%.*s", (int)bytes.size, (const char *)bytes.bytes);
-}
-
 static bool action_read(const struct octo_world *world, const struct octo_plan_line *line,
                         struct fault *fault)
 {
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
     const uint32_t named =
         plan_line_has(line, VALUE_NODE) ? 1u << plan_line_value(line, VALUE_NODE) : 0;
-    char name[TRIGGER_TEXT_BYTES];
+    char name[PLAN_PATTERN_BYTES];
 
-    text_read(world, line, VALUE_NAME, name);
+    (void)plan_line_text(world->plan->data, line, VALUE_NAME, name);
     for (; fault->number < cluster->action_count; fault->number++) {
         if (strcmp(cluster->actions[fault->number].name, name) != 0)
             continue;
@@ -78,6 +70,7 @@ static bool action_read(const struct octo_world *world, const struct octo_plan_l
 const char *line_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     const struct form *const form = form_of_line(line);
+    char text[PLAN_PATTERN_BYTES];
 
     if (form == NULL)
         return "programs do not support it";
@@ -93,13 +86,21 @@ const char *line_inject(struct octo_world *world, const struct octo_plan_line *l
         fault.node = line->key.actor;
     if (form->length != VALUE_UNUSED && plan_line_has(line, form->length))
         fault.length_ns = plan_line_value(line, form->length);
-    if (plan_line_has(line, VALUE_AIM))
-        text_read(world, line, VALUE_AIM, fault.aim);
+    (void)snprintf(fault.aim, sizeof fault.aim, "%.127s",
+                   plan_line_text(world->plan->data, line, VALUE_AIM, text));
+    if (plan_line_has(line, VALUE_LOSES))
+        fault.loses = plan_line_text(world->plan->data, line, VALUE_LOSES, text);
     if (form->purpose == OCTO_DECIDE_PARTITION)
         plan_line_links(line, fault.links);
     if (form->purpose == OCTO_DECIDE_ACTION && !action_read(world, line, &fault))
         return "the scenario lacks its action";
     return fault_inject(world, &fault);
+}
+
+void lines_moved(struct octo_world *world)
+{
+    if (run_of(world)->driver.planned && run_of(world)->phase == PHASE_WORK)
+        driver_wake(world);
 }
 
 /* The node and the downtime follow from the line's random bits. */
@@ -123,19 +124,10 @@ void line_terminate(struct octo_world *world, uint64_t tick)
 
 /* ---- Recording ------------------------------------------------------------------------------- */
 
-static void text_record(enum plan_value name, const char *text)
-{
-    struct octo_plan *const plan = plan_recorder();
-    const bool stored = plan == NULL || *text == '\0' ||
-                        plan_line_set_bytes(plan, &plan->lines[plan->count - 1], name, text,
-                                            (uint32_t)strlen(text));
-
-    octo_assert(stored); /* out of memory: an incomplete recording would mislead */
-}
-
 void line_aim_record(const char *aim)
 {
-    text_record(VALUE_AIM, aim);
+    if (*aim != '\0')
+        plan_record_text(VALUE_AIM, aim);
 }
 
 void line_record(const struct octo_world *world, const struct fault *fault)
@@ -173,6 +165,8 @@ void line_record(const struct octo_world *world, const struct fault *fault)
     line.at_ns = world->now;
     (void)plan_record_line(&line);
     if (fault->action == OCTO_SIM_RUN)
-        text_record(VALUE_NAME, run_of(world)->programs->cluster.actions[fault->number].name);
+        plan_record_text(VALUE_NAME, run_of(world)->programs->cluster.actions[fault->number].name);
+    if (fault->loses != NULL)
+        plan_record_text(VALUE_LOSES, fault->loses);
     line_aim_record(fault->aim);
 }

@@ -136,7 +136,8 @@ static void item_handle(struct octo_world *world, const struct octo_item *item)
     wake_queue(world);
 }
 
-const struct world_injector programs_injector = {item_handle, line_inject, injector_heal};
+const struct world_injector programs_injector = {item_handle, line_inject, injector_heal,
+                                                 lines_moved};
 
 void search_tick(struct octo_world *world, uint64_t tick)
 {

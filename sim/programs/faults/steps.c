@@ -56,20 +56,12 @@ uint64_t steps_ahead(const struct octo_world *world, enum octo_fault kind)
 /* ---- Triggers -------------------------------------------------------------------------------- */
 
 /* The item of a step precedes all others of its instant, so no thread makes another call. */
-void steps_listen(struct octo_world *world, const struct node_event *event)
+void steps_listen(struct octo_world *world, const struct node_event *event, uint32_t rank)
 {
-    const octo_node_id leader = host_leader(world);
-    uint32_t rank = 0;
-
-    if (world_healed(world) || !node_is_set_up(world, event->node))
-        return;
-    if (leader != 0 && (roles_peers(world, leader) >> event->node & 1) != 0)
-        rank = leader == event->node ? OCTO_SIM_LEADER : OCTO_SIM_FOLLOWER;
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
         const struct trigger *const trigger = &details_of(world, i)->trigger;
         struct step_run *const own = &run_of(world)->steps[i];
-        if (own->state != STEP_AWAITED || !trigger_matches(trigger, event, rank) ||
-            ++own->matches < trigger->count)
+        if (own->state != STEP_AWAITED || !trigger_fires(trigger, event, rank, &own->matches))
             continue;
         own->state = STEP_DUE;
         own->it = event->node;

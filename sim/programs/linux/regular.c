@@ -43,6 +43,16 @@ static int contents_resize(struct computer *computer, struct inode *inode, uint6
     return 0;
 }
 
+static int64_t change_make(const struct thread *thread, struct inode *inode,
+                           struct octo_fs_request request)
+{
+    const int64_t result = disk_change(inode, request);
+
+    if (result >= 0)
+        file_event_end(thread, &(struct file_event){.kind = EVENT_WRITE, .inode = inode});
+    return result;
+}
+
 int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size)
 {
     int64_t error = size_check(thread, inode, size);
@@ -51,8 +61,8 @@ int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size)
     if (error != 0 || (error = inode_open(thread, inode)) != 0)
         return error;
     if (size != inode->size)
-        error =
-            disk_change(inode, (struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .offset = size});
+        error = change_make(thread, inode,
+                            (struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .offset = size});
     if (error == 0)
         error = contents_resize(thread->computer, inode, size);
     inode_close(model_of(thread), inode);
@@ -61,8 +71,9 @@ int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size)
 
 int inode_punch(struct thread *thread, struct inode *inode, uint64_t offset, uint64_t size)
 {
-    const int error = (int)disk_change(
-        inode, (struct octo_fs_request){.op = OCTO_FS_PUNCH, .offset = offset, .size = size});
+    const int error = (int)change_make(
+        thread, inode,
+        (struct octo_fs_request){.op = OCTO_FS_PUNCH, .offset = offset, .size = size});
 
     if (error != 0)
         return error;
@@ -134,9 +145,10 @@ static int64_t regular_write(struct file *file, struct transfer *transfer)
     if (at >= octo_min_u64(limit, FILE_BYTES_MAX))
         return -EFBIG;
     const size_t size = octo_min_u64(transfer->size, octo_min_u64(limit, FILE_BYTES_MAX) - at);
-    const int64_t taken = disk_change(
-        inode, (struct octo_fs_request){
-                   .op = OCTO_FS_WRITE, .data = transfer->bytes, .size = size, .offset = at});
+    const int64_t taken =
+        change_make(thread, inode,
+                    (struct octo_fs_request){
+                        .op = OCTO_FS_WRITE, .data = transfer->bytes, .size = size, .offset = at});
     if (taken < 0)
         return taken;
     transfer->size = (size_t)taken;
@@ -273,7 +285,7 @@ int64_t call_fallocate(struct thread *thread, int descriptor, uint32_t mode, int
     if ((mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0)
         error = inode_punch(thread, file->inode, allocation.offset, allocation.size);
     if (error == 0 && (mode & FALLOC_FL_PUNCH_HOLE) == 0)
-        error = (int)disk_change(file->inode, allocation);
+        error = (int)change_make(thread, file->inode, allocation);
     if (error == 0 && !keeps_size && end > file->inode->size)
         error = contents_resize(thread->computer, file->inode, end);
     return error;

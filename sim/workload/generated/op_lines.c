@@ -172,7 +172,7 @@ octo_time_ns op_lines_due(const struct op_lines *lines, const struct octo_world 
     if (next == plan->operation_count)
         return OCTO_NEVER;
     if (plan->operations[next].line.timed)
-        return plan->operations[next].line.at_ns;
+        return plan_due(plan, plan->operations[next].line.at_ns);
     if (next == 0)
         return 0;
     const uint32_t other = op_line_client(&plan->operations[next - 1].line);
@@ -188,6 +188,7 @@ struct generated_op op_lines_peek(const struct op_lines *lines, const struct oct
     const bool read = op_line_read(programs_of(&world->options)->workload, world->plan->data,
                                    &world->plan->operations[lines->next[client]].line, &op);
     octo_assert(read); /* op_lines_fit has accepted the plan. */
+    op.node = plan_node(world->plan, op.node);
     return op;
 }
 

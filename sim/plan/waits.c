@@ -1,0 +1,118 @@
+#include "sim/plan/waits.h"
+
+#include "sim/scenario/programs.h"
+
+const char *plan_line_text(const uint8_t *data, const struct octo_plan_line *line,
+                           enum plan_value name, char text[PLAN_PATTERN_BYTES])
+{
+    text[0] = '\0';
+    if (plan_line_has(line, name)) {
+        const struct plan_bytes bytes = plan_line_bytes(data, line, name);
+        (void)snprintf(text, PLAN_PATTERN_BYTES, "%.*s", (int)bytes.size,
+                       (const char *)bytes.bytes);
+    }
+    return text;
+}
+
+const char *plan_line_trigger(const struct octo_sim_options *options, const uint8_t *data,
+                              const struct octo_plan_line *line, struct trigger *trigger)
+{
+    char text[PLAN_PATTERN_BYTES];
+    const char *rest = plan_line_text(data, line, VALUE_TRIGGER, text);
+    const char *const wants = trigger_parse(options, &rest, trigger);
+
+    return wants == NULL && *rest != '\0' ? "a wait has only a trigger; its fault is the next line"
+                                          : wants;
+}
+
+/* ---- Messages -------------------------------------------------------------------------------- */
+
+octo_time_ns plan_line_from(const struct octo_plan_line *line)
+{
+    return plan_line_has(line, VALUE_FROM) ? plan_line_value(line, VALUE_FROM) : 0;
+}
+
+bool plan_line_may_float(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_MESSAGE_LOST ||
+           line->key.purpose == OCTO_DECIDE_MESSAGE_DELAYED ||
+           line->key.purpose == OCTO_DECIDE_CONNECTION_RESET;
+}
+
+bool plan_line_floats(const struct octo_plan_line *line)
+{
+    return plan_line_may_float(line) && plan_line_has(line, VALUE_FROM);
+}
+
+void plan_line_float(struct octo_plan_line *line, octo_time_ns from)
+{
+    line->key.identity[0] = line->key.identity[1] = line->key.incarnation = line->key.attempt = 0;
+    plan_line_set(line, VALUE_FROM, from);
+}
+
+/* ---- Losses ---------------------------------------------------------------------------------- */
+
+struct loss {
+    char word[PLAN_PATTERN_BYTES], files[PLAN_PATTERN_BYTES];
+};
+
+/* Reads the next item of a list. Returns false at its end. */
+static bool loss_take(const char **text, struct loss *loss)
+{
+    const char *const word = *text + strspn(*text, ", ");
+    const size_t size = strcspn(word, ", ");
+    const char *const files = word + size + strspn(word + size, " ");
+
+    *text = files + strcspn(files, ", ");
+    (void)snprintf(loss->word, sizeof loss->word, "%.*s", (int)size, word);
+    (void)snprintf(loss->files, sizeof loss->files, "%.*s", (int)(*text - files), files);
+    return size > 0;
+}
+
+bool plan_loses(const char *patterns, const char *word, const char *path)
+{
+    for (struct loss loss; loss_take(&patterns, &loss);) {
+        if ((strcmp(loss.word, word) == 0 || strcmp(loss.word, "any") == 0) &&
+            trigger_path_matches(loss.files, path))
+            return true;
+    }
+    return false;
+}
+
+static bool losses_are_valid(const char *patterns)
+{
+    static const char *const words[] = {"any",      "create", "write",  "truncate",
+                                        "allocate", "punch",  "rename", "link",
+                                        "symlink",  "unlink", "mkdir",  "rmdir"};
+
+    for (struct loss loss; loss_take(&patterns, &loss);) {
+        bool known = false;
+        for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+            known |= strcmp(loss.word, words[i]) == 0;
+        if (!known || loss.files[0] == '\0')
+            return false;
+    }
+    return true;
+}
+
+const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    const struct octo_key *const key = &line->key;
+    char text[PLAN_PATTERN_BYTES];
+    struct trigger trigger;
+
+    if (!plan_line_is_wait(line) && !plan_line_floats(line) && !plan_line_has(line, VALUE_LOSES))
+        return NULL;
+    if (programs_of(&plan->options) == NULL)
+        return "wait, loses= and from= want a plan of programs";
+    if (plan_line_floats(line) &&
+        (key->identity[0] | key->identity[1] | key->incarnation | key->attempt) != 0)
+        return "from= goes without life=, connection=, nth= and try=";
+    if (!losses_are_valid(plan_line_text(plan->data, line, VALUE_LOSES, text)))
+        return "loses= wants kinds of change with their files, such as \"write *.log, any tmp/*\"";
+    if (!plan_line_is_wait(line))
+        return NULL;
+    if (plan_line_from(line) > line->at_ns)
+        return "a wait wants a from= that is not after its time=";
+    return plan_line_trigger(&plan->options, plan->data, line, &trigger);
+}

@@ -1,0 +1,30 @@
+/* The values by which a plan of programs follows them: `trigger=`, `loses=` and `from=`
+ * (docs/triggers.md). Private to sim/. */
+#ifndef OCTO_SIM_PLAN_WAITS_H
+#define OCTO_SIM_PLAN_WAITS_H
+
+#include "sim/plan/values.h"
+#include "sim/scenario/trigger.h"
+
+/* plan_line_text copies a value of type TEXT, or "" if the line lacks it, and returns `text`. */
+const char *plan_line_text(const uint8_t *data, const struct octo_plan_line *line,
+                           enum plan_value name, char text[PLAN_PATTERN_BYTES]);
+
+/* plan_line_trigger reads the trigger of a wait. plan_line_flaw checks all such values of any line.
+ * Both return NULL, or a static text that says what they expected. */
+const char *plan_line_trigger(const struct octo_sim_options *options, const uint8_t *data,
+                              const struct octo_plan_line *line, struct trigger *trigger);
+const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_line *line);
+
+/* plan_line_from returns `from=`, or 0. */
+octo_time_ns plan_line_from(const struct octo_plan_line *line);
+
+/* A line floats if it names its message by `from=`. plan_line_float makes it do so. */
+bool plan_line_may_float(const struct octo_plan_line *line);
+bool plan_line_floats(const struct octo_plan_line *line);
+void plan_line_float(struct octo_plan_line *line, octo_time_ns from);
+
+/* plan_loses says whether a text of `loses=` names a change. */
+bool plan_loses(const char *patterns, const char *word, const char *path);
+
+#endif

@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""Plans that follow the programs (docs/triggers.md), and the minimizer that writes them.
+
+usage: test_waits.py BUILD [TEST...]
+"""
+import json
+import re
+import shutil
+import unittest
+
+from scenario import BUILD, Case
+
+IDLE = "exec sleep 999"
+ONCE = f"[ -e old ] && {IDLE}; : > old"
+DISKS = "faults:\n  power-loss: on\n  crash-at-io: on\ndisk:\n  file-system: btrfs\n"
+
+
+class Plans(Case):
+    def nodes(self, node, **keys):
+        self.scenario(**{"node": node, "check": "true", "time": "4s", **keys})
+
+    def served(self, flaws="", delay=0, **keys):
+        shutil.copy(BUILD / "tests/workloads", self.folder)
+        self.scenario(**{"workload": "set", "clients": 1, "recovery": "500ms", "invoke": "exec $OCTO_FILES/workloads invoke",
+                         "node": f"[ -e old ] || sleep {delay}; : > old; exec $OCTO_FILES/workloads serve set {flaws}", **keys})
+
+    def plan(self, *lines):
+        (self.folder / "plan").write_text("octo-plan 2\nscenario test.yaml\n" + "".join(f"{line}\n" for line in lines))
+
+    def replay(self, *lines, status=0):
+        """Runs a plan, and its recording, which must be the same run."""
+        self.plan(*lines)
+        run = json.loads(self.tool("octo-sim", "--replay", "plan", "--strict", "--json", "--trace", "trace",
+                                   "--record", "again", status=status).stdout)
+        again = json.loads(self.tool("octo-sim", "--replay", "again", "--json").stdout)
+        self.assertEqual((again["hash"], again["stale"]), (run["hash"], None))
+        return run
+
+    def seen(self, what):
+        """Returns the node and the tenth of a second of such lines of the trace."""
+        found = re.findall(rf"(?m)^ *\d+ +([\d.]+) (n\d) . +\S+ {what}", (self.folder / "trace").read_text())
+        return [(node, round(float(time) / 10**5)) for time, node in found]
+
+
+class Waits(Plans):
+    def test_later_lines_move_with_the_event_and_its_node(self):
+        for sleep, node in (1, 2), (8, 3):
+            self.nodes(f"{ONCE}; sleep {sleep}; [ $OCTO_NODE = {node} ] && echo 'job #7' && echo beyond; {IDLE}", nodes=3)
+            self.replay("""wait by=n1 time=3s trigger="when any node prints 'job #'" # a comment""",
+                        "crash by=n1 time=3s fault=kill down=200ms",
+                        'wait time=3.2s trigger="300ms after n1 starts"',
+                        f"pause by=n{node} time=3.3s for=1s")
+            self.assertEqual(self.seen("fault +(?:kill|pause)"), [(f"n{node}", 10 * sleep), ("n1", 10 * sleep + 6)])
+            self.assertEqual(self.seen("log +beyond"), [])
+
+    def test_a_name_follows_the_leader(self):
+        self.nodes(f"sleep $OCTO_NODE; echo elected; {IDLE}", nodes=3, leader="elected")
+        self.replay('wait time=0s trigger="when any node starts"', "pause by=n3 time=1.5s for=1ms leader=n3",
+                    "partition time=2.5s cut=n3>n1 for=1ms leader=n3")
+        self.assertEqual(self.seen("fault +pause"), [("n1", 15)])
+        self.assertIn(" cut=n2>n3 ", (self.folder / "again").read_text())
+
+    def test_a_wait_listens_after_the_line_before_it_and_from_its_time(self):
+        self.nodes("while sleep 1; do echo 1 >> f; done")
+        for before, more, count, at in (("", "", "", 10), ("pause by=n1 time=1.5s for=1ms", "", "", 20),
+                                        ("", "from=1.5s", " for the 2nd time", 30)):
+            self.replay(before, f'wait time=2s {more} trigger="when n1 writes f{count}"',
+                        "crash by=n1 time=2s fault=kill down=1ms")
+            self.assertEqual(self.seen("fault +kill"), [("n1", at)])
+
+    def test_a_trigger_that_never_fires_makes_the_plan_stale(self):
+        self.nodes(IDLE)
+        for header in "", "quiet-ns 1000000000":
+            run = self.replay(header, 'wait time=2s trigger="before any node renames *.snap"', status=5)
+            self.assertIn('no node reached "before any node renames *.snap"', run["stale"])
+
+    def test_operations_and_faults_wait_for_a_slow_start(self):
+        for delay in 0, 15:
+            self.served("forgets", delay)
+            run = self.replay('wait time=1s trigger="when the cluster serves"', 'op by=c1 time=1.1s command="add 1"',
+                              "crash by=n1 time=1.2s fault=kill down=1ms", status=1)
+            self.assertEqual(run["signature"], "consistency: lost")
+
+    def test_a_message_is_named_by_its_time(self):
+        self.served(more="faults:\n  message-lost: on\n")
+        run = self.replay("message-lost by=n1 to=c0 from=650ms", *(f'op by=c1 time={n}00ms command="add {n}"' for n in (6, 7, 8)))
+        self.assertEqual(run["faults"]["message-lost"], 1)
+        self.assertRegex((self.folder / "again").read_text(), r"message-lost .* # at 70\d\.")
+
+    def test_a_power_loss_loses_what_it_names(self):
+        self.nodes(f"echo has $(cat *.log *.db); {ONCE}; sync .; echo a > 7.log; echo b > 8.db; {IDLE}",
+                   setup="touch 7.log 8.db", more=DISKS)
+        for loses, left in ("", "has a b"), ("write *.log", "has b"), ("rename *.log, any *.db", "has a"):
+            self.replay(f'crash by=n1 time=2s fault=power-loss down=1ms loses="{loses}"')
+            self.assertEqual(self.seen(f"log +{left}$"), [("n1", 20)])
+
+    def test_a_branch_ends_the_waiting(self):
+        self.nodes(f"sleep 1; echo a; sleep 1; echo b; {IDLE}")
+        self.replay('wait time=3s trigger="when n1 prints a"', "pause by=n1 time=3.1s for=1ms",
+                    'wait time=4s trigger="when n1 prints b"', "pause by=n1 time=4s for=1ms", "branch from=1.5s seed=1")
+        self.assertEqual(self.seen("fault +pause"), [("n1", 11)])
+
+    def test_wrong_lines_are_refused(self):
+        self.nodes(IDLE)
+        for line, words in (("wait time=1s", "wants trigger="), ('wait trigger="when n1 starts"', "wants time="),
+                            ('wait time=1s trigger="when n1 sings"', "a trigger wants prints"),
+                            ('wait time=1s trigger="when n1 starts stop it"', "only a trigger"),
+                            ('wait by=n2 time=1s trigger="when n1 starts"', "nodes of the cluster"),
+                            ('wait time=1s from=2s trigger="when n1 starts"', "not after"),
+                            ('crash by=n1 time=1s fault=kill down=1s loses=""', "does not accept loses="),
+                            ('crash by=n1 time=1s fault=power-loss down=1s loses="*.log"', "kinds of change"),
+                            ("message-lost by=n1 nth=2 from=1s", "goes without")):
+            self.plan(line)
+            self.assertIn(words, self.tool("octo-sim", "--replay", "plan", status=2).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
