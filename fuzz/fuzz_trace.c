@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     }
     octo_assert(view_page(view, &about, nowhere));
     tables_check(view);
-    octo_assert(view_story(view, NULL, nowhere));
+    octo_assert(view_story(view, nowhere));
     octo_assert(view_perfetto(view, nowhere));
     octo_assert(view_shiviz(view, nowhere));
     view_destroy(view);

@@ -213,6 +213,7 @@ sim_sources = elf_sources + files(
   'plan/line_write.c',
   'plan/operation.c',
   'plan/read.c',
+  'plan/routine.c',
   'plan/value_text.c',
   'plan/values.c',
   'plan/waits.c',
@@ -307,6 +308,7 @@ scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))
 scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',
   command: [python, files('scenario/embed.py'), '@OUTPUT@', '@INPUT@'])
+log_line_sources = files('base/log_lines.c')
 subdir('view')
 subdir('history')
 subdir('release')

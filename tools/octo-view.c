@@ -75,7 +75,7 @@ static struct view *load(const char *path)
 static bool write_story(struct view *view, const struct view_about *about, FILE *out)
 {
     (void)about;
-    return view_story(view, NULL, out);
+    return view_story(view, out);
 }
 
 /* Writes one output to a file, or to standard output if the path is "-". */

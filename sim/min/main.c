@@ -344,11 +344,12 @@ static int plan_finish(const struct program *program, struct min_search *search,
             "the shortest plan does not break when it is replayed once more; " SIM_CONFIRM_CAUSE);
         return EXIT_HARNESS;
     }
-    if (summary->no_return.at_ns != OCTO_NEVER &&
-        !plan_no_return_set(&search->best, summary->no_return.at_ns))
+    if (!min_no_return_mark(&search->best, summary->no_return))
         summary->no_return.at_ns = OCTO_NEVER;
     if (min_tells_story(program->arguments) || program->arguments->html != NULL)
-        summary->routine = min_routine(search);
+        summary->view =
+            min_view(search, program->arguments->output != NULL ? program->arguments->output
+                                                                : program->arguments->pack);
     summary->seconds = (double)min_elapsed_ms(program) / 1000.0;
     return EXIT_OK;
 }
@@ -430,9 +431,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
         status = min_result_write(arguments, &output, &search, &summary);
         if (arguments->pack != NULL && !bundle_end(&search, &bundle))
             status = status == EXIT_OK ? EXIT_USAGE : status;
-        if (arguments->html != NULL &&
-            !min_picture(&search, summary.routine,
-                         arguments->output != NULL ? arguments->output : arguments->pack, &page))
+        if (arguments->html != NULL && !min_picture(&search, summary.view, &page))
             status = status == EXIT_OK ? min_cannot_write(&page) : status;
         if (status == EXIT_OK && arguments->users && !min_repeats(&search))
             status = EXIT_HARNESS;
@@ -442,7 +441,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     }
     min_output_drop(&bundle);
     min_pool_destroy(search.pool);
-    free(summary.routine);
+    view_destroy(summary.view);
     octo_plan_free(&search.best);
     return status;
 }

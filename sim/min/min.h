@@ -350,16 +350,20 @@ struct min_times {
 struct octo_watch min_times_begin(struct min_times *times, const struct octo_plan *plan);
 struct min_no_return min_no_return_find(const struct min_search *search, struct min_times *times);
 
+/* min_no_return_mark gives the plan the point, unless it is only known within a wide interval. It
+ * returns false if memory is exhausted. */
+bool min_no_return_mark(struct octo_plan *plan, struct min_no_return point) OCTO_MUST_USE;
+
 /* ---- Story ----------------------------------------------------------------------------------- */
 
-/* min_routine returns what the programs of best print without its faults, for the caller to free.
- * It returns NULL if the plan has no programs or no faults, or if memory is exhausted. */
-struct view_routine *min_routine(const struct min_search *search);
+/* min_view replays best, which must have its final form, into a view that the caller destroys. For
+ * programs it also runs best without faults, and gives it the header `routine`. `path` is the
+ * plan's file, or NULL if it has none. It returns NULL if memory is exhausted. */
+struct view *min_view(struct min_search *search, const char *path);
 
-/* min_story returns lines of text that describe the relevant events of a replay and the final
- * violation. The caller frees the text. It returns NULL if memory is exhausted. */
-char *min_story(const struct octo_plan *plan, const struct octo_machine *machine,
-                const struct view_routine *routine);
+/* min_story returns the lines of the story, for the caller to free. It returns NULL if the view is
+ * NULL or memory is exhausted. */
+char *min_story(struct view *view);
 
 /* ---- Output ---------------------------------------------------------------------------------- */
 
@@ -383,9 +387,9 @@ bool min_output_close(struct min_output *output, bool wrote) OCTO_MUST_USE;
 
 /* ---- Picture --------------------------------------------------------------------------------- */
 
-/* min_picture writes a replay as a page, and closes the page. `path` is the plan's file, or NULL if
- * it has none. On an error it returns false and sets errno. */
-bool min_picture(const struct min_search *search, const struct view_routine *routine,
-                 const char *path, struct min_output *page) OCTO_MUST_USE;
+/* min_picture writes the view of best as a page, and closes the page. On an error, or if the view
+ * is NULL, it returns false and sets errno. */
+bool min_picture(const struct min_search *search, struct view *view,
+                 struct min_output *page) OCTO_MUST_USE;
 
 #endif

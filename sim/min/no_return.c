@@ -7,6 +7,8 @@
 
 #include <stdlib.h>
 
+#define POINT_NS (10 * OCTO_MS) /* A wider interval is not marked as a point. */
+
 struct effort {
     uint32_t futures, passes; /* At most `passes` of the futures may lack the failure. */
     uint32_t steps;           /* of the bisection */
@@ -42,6 +44,10 @@ static void times_watch(void *context, uint64_t event, const char *text)
     if (sscanf(text, "%*u %llu.%llu", &us, &ns) != 2)
         return;
     times->ended |= times->coarse && sscanf(what, "%7s", word) == 1 && strcmp(word, "final") == 0;
+    /* Only the instant before a fault shows that the fault itself is the point. */
+    if (times->coarse && !times->ended && us * 1000 + ns > times->first &&
+        strcmp(word, "fault") == 0)
+        time_add(times, us * 1000 + ns - 1);
     if (!times->coarse ||
         (us * 1000 + ns >= times->first && !times->ended &&
          (strcmp(word, "fault") == 0 || strcmp(word, "request") == 0 ||
@@ -145,6 +151,13 @@ static struct min_no_return bisect(const struct min_search *search, const struct
                                   .after_ns = low == high && (!times->coarse || low == 0)
                                                   ? OCTO_NEVER
                                                   : times->items[low == 0 ? 0 : low - 1]};
+}
+
+bool min_no_return_mark(struct octo_plan *plan, struct min_no_return point)
+{
+    const bool wide = point.after_ns != OCTO_NEVER && point.at_ns - point.after_ns > POINT_NS;
+
+    return point.at_ns == OCTO_NEVER || wide || plan_no_return_set(plan, point.at_ns);
 }
 
 struct min_no_return min_no_return_find(const struct min_search *search, struct min_times *times)

@@ -52,7 +52,7 @@ struct summary {
     double seconds;
     struct min_no_return no_return;
     enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_INTERRUPTED } ending;
-    struct view_routine *routine; /* of the best plan, or NULL */
+    struct view *view; /* of the best plan, or NULL */
 };
 
 /* min_repeats warns unless the best plan has its failure in a fresh process of a user's program. It

@@ -52,10 +52,10 @@ static void no_return_write(FILE *out, const struct min_no_return *point)
         fputs("  the search stopped before it found the point of no return\n", out);
         return;
     }
-    fprintf(out, "  point of no return: %.3f ms", (double)point->at_ns / OCTO_MS);
+    fputs("  point of no return: ", out);
     if (point->after_ns != OCTO_NEVER && point->at_ns - point->after_ns >= PRINTED_NS)
-        fprintf(out, " or earlier, but after %.3f ms", (double)point->after_ns / OCTO_MS);
-    fputc('\n', out);
+        fprintf(out, "between %.3f and ", (double)point->after_ns / OCTO_MS);
+    fprintf(out, "%.3f ms\n", (double)point->at_ns / OCTO_MS);
 }
 
 static void report_json(FILE *out, const struct min_search *search, const struct summary *summary)
@@ -83,6 +83,8 @@ static void report_json(FILE *out, const struct min_search *search, const struct
         octo_json_text(&object, "no_return_ns", NULL);
     else
         octo_json_number(&object, "no_return_ns", summary->no_return.at_ns);
+    if (summary->no_return.at_ns != OCTO_NEVER && summary->no_return.after_ns != OCTO_NEVER)
+        octo_json_number(&object, "no_return_after_ns", summary->no_return.after_ns);
     octo_json_line(&object);
 }
 
@@ -189,7 +191,7 @@ int min_result_write(const struct arguments *arguments, struct min_output *outpu
 {
     const bool words = min_tells_story(arguments);
     const bool programs = search->best.options.host == OCTO_SIM_HOST_PROGRAMS;
-    char *story = words ? min_story(&search->best, search->machine, summary->routine) : NULL;
+    char *story = words ? min_story(summary->view) : NULL;
     char note[NOTE_BYTES], build[2 * NOTE_BYTES];
     const bool moved = move_describe(search, summary, note);
     const bool brief = programs && output->path == NULL && words;

@@ -2,15 +2,18 @@
  * (sim/view/story.h). */
 #include "sim/min/min.h"
 
-#include "sim/view/view.h"
+#include "sim/plan/routine.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
-#define TAIL_EVENTS 200000u /* events kept if a run has too many lines for a view */
+#define COMMAND_BYTES 1024u
+#define TAIL_EVENTS   200000u /* events kept if a run has too many lines for a view */
 
 struct reader {
     struct view *view;
     uint64_t from; /* the first event that the view gets */
+    const char *command;
     bool failed;
 };
 
@@ -31,7 +34,7 @@ static bool replay_read(const struct octo_plan *plan, const struct octo_machine 
     reader->view = view_create();
     if (reader->view == NULL || !min_run(plan, machine, UINT64_MAX, &watch, result))
         return false;
-    octo_sim_last_lines(result, min_simulator, &watch);
+    octo_sim_last_lines(result, reader->command, &watch);
     return true;
 }
 
@@ -41,8 +44,9 @@ static void routine_watch(void *context, uint64_t event, const char *text)
     view_routine_add(context, text);
 }
 
-/* Without its failure, a run may go on for much longer. */
-struct view_routine *min_routine(const struct min_search *search)
+/* Returns what the programs print without faults, or NULL. Without its failure, a run may go on for
+ * much longer. */
+static struct view_routine *routine_find(const struct min_search *search)
 {
     const struct octo_plan *const plan = &search->best;
     struct octo_plan calm;
@@ -70,27 +74,51 @@ struct view_routine *min_routine(const struct min_search *search)
     return routine;
 }
 
-char *min_story(const struct octo_plan *plan, const struct octo_machine *machine,
-                const struct view_routine *routine)
+/* The page offers this command for a shell. */
+static void command_write(const char *path, char command[COMMAND_BYTES])
 {
-    struct reader reader = {.from = 0};
+    size_t size = (size_t)snprintf(command, COMMAND_BYTES, "%.200s --replay ", min_simulator);
+
+    for (; *path != '\0' && size + 2 < COMMAND_BYTES; path++) {
+        if (!isalnum((unsigned char)*path) && (unsigned char)*path < 0x80 &&
+            strchr("/._-+", *path) == NULL)
+            command[size++] = '\\';
+        command[size++] = *path;
+    }
+    command[size] = '\0';
+}
+
+struct view *min_view(struct min_search *search, const char *path)
+{
+    char command[COMMAND_BYTES];
+    struct reader reader = {.command = command};
     struct octo_sim_result result;
+
+    command_write(path != NULL ? path : "PLAN", command);
+    bool read = replay_read(&search->best, search->machine, &reader, &result);
+    if (read && reader.failed && result.events > TAIL_EVENTS) {
+        view_destroy(reader.view);
+        reader = (struct reader){.from = result.events - TAIL_EVENTS, .command = command};
+        read = replay_read(&search->best, search->machine, &reader, &result);
+    }
+    struct view_routine *const routine = read ? routine_find(search) : NULL;
+    if (routine != NULL)
+        read = plan_routine_set(&search->best, view_routine_learn(reader.view, routine));
+    free(routine);
+    if (read)
+        return reader.view;
+    view_destroy(reader.view);
+    return NULL;
+}
+
+char *min_story(struct view *view)
+{
     char *text = NULL;
     size_t size = 0;
+    FILE *const out = view != NULL ? open_memstream(&text, &size) : NULL;
+    const bool told = out != NULL && view_story(view, out);
 
-    bool told = replay_read(plan, machine, &reader, &result);
-    if (told && reader.failed && result.events > TAIL_EVENTS) {
-        view_destroy(reader.view);
-        reader = (struct reader){.from = result.events - TAIL_EVENTS};
-        told = replay_read(plan, machine, &reader, &result);
-    }
-    if (told)
-        view_routine_use(reader.view, routine);
-    FILE *const out = told ? open_memstream(&text, &size) : NULL;
-    told = out != NULL && view_story(reader.view, result.verdict.why, out);
-    told = out != NULL && fclose(out) == 0 && told;
-    view_destroy(reader.view);
-    if (told)
+    if (out != NULL && fclose(out) == 0 && told)
         return text;
     free(text);
     return NULL;

@@ -4,6 +4,7 @@
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/waits.h"
+#include "sim/plan/routine.h"
 
 #include <unistd.h>
 
@@ -406,7 +407,8 @@ struct reading {
     struct named named;
     struct programs_origin *origin;
     uint32_t operations;
-    octo_time_ns no_return; /* This header becomes the last line of the plan. */
+    octo_time_ns no_return;         /* This header becomes the last line of the plan. */
+    char routine[VIEW_KINDS_BYTES]; /* likewise */
 };
 
 /* Handles line `*number`, which is trimmed and not empty. On an error it returns false, and *number
@@ -427,6 +429,11 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         return plan->scenario[0] == '\0' && reading->origin->bundle == NULL && text[6] == ' '
                    ? plan_bundle_open(reading->origin, text + 7, named->folder, reason)
                    : plan_refuse(reason, text, "bundle wants a file, once, and before 'scenario'");
+    if (strncmp(text, "routine ", 8) == 0)
+        return (text[8 + strspn(text + 8, "0123456789abcdef ")] == '\0' &&
+                text_take(text + 8, reading->routine, sizeof reading->routine)) ||
+               plan_refuse(reason, text + 8,
+                           "routine wants up to 64 words of six hexadecimal digits");
     const int header = plan->count == 0 ? header_parse(text, plan, &reading->no_return, reason) : 0;
     named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;
     if (named->waits)
@@ -471,7 +478,8 @@ static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
     if (why[0] == '\0' && reason[0] == '\0' && !named_take(&reading.named, plan, reason))
         number = reading.named.line;
     free(reading.named.text);
-    if (reading.no_return != OCTO_NEVER && !plan_no_return_set(plan, reading.no_return))
+    if (!plan_routine_set(plan, reading.routine) ||
+        (reading.no_return != OCTO_NEVER && !plan_no_return_set(plan, reading.no_return)))
         (void)snprintf(reason, sizeof reason, "out of memory");
     if (reason[0] != '\0')
         (void)snprintf(why, sizeof why, "%.*s", (int)sizeof why - 1, reason);

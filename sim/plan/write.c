@@ -1,6 +1,7 @@
 /* Writes plans as text: docs/failures.md. */
 #include "sim/plan/bundle.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/routine.h"
 
 static void probes_write(const struct octo_plan *plan, FILE *file)
 {
@@ -119,6 +120,7 @@ static bool names_host(const struct octo_plan *plan)
 bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
 {
     const struct octo_sim_options *options = &plan->options;
+    char kinds[VIEW_KINDS_BYTES];
 
     fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
     if (plan->machine[0] != '\0')
@@ -151,6 +153,8 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
         fprintf(file, "stage-ns %" PRIu64 "\n", plan->stage_ns);
     if (plan_no_return(plan) != OCTO_NEVER)
         fprintf(file, "no-return-ns %" PRIu64 "\n", plan_no_return(plan));
+    if (plan_routine(plan, kinds))
+        fprintf(file, "routine %s\n", kinds);
     if (plan->bug[0] != '\0')
         fprintf(file, "bug %s\n", plan->bug);
     if (plan->expect[0] != '\0')

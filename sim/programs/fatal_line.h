@@ -7,7 +7,7 @@
 #define OCTO_SIM_PROGRAMS_FATAL_LINE_H
 
 #include "sim/programs/exceptions.h"
-#include "sim/programs/log_lines.h"
+#include "sim/base/log_lines.h"
 
 #define FATAL_NAME_BYTES 128u
 

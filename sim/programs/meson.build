@@ -1,5 +1,5 @@
 # The engine for unmodified programs. It is not part of the installed archives.
-fatal_line_sources = files('exceptions.c', 'fatal_line.c', 'log_lines.c')
+fatal_line_sources = files('exceptions.c', 'fatal_line.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
     'availability.c', 'commands.c', 'engine.c', 'operations.c', 'output.c', 'setup.c', 'supervisor.c', 'swarm.c', 'phases.c',

@@ -1,6 +1,7 @@
 /* Builds the model, by dispatching each line of the trace to its handler. */
 #include "sim/view/model.h"
 #include "sim/view/no_return.h"
+#include "sim/view/output.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +26,7 @@ static void tables_init(struct view *view)
     view->commits.row_bytes = sizeof(struct commit_row);
     view->logs.row_bytes = sizeof(struct log_row);
     view->places.row_bytes = sizeof(uint32_t);
+    view->outputs.row_bytes = sizeof(struct output_row);
     view->marks.row_bytes = sizeof(struct mark_row);
     view->packed.blocks.row_bytes = sizeof(struct block_row);
 }
@@ -48,12 +50,12 @@ void view_destroy(struct view *view)
 {
     if (view == NULL)
         return;
-    void *const parts[] = {view->lines.rows,         view->messages.rows,     view->copies.rows,
-                           view->states.rows,        view->bands.rows,        view->links.rows,
-                           view->operations.rows,    view->commits.rows,      view->attempts.rows,
-                           view->logs.rows,          view->places.rows,       view->marks.rows,
-                           view->packed.blocks.rows, view->packed.open,       view->packed.bytes,
-                           view->by_words.slots,     view->by_operation.slots};
+    void *const parts[] = {view->lines.rows,         view->messages.rows,      view->copies.rows,
+                           view->states.rows,        view->bands.rows,         view->links.rows,
+                           view->operations.rows,    view->commits.rows,       view->attempts.rows,
+                           view->logs.rows,          view->places.rows,        view->marks.rows,
+                           view->packed.blocks.rows, view->packed.open,        view->packed.bytes,
+                           view->by_words.slots,     view->by_operation.slots, view->outputs.rows};
     for (uint32_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
         free(parts[i]);
     free(view);
@@ -251,8 +253,8 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
         return faults_down(view, parts->node, parts->time) && crashed(view, parts, line) &&
                mark_add(view, "exit", parts->node, parts->time, line);
     }
-    if (parts->node != 0 && text_is(parts->word, "log") && view->of_programs)
-        return mark_add(view, "log", parts->node, parts->time, line);
+    if (text_is(parts->word, "log"))
+        return output_take(view, parts, line);
     view->of_programs |= text_is(parts->word, "programs");
     if (view->of_programs && !roles_line(view, parts, line))
         return false;
@@ -312,6 +314,8 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
         return true;
     case WHAT_OTHER:
     case WHAT_OTHER_DONE:
+        if (text_is(parts->word, "routine"))
+            text_keep(parts->detail, view->routine_kinds, sizeof view->routine_kinds);
         return (text_is(parts->word, "noreturn") ? no_return_take : server_mark)(view, parts, line);
     case WHAT_TIMER:
     case WHAT_SESSION:

@@ -224,6 +224,11 @@ struct mark_row {
     uint8_t node, kind;
 };
 
+struct output_row {
+    uint32_t line;
+    uint8_t level; /* enum log_level */
+};
+
 /* Disk operations that have not completed, indexed by their number. */
 #define PENDING 512u
 struct pending {
@@ -269,7 +274,7 @@ uint32_t packed_read(const struct packed *packed, uint32_t number, char *out);
 
 struct view {
     struct table lines, messages, copies, states, bands, links, operations, attempts, commits, logs,
-        marks, places;
+        marks, places, outputs;
     struct words message_words, fault_words, status_words, mark_words;
     struct packed packed;
     struct map by_words;     /* the newest message for each sender, receiver and text */
@@ -290,7 +295,8 @@ struct view {
     bool is_history;                    /* The lines are the operations of a client history. */
     char hosts[VIEW_NODES][WORD_BYTES]; /* the names of nodes that have roles; otherwise "" */
     bool of_programs;                   /* The nodes run unmodified programs. */
-    const struct view_routine *routine; /* of those; NULL: it is not known */
+    const struct view_routine *routine; /* only during view_routine_learn */
+    char routine_kinds[VIEW_KINDS_BYTES];
     bool untimed;
     bool failed, ended;
 };

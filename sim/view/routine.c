@@ -2,19 +2,22 @@
  * same words, not counting those with a digit, which are times, addresses and identifiers. */
 #include "sim/view/routine.h"
 
+#include "sim/view/output.h"
+#include "sim/view/story.h"
+
 #include <ctype.h>
 #include <string.h>
 
 #define FNV_BASIS 0xcbf29ce484222325ull
 #define FNV_PRIME 0x100000001b3ull
 
-uint64_t routine_kind(struct text output)
+uint32_t routine_kind(const char *output)
 {
     uint64_t kind = FNV_BASIS, before_word = kind;
     bool has_digit = false;
 
-    for (size_t i = 0; i <= output.size; i++) {
-        const unsigned char byte = i < output.size ? (unsigned char)output.at[i] : ' ';
+    for (size_t i = 0, size = strlen(output); i <= size; i++) {
+        const unsigned char byte = (unsigned char)output[i];
         if (isalnum(byte) || byte >= 0x80) {
             kind = (kind ^ byte) * FNV_PRIME;
             has_digit |= isdigit(byte) != 0;
@@ -23,30 +26,41 @@ uint64_t routine_kind(struct text output)
             has_digit = false;
         }
     }
-    return kind;
-}
-
-static size_t bit_of(uint64_t kind)
-{
-    return (size_t)(kind >> 32 ^ kind) % (8 * VIEW_ROUTINE_BYTES);
+    return (uint32_t)(kind >> 32 ^ kind) % (8 * VIEW_ROUTINE_BYTES);
 }
 
 void view_routine_add(struct view_routine *routine, const char *line)
 {
     struct parts parts;
+    char brief[OUTPUT_BYTES];
 
     if (!line_parse((struct text){line, strlen(line)}, &parts) || !text_is(parts.word, "log"))
         return;
-    const size_t bit = bit_of(routine_kind(parts.detail));
-    routine->bits[bit / 8] |= (uint8_t)(1u << bit % 8);
+    output_brief(parts, brief);
+    const uint32_t kind = routine_kind(brief);
+    routine->bits[kind / 8] |= (uint8_t)(1u << kind % 8);
 }
 
-bool routine_has(const struct view_routine *routine, uint64_t kind)
+bool routine_has(struct view *view, uint32_t kind)
 {
-    return (routine->bits[bit_of(kind) / 8] >> bit_of(kind) % 8 & 1) != 0;
+    const size_t used = strlen(view->routine_kinds);
+    char word[sizeof "ffffffff"];
+    const size_t size = (size_t)snprintf(word, sizeof word, "%06x", kind);
+
+    if (text_among((struct text){word, size}, view->routine_kinds))
+        return true;
+    if (view->routine == NULL || (view->routine->bits[kind / 8] >> kind % 8 & 1) == 0 ||
+        used + 1 + size >= VIEW_KINDS_BYTES)
+        return false;
+    (void)snprintf(view->routine_kinds + used, VIEW_KINDS_BYTES - used, "%s%s", used > 0 ? " " : "",
+                   word);
+    return true;
 }
 
-void view_routine_use(struct view *view, const struct view_routine *routine)
+const char *view_routine_learn(struct view *view, const struct view_routine *routine)
 {
     view->routine = routine;
+    story_destroy(view_end(view) ? story_create(view) : NULL);
+    view->routine = NULL;
+    return view->routine_kinds;
 }

@@ -134,13 +134,17 @@ static void restore_print(const struct story *story, FILE *out)
             story_time(story, line) / 1000);
 }
 
-bool view_story(struct view *view, const char *why, FILE *out)
+bool view_story(struct view *view, FILE *out)
 {
     struct story *const story = view_end(view) ? story_create(view) : NULL;
 
     if (story == NULL)
         return false;
     restore_print(story, out);
+    for (uint32_t i = 0; i < story->lead_count; i++) {
+        fputs("  ", out);
+        line_print(story->lead[i].text, strlen(story->lead[i].text), out);
+    }
     if (story->untold_faults > 0)
         fprintf(out, "  (The story leaves out %u of the %u faults. The trace has every event.)\n",
                 story->untold_faults, story->faults);
@@ -154,7 +158,7 @@ bool view_story(struct view *view, const char *why, FILE *out)
     if (story->subject.why == NULL)
         fputs("  The trace does not end with a violation.\n", out);
     else
-        verdict_print(story, why != NULL ? why : story->subject.why, out);
+        verdict_print(story, story->subject.why, out);
     story_destroy(story);
     return fflush(out) == 0 && ferror(out) == 0;
 }

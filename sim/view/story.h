@@ -9,6 +9,7 @@
  *     story_engine.c   does all of that for a run of a user's engine
  *     story_rounds.c   folds the rounds that such a run repeats
  *     story_files.c    has the words for that engine's files
+ *     story_programs.h does it for unmodified programs
  *     story.c          runs these in order and prints the result
  *
  * Everything is derived from the text of the trace. A step is identified by its line number.
@@ -175,6 +176,7 @@ struct subject {
 /* ---- The story ------------------------------------------------------------------------------- */
 
 #define DISTANCE_MAX   5u /* causes that are further from the violation are not followed */
+#define LEAD_MAX       4u
 #define CAUSES_MAX     1024u
 #define SENTENCE_BYTES 400u
 #define STALL_US       1000000.0 /* minimum length of the final part of a stall that is examined */
@@ -220,6 +222,8 @@ struct story {
     uint32_t waits_since; /* the first request of the client that waits in a stall, or 0 */
 
     /* The result */
+    struct sentence lead[LEAD_MAX]; /* These repeat what matters most in a long story. */
+    uint32_t lead_count;
     struct sentence sentences[VIEW_STORY_LINES];
     uint32_t count;
     bool incomplete;                /* there were more causes than lines */
@@ -338,7 +342,7 @@ bool story_is_file_call(const struct parts *parts);
 uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
 bool story_is_file_outcome(struct parts parts);
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text);
-/* story_file_call adds "n1 syncs db", or returns false unless the line is such a call. */
+/* story_file_call adds "syncs db", or returns false unless the line is such a call. */
 bool story_file_call(struct parts parts, char *text);
 /* story_file_damage adds what rot has done to a file, or returns false for any other line. */
 bool story_file_damage(struct parts parts, char *text);

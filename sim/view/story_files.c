@@ -129,7 +129,7 @@ bool story_file_call(struct parts parts, char *text)
 
     if (!story_is_file_call(&parts) || !operation_phrase(parts, phrase))
         return false;
-    story_add(text, "n%u %s", parts.node, phrase);
+    story_add(text, "%s", phrase);
     return true;
 }
 

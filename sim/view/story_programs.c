@@ -1,106 +1,68 @@
 /* The story of a run of unmodified programs: the operations that the verdict cites, the faults
- * before them, and what the programs printed meanwhile. */
-#include "sim/view/routine.h"
-#include "sim/view/story.h"
+ * around them, the events that those hit, and what the programs printed meanwhile. */
+#include "sim/view/story_programs.h"
 
+#include <float.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES           (VIEW_STORY_LINES - 2u)
+#define LINES           (VIEW_STORY_LINES - 3u - LEAD_MAX)
 #define ACTION_AUTHORS  100u
-#define EVENTS_MAX      14u
-#define CITED_BYTES     120u /* of an operation that has a role to tell */
+#define EVENTS_MAX      12u
+#define HITS_MAX        3u /* For so many faults, the story tells what they hit. */
 #define PREEMPTIONS_MAX 4u
-#define OUTPUT_MAX      16u /* lines of the program that the verdict cites */
-/* If the routine output is known, the story has this many of the last lines of that program, and
- * otherwise only unusual lines: at most this many for each node. */
-#define LAST_MAX        4u
-#define UNUSUAL_MAX     4u
+#define SMALL_MAX       3u
+#define CLUES_LEAST     4u /* So many lines are reserved for output. */
 
-struct telling {
-    struct story *story;
-    bool *told;
-    uint32_t left;
-    uint32_t focus; /* The story ends with this line. */
-};
-
-static void tell(struct telling *telling, uint32_t line)
+void choice_tell(struct choice *choice, uint32_t line)
 {
-    if (line == VIEW_NONE || telling->told[line] || telling->left == 0)
+    if (line == VIEW_NONE || choice->told[line] || choice->left == 0)
         return;
-    telling->told[line] = true;
-    telling->left--;
+    choice->told[line] = true;
+    choice->left--;
 }
 
-/* Returns what follows the bar in a line about an operation. */
-static struct text after_bar(struct text detail)
+static void span_add(struct choice *choice, struct span span)
 {
-    const char *const bar = memchr(detail.at, '|', detail.size);
-    const size_t skipped = bar != NULL ? (size_t)(bar - detail.at) + 2 : detail.size;
-
-    return skipped < detail.size ? (struct text){bar + 2, detail.size - skipped}
-                                 : (struct text){"", 0};
-}
-
-/* Returns the value of a field before the bar, such as "node=", or nothing. */
-static struct text field_of(struct text detail, const char *name)
-{
-    const size_t size = strlen(name);
-
-    for (struct text word = text_word(&detail); word.size > 0 && !text_is(word, "|");
-         word = text_word(&detail)) {
-        if (word.size > size && memcmp(word.at, name, size) == 0)
-            return (struct text){word.at + size, word.size - size};
-    }
-    return (struct text){"", 0};
-}
-
-/* Returns false if the line gives its operation no role. */
-static bool citation_read(const struct parts *parts, struct citation *citation)
-{
-    const struct text role = after_bar(parts->detail);
-    const struct text fields = {parts->detail.at, parts->detail.size - role.size};
-    const struct text edge = field_of(fields, "edge=");
-    uint64_t transaction = 0, to = 0;
-
-    (void)text_number(fields, "transaction", &transaction);
-    (void)text_number(fields, "to", &to);
-    *citation = (struct citation){.transaction = (uint32_t)transaction, .to = (uint32_t)to};
-    (void)snprintf(citation->edge, sizeof citation->edge, "%.*s", (int)edge.size, edge.at);
-    story_add(citation->text, "%.*s", (int)role.size, role.at);
-    return role.size > 0;
+    if (span.first == VIEW_NONE || choice->span_count == SPANS_MAX)
+        return;
+    span.node = text_node(programs_field(story_read(choice->story, span.first).detail, "node="));
+    choice->spans[choice->span_count++] = span;
 }
 
 /* The edges of a cycle get sentences of their own, from the lines that cite them. */
-static void operation_tell(struct telling *telling, const struct parts *parts, uint32_t line)
+static void operation_tell(struct choice *choice, const struct parts *parts, uint32_t line)
 {
-    struct view *const view = telling->story->view;
+    struct view *const view = choice->story->view;
     const uint32_t operation = clients_find(view, parts, false);
     const struct attempt_row *const attempts = view->attempts.rows;
-    struct story *const story = telling->story;
+    struct story *const story = choice->story;
     struct citation citation;
+    struct span span = {.first = VIEW_NONE};
     const bool has_role = citation_read(parts, &citation);
 
     if (has_role && (operation == VIEW_NONE || story->citation_count == CITATIONS_MAX))
         return;
     citation.operation = operation;
-    if (has_role)
+    if (operation != VIEW_NONE && story->citation_count < CITATIONS_MAX)
         story->citations[story->citation_count++] = citation;
     if (has_role && citation.to != 0)
-        tell(telling, line);
+        choice_tell(choice, line);
     for (uint32_t i = 0; i < view->attempts.count; i++) {
-        if (attempts[i].operation != operation)
+        if (attempts[i].operation != operation || attempts[i].line >= story->end)
             continue;
-        tell(telling, attempts[i].line);
-        if (!has_role || story->operation == VIEW_NONE || attempts[i].line > telling->focus)
-            telling->focus = attempts[i].line;
+        span.first = span.first == VIEW_NONE ? attempts[i].line : span.first;
+        span.last = attempts[i].line;
+        choice_tell(choice, attempts[i].line);
+        if (!has_role || story->operation == VIEW_NONE || attempts[i].line > choice->focus)
+            choice->focus = attempts[i].line;
         story->operation = operation;
     }
     story->operation = operation;
+    span_add(choice, span);
 }
 
-/* Returns 0 to 15 for a node, and more for a client or an action. */
-static uint32_t author_of(struct parts parts)
+uint32_t author_of(struct parts parts)
 {
     if (parts.node != 0)
         return parts.node;
@@ -108,56 +70,6 @@ static uint32_t author_of(struct parts parts)
     const bool acts = name.size > 0 && name.at[0] == 'a';
     name = (struct text){name.at + (name.size > 0), name.size - (name.size > 0)};
     return VIEW_NODES + (acts ? ACTION_AUTHORS : 0) + (uint32_t)text_digits(&name);
-}
-
-static void output_tell(struct telling *telling, uint32_t author, uint32_t most)
-{
-    for (uint32_t line = telling->focus + 1; line-- > 0 && most > 0;) {
-        if (view_line_at(telling->story->view, line)->what != WHAT_OTHER)
-            continue;
-        const struct parts parts = story_read(telling->story, line);
-        if (text_is(parts.word, "log") && author_of(parts) == author && !telling->told[line]) {
-            tell(telling, line);
-            most--;
-        }
-    }
-}
-
-/* Returns false if a line is no unusual output of the author. All frames of stack traces are of one
- * kind, or they would fill the story. */
-static bool unusual_kind(struct telling *telling, uint32_t line, uint32_t author, uint64_t *kind)
-{
-    if (view_line_at(telling->story->view, line)->what != WHAT_OTHER)
-        return false;
-    const struct parts parts = story_read(telling->story, line);
-    if (!text_is(parts.word, "log") || author_of(parts) != author)
-        return false;
-    const uint64_t exact = routine_kind(parts.detail);
-    struct text rest = parts.detail;
-    *kind = text_is(text_word(&rest), "at") ? 0 : exact;
-    return !routine_has(telling->story->view->routine, exact);
-}
-
-/* The first half shows how a program noticed the fault, and the rest what it did last. Each kind of
- * line is told once. */
-static void unusual_tell(struct telling *telling, uint32_t author, uint32_t most)
-{
-    uint64_t kinds[OUTPUT_MAX];
-    uint32_t count = 0;
-
-    for (uint32_t first = 0, end = telling->focus + 1;
-         first < end && count < most && count < OUTPUT_MAX;) {
-        const uint32_t line = count < most / 2 ? first++ : --end;
-        uint32_t same = 0;
-        if (!unusual_kind(telling, line, author, &kinds[count]))
-            continue;
-        while (kinds[same] != kinds[count])
-            same++;
-        if (same == count) {
-            tell(telling, line);
-            count++;
-        }
-    }
 }
 
 static bool is_small_fault(struct parts parts)
@@ -169,253 +81,230 @@ static bool is_small_fault(struct parts parts)
            text_is(name, "connection-reset");
 }
 
-/* The faults of nodes and links come first, and those of messages and clocks last. */
-static void events_tell(struct telling *telling, bool small, uint32_t most)
+/* ---- Faults and events ----------------------------------------------------------------------- */
+
+static enum part part_of(struct parts parts)
 {
-    for (uint32_t line = telling->focus + 1; line-- > 0 && most > 0;) {
-        const struct line_row *const row = view_line_at(telling->story->view, line);
-        if (telling->told[line] || (row->time == 0 && row->what != WHAT_FAULT) ||
-            (row->what != WHAT_FAULT && row->what != WHAT_BOOT && row->what != WHAT_CALM &&
-             row->what != WHAT_OTHER && row->what != WHAT_OTHER_DONE))
-            continue;
-        const struct parts parts = story_read(telling->story, line);
-        if (story_is_file_outcome(parts)) { /* One sentence covers a whole power loss. */
-            if (!small && !story_is_file_outcome(story_read(telling->story, line - 1))) {
-                tell(telling, line);
-                most--;
-            }
-            continue;
+    char call[SENTENCE_BYTES] = "";
+
+    if (parts.what == WHAT_FAULT)
+        return is_small_fault(parts) ? PART_SMALL_FAULT : PART_FAULT;
+    if (story_file_call(parts, call))
+        return text_among(text_word(&parts.detail), "rename unlink truncate") ? PART_FILE_NAME
+                                                                              : PART_FILE;
+    if (parts.what == WHAT_OTHER_DONE)
+        return PART_NONE;
+    if (text_is(parts.word, "log"))
+        return PART_OUTPUT;
+    if (text_among(parts.word, "stall preempt"))
+        return text_is(parts.word, "stall") ? PART_STALL : PART_PREEMPTION;
+    if (text_among(parts.word, "trigger aim"))
+        return PART_TRIGGER;
+    if (is_cluster_event(parts.word))
+        return PART_FAULT;
+    return parts.time > 0 && text_among(parts.word, "boot calm leader exit check") ? PART_EVENT
+                                                                                   : PART_NONE;
+}
+
+/* One sentence covers all outcomes of a power loss. */
+static void parts_find(struct choice *choice)
+{
+    bool in_loss = false;
+
+    for (uint32_t line = 0; line < choice->story->end; line++) {
+        const struct parts parts = story_read(choice->story, line);
+        const bool outcome = story_is_file_outcome(parts);
+        choice->parts[line] = (uint8_t)(!outcome  ? part_of(parts)
+                                        : in_loss ? PART_NONE
+                                                  : PART_EVENT);
+        in_loss = outcome;
+    }
+}
+
+/* Returns the time between a line and the nearest cited operation, or else the story's end. */
+static double distance_of(const struct choice *choice, uint32_t line)
+{
+    const double time = story_time(choice->story, line);
+    double least = story_time(choice->story, choice->focus) - time;
+
+    for (uint32_t i = 0; i < choice->span_count; i++) {
+        const double apart = story_time(choice->story, choice->spans[i].last) - time;
+        const double distance = apart < 0 ? -apart : apart;
+        least = distance < least ? distance : least;
+    }
+    return least;
+}
+
+/* Tells the nearest lines of a set of parts, given as bits. */
+static void nearest_tell(struct choice *choice, uint32_t parts, uint32_t most)
+{
+    for (uint32_t best = 0; most > 0 && best != VIEW_NONE; most--) {
+        double least = DBL_MAX;
+        best = VIEW_NONE;
+        for (uint32_t line = 0; line <= choice->focus; line++) {
+            if ((parts >> choice->parts[line] & 1) == 0 || choice->told[line])
+                continue;
+            const double distance = distance_of(choice, line);
+            best = distance < least ? line : best;
+            least = distance < least ? distance : least;
         }
-        if (row->what == WHAT_OTHER_DONE)
+        choice_tell(choice, best);
+    }
+}
+
+/* ---- What the faults hit --------------------------------------------------------------------- */
+
+/* Returns the last line of a part shortly before a fault, or VIEW_NONE. Node 0 is any node. */
+static uint32_t recent_find(const struct choice *choice, uint32_t fault, enum part part,
+                            uint8_t node)
+{
+    const struct story *const story = choice->story;
+    const double from = story_time(story, fault) - HIT_US;
+
+    for (uint32_t line = fault; line-- > 0 && story_time(story, line) >= from;) {
+        const uint8_t own = story_node(story, line);
+        if (choice->parts[line] == part && own != 0 && (node == 0 || own == node))
+            return line;
+    }
+    return VIEW_NONE;
+}
+
+/* Returns the call whose data the power loss at `fault` is the first to lose, or VIEW_NONE. */
+static uint32_t lost_write_find(const struct choice *choice, uint32_t fault)
+{
+    struct story *const story = choice->story;
+    char call[SENTENCE_BYTES] = "";
+    uint32_t found = VIEW_NONE;
+
+    for (uint32_t line = fault + 1; line < story->end && call[0] == '\0'; line++) {
+        struct parts parts = story_read(story, line);
+        if (!story_is_file_outcome(parts))
+            return VIEW_NONE;
+        (void)text_word(&parts.detail);
+        const char *const end = memmem(parts.detail.at, parts.detail.size, " length=", 8);
+        if (parts.what == WHAT_FAULT && end != NULL)
+            story_add(call, "%.*s", (int)(end - parts.detail.at), parts.detail.at + 1);
+    }
+    for (uint32_t line = 0; line < fault && call[0] != '\0'; line++) {
+        if (choice->parts[line] != PART_FILE || story_node(story, line) != story_node(story, fault))
             continue;
-        if (row->what == WHAT_OTHER && !text_is(parts.word, "leader") &&
-            !text_is(parts.word, "exit") && !text_is(parts.word, "check") &&
-            !is_cluster_event(parts.word))
+        const struct text detail = story_read(story, line).detail;
+        if (detail.size > strlen(call) && memcmp(detail.at, call, strlen(call)) == 0)
+            found = line;
+    }
+    return found;
+}
+
+/* A fault that was aimed says at what. Otherwise a step of a protocol on any node is more telling
+ * than the writes that go on all the time. Returns the event, or VIEW_NONE. */
+static uint32_t hit_tell(struct choice *choice, uint32_t fault)
+{
+    const uint8_t node = story_node(choice->story, fault);
+    const uint32_t lost = lost_write_find(choice, fault);
+    const uint32_t trigger = recent_find(choice, fault, PART_TRIGGER, 0);
+    uint32_t hit = recent_find(choice, fault, PART_FILE_NAME, 0);
+
+    if (hit == VIEW_NONE)
+        hit = recent_find(choice, fault, PART_OUTPUT, node);
+    if (hit == VIEW_NONE && lost == VIEW_NONE && node != 0)
+        hit = recent_find(choice, fault, PART_FILE, node);
+    if (hit == VIEW_NONE && lost != VIEW_NONE &&
+        story_time(choice->story, fault) - story_time(choice->story, lost) < HIT_US)
+        hit = lost;
+    choice_tell(choice, trigger);
+    choice_tell(choice, lost);
+    choice_tell(choice, hit);
+    return trigger != VIEW_NONE ? trigger : hit;
+}
+
+/* The lead has the last fault that was aimed, or else the last that hit anything. */
+static void hits_tell(struct choice *choice)
+{
+    for (uint32_t line = choice->focus + 1, count = 0; line-- > 0 && count < HITS_MAX;) {
+        if (!choice->told[line] || choice->parts[line] != PART_FAULT ||
+            view_line_at(choice->story->view, line)->what != WHAT_FAULT)
             continue;
-        if (small == (row->what == WHAT_FAULT && is_small_fault(parts))) {
-            tell(telling, line);
-            most--;
+        const uint32_t left = choice->left, hit = hit_tell(choice, line);
+        count += choice->left < left;
+        if (hit != VIEW_NONE &&
+            (choice->hit == VIEW_NONE ||
+             (choice->parts[hit] == PART_TRIGGER && choice->parts[choice->hit] != PART_TRIGGER))) {
+            choice->fault = line;
+            choice->hit = hit;
         }
     }
 }
 
-/* These are the latest lines of one kind. */
-static void kind_tell(struct telling *telling, const char *kind, uint32_t most)
-{
-    for (uint32_t line = telling->focus + 1; line-- > 0 && most > 0;) {
-        if (view_line_at(telling->story->view, line)->what == WHAT_OTHER &&
-            text_is(story_read(telling->story, line).word, kind)) {
-            tell(telling, line);
-            most--;
-        }
-    }
-}
+/* ---- The whole ------------------------------------------------------------------------------- */
 
-/* This tells what the first client and the nodes have printed, besides the author `cited`. */
-static void others_tell(struct telling *telling, uint32_t cited)
+static void faults_count(const struct choice *choice)
 {
-    const struct story *const story = telling->story;
-    const uint32_t nodes = story->view->node_count;
-    const bool explained = cited != 0 || story->citation_count > 0;
-
-    if (cited == 0)
-        (story->view->routine != NULL ? unusual_tell : output_tell)(telling, VIEW_NODES + 1, 2);
-    for (uint32_t node = 1; node <= nodes; node++) {
-        const uint32_t share = telling->left / (nodes - node + 1);
-        if (story->view->routine == NULL)
-            output_tell(telling, node, explained ? 2 : share);
-        else
-            unusual_tell(telling, node, share > UNUSUAL_MAX ? UNUSUAL_MAX : share);
-    }
-}
-
-static void faults_count(const struct telling *telling)
-{
-    struct story *const story = telling->story;
+    struct story *const story = choice->story;
 
     for (uint32_t line = 0; line < story->end; line++) {
         if (view_line_at(story->view, line)->what != WHAT_FAULT ||
             story_is_file_outcome(story_read(story, line)))
             continue;
         story->faults++;
-        story->untold_faults += !telling->told[line];
+        story->untold_faults += !choice->told[line];
     }
     story->incomplete = story->untold_faults > 0;
 }
 
-static void operation_write(struct story *story, struct parts parts, char *text)
+static void citations_tell(struct choice *choice)
 {
-    const struct text status = clients_status(parts.detail), what = after_bar(parts.detail);
-    const uint32_t operation = clients_find(story->view, &parts, false);
-    const struct text target = field_of(parts.detail, "node=");
-    const struct citation *cited = NULL;
-    uint64_t client = 0;
+    struct story *const story = choice->story;
+    uint32_t first = story->end;
 
-    for (uint32_t i = story->citation_count; i-- > 0;)
-        cited = story->citations[i].operation == operation ? &story->citations[i] : cited;
-    (void)text_number(parts.detail, "client", &client);
-    story_add(text, "%c%u %s", parts.node != 0 ? 'n' : 'c',
-              parts.node != 0 ? parts.node : (unsigned)client,
-              parts.what == WHAT_REQUEST  ? "begins"
-              : text_is(status, "ok")     ? "succeeds"
-              : text_is(status, "failed") ? "fails"
-                                          : "learns no outcome");
-    if (target.size > 0 && parts.what == WHAT_REQUEST)
-        story_add(text, " on %.*s", (int)target.size, target.at);
-    if (cited != NULL && cited->transaction != 0)
-        story_add(text, " (T%u)", cited->transaction);
-    const bool cut = cited != NULL && what.size > CITED_BYTES;
-    story_add(text, ":%s%.*s%s", what.size > 0 ? " " : "", (int)(cut ? CITED_BYTES : what.size),
-              what.at, cut ? "..." : "");
-    if (cited != NULL && cited->to == 0 && parts.what == WHAT_REPLY)
-        story_add(text, " [%s]", cited->text);
-}
-
-/* Writes a line that holds a program's own text, in which nothing is renamed. */
-static void quotation_write(const struct story *story, struct parts parts, char *text)
-{
-    const bool acts = text_is(parts.word, "action");
-    const struct text first = parts.node == 0 || acts ? text_word(&parts.detail) : parts.word;
-
-    if (acts)
-        story_add(text, "the action '%.*s' for n%u", (int)first.size, first.at, parts.node);
-    else if (parts.node != 0)
-        story_add(text, "n%u ", parts.node);
-    else
-        story_add(text, "%.*s", (int)first.size, first.at);
-    roles_rename(story->view, text, SENTENCE_BYTES);
-    story_add(text, "%s%.*s",
-              acts              ? ""
-              : parts.node != 0 ? "| "
-                                : " |",
-              (int)parts.detail.size, parts.detail.at);
-}
-
-/* The power may also fail after a reply or a promise, and then no call precedes this line. */
-static void crash_at_io_write(struct story *story, uint32_t line, uint32_t node, char *text)
-{
-    const uint32_t before = line - (line > 0);
-    const struct parts call = story_read(story, before);
-
-    if (story_time(story, before) == story_time(story, line) && call.node == node &&
-        story_file_call(call, text))
-        story_add(text, ", and loses power");
-    else
-        story_add(text, "n%u loses power", node);
-}
-
-static void fault_write(struct story *story, uint32_t line, struct parts parts, char *text)
-{
-    const bool has_step = story->steps[line].kind != STEP_NONE && !is_small_fault(parts);
-    const struct text name = text_word(&parts.detail);
-
-    if (text_is(name, "crash-at-io"))
-        crash_at_io_write(story, line, parts.node, text);
-    else if (has_step)
-        story_sentence(story, line, 0, text);
-    else if (text_is(name, "majority-crash"))
-        story_add(text, "these nodes have crashed at once");
-    else if (parts.node == 0)
-        story_add(text, "a client has the fault %.*s", (int)name.size, name.at);
-    else if (text_is(name, "terminate"))
-        story_add(text, "n%u gets SIGTERM", parts.node);
-    else
-        story_add(text, "n%u has the fault %.*s", parts.node, (int)name.size, name.at);
-}
-
-static void sentence_write(struct story *story, uint32_t line, char *text)
-{
-    struct parts parts = story_read(story, line);
-    struct citation citation;
-
-    if (parts.what == WHAT_REQUEST || parts.what == WHAT_REPLY) {
-        operation_write(story, parts, text);
-        return;
-    }
-    if (text_is(parts.word, "cites") && citation_read(&parts, &citation)) {
-        story_add(text, "T%u, %s -> T%u: %s", citation.transaction, citation.edge, citation.to,
-                  citation.text);
-        return;
-    }
-    if (story_is_file_outcome(parts)) {
-        story_add(text, "n%u", parts.node);
-        story_file_outcomes(story, line, true, text);
-        return;
-    }
-    char damage[SENTENCE_BYTES] = "";
-    if (story_file_damage(parts, damage)) {
-        story_add(text, "n%u%s", parts.node, damage);
-        return;
-    }
-    if (parts.what == WHAT_CALM) {
-        story_add(text, "faults end, and every link is open");
-        return;
-    }
-    if (parts.what == WHAT_FAULT) {
-        fault_write(story, line, parts, text);
-        return;
-    }
-    if (parts.node != 0) {
-        story_add(text, "n%u ", parts.node);
-    } else {
-        const struct text client = text_word(&parts.detail);
-        story_add(text, "%.*s", (int)client.size, client.at);
-    }
-    if (parts.what == WHAT_BOOT)
-        story_add(text, "starts again");
-    else if (text_is(parts.word, "check"))
-        story_add(text, " starts the command 'check'");
-    else
-        story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
-}
-
-bool story_of_programs(struct story *story)
-{
-    struct telling telling = {story, calloc((size_t)story->end + 1, sizeof(bool)), LINES,
-                              story->end - 1};
-    const uint32_t nodes = story->view->node_count;
-    uint32_t first = story->end, cited = 0;
-
-    if (telling.told == NULL)
-        return false;
-    while (first > 0 && view_line_at(story->view, first - 1)->time ==
-                            view_line_at(story->view, story->end)->time)
+    while (first > 0 && story_time(story, first - 1) == story_time(story, story->end))
         first--;
     for (uint32_t line = first; line < story->end; line++) {
         const struct parts parts = story_read(story, line);
         uint64_t client;
         if (text_is(parts.word, "cites") && text_number(parts.detail, "client", &client))
-            operation_tell(&telling, &parts, line);
+            operation_tell(choice, &parts, line);
         else if (text_is(parts.word, "cites"))
-            cited = author_of(parts);
+            choice->cited = author_of(parts);
     }
-    events_tell(&telling, false, EVENTS_MAX);
-    kind_tell(&telling, "stall", PREEMPTIONS_MAX);
-    kind_tell(&telling, "preempt", PREEMPTIONS_MAX);
-    const bool knows_routine = story->view->routine != NULL;
-    output_tell(&telling, cited, knows_routine ? LAST_MAX : OUTPUT_MAX);
-    if (knows_routine && cited != 0)
-        unusual_tell(&telling, cited, OUTPUT_MAX - LAST_MAX);
-    events_tell(&telling, true, 3);
-    /* Further faults take the lines that the programs' output can spare. */
-    if (telling.left > 2 * nodes + 2)
-        events_tell(&telling, false, telling.left - (2 * nodes + 2));
-    others_tell(&telling, cited);
-    for (uint32_t line = 0; line < story->end; line++) {
-        if (!telling.told[line])
-            continue;
-        struct sentence *const sentence = &story->sentences[story->count++];
-        const struct parts parts = story_read(story, line);
-        sentence->line = line;
-        if (text_is(parts.word, "log") || text_is(parts.word, "exit") ||
-            text_is(parts.word, "action")) {
-            quotation_write(story, parts, sentence->text);
-        } else {
-            sentence_write(story, line, sentence->text);
-            roles_rename(story->view, sentence->text, SENTENCE_BYTES);
-        }
-    }
-    faults_count(&telling);
-    free(telling.told);
+}
+
+static bool lines_choose(struct choice *choice)
+{
+    const uint32_t events = 1u << PART_FAULT | 1u << PART_EVENT;
+
+    parts_find(choice);
+    citations_tell(choice);
+    last_words_tell(choice);
+    nearest_tell(choice, events, EVENTS_MAX);
+    hits_tell(choice);
+    nearest_tell(choice, 1u << PART_STALL, PREEMPTIONS_MAX);
+    nearest_tell(choice, 1u << PART_PREEMPTION, PREEMPTIONS_MAX);
+    nearest_tell(choice, 1u << PART_SMALL_FAULT, choice->left > LINES / 2 ? SMALL_MAX : 1);
+    choice->left += CLUES_LEAST;
+    if (!clues_tell(choice))
+        return false;
+    nearest_tell(choice, events, choice->left);
     return true;
+}
+
+bool story_of_programs(struct story *story)
+{
+    struct choice choice = {story,
+                            .parts = calloc((size_t)story->end + 1, 1),
+                            .told = calloc((size_t)story->end + 1, sizeof(bool)),
+                            .left = LINES - CLUES_LEAST,
+                            .focus = story->end - 1,
+                            .fault = VIEW_NONE,
+                            .hit = VIEW_NONE,
+                            .warnings = {VIEW_NONE, VIEW_NONE},
+                            .panic = VIEW_NONE};
+    const bool chosen = choice.parts != NULL && choice.told != NULL && lines_choose(&choice);
+
+    if (chosen) {
+        choice_write(&choice);
+        faults_count(&choice);
+    }
+    free(choice.parts);
+    free(choice.told);
+    return chosen;
 }

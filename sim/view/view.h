@@ -62,22 +62,26 @@ bool view_perfetto(struct view *view, FILE *out) __attribute__((warn_unused_resu
 bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result));
 
 /* This is the set of the kinds of line that programs print in a run without faults. A zeroed one is
- * empty. view_routine_add takes each line of that run's trace. After view_routine_use, the story of
- * the view leaves such output out, and the set must stay valid. NULL is accepted there. */
-#define VIEW_ROUTINE_BYTES 65536u
+ * empty. view_routine_add takes each line of that run's trace.
+ *
+ * After view_routine_learn, the view accepts no more lines, and its story leaves such output out.
+ * It returns the kinds that made a difference, as hexadecimal words in the view's memory. A trace
+ * that has those in a line `routine` gives the same story. */
+#define VIEW_ROUTINE_BYTES (1u << 21)
+#define VIEW_KINDS_BYTES   448u
 struct view_routine {
     uint8_t bits[VIEW_ROUTINE_BYTES];
 };
 void view_routine_add(struct view_routine *routine, const char *line);
-void view_routine_use(struct view *view, const struct view_routine *routine);
+const char *view_routine_learn(struct view *view, const struct view_routine *routine);
 
 #define VIEW_STORY_LINES 40u
 
 /* view_story writes why the run violated a property: the events that led to the violation, one
  * sentence each, and then the verdict, in at most VIEW_STORY_LINES lines. The page shows the same
- * events. `why` replaces the verdict's text, which a trace may have truncated; NULL keeps it. For a
+ * events. For a
  * run that violated nothing, view_story writes one line that says so. Afterwards the view accepts
  * no more lines. It returns false if memory is exhausted or writing fails (see errno). */
-bool view_story(struct view *view, const char *why, FILE *out) __attribute__((warn_unused_result));
+bool view_story(struct view *view, FILE *out) __attribute__((warn_unused_result));
 
 #endif

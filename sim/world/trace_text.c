@@ -211,17 +211,19 @@ void text_request(const struct octo_world *world, octo_node_id id, const char *w
 static void last_line(const struct octo_sim_result *result, const struct octo_watch *watch,
                       const char *what, const char *text)
 {
-    struct text_line line = {.size = 0};
-    text_add(&line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - %-8s %s", result->events,
-             result->virtual_ns / 1000, (unsigned)(result->virtual_ns % 1000), what, text);
-    watch->line(watch->context, result->events, line.text);
+    char line[3 * TEXT_LINE_BYTES]; /* A story has the whole verdict. */
+
+    (void)snprintf(line, sizeof line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - %-8s %s",
+                   result->events, result->virtual_ns / 1000, (unsigned)(result->virtual_ns % 1000),
+                   what, text);
+    watch->line(watch->context, result->events, line);
 }
 
 void octo_sim_last_lines(const struct octo_sim_result *result, const char *command,
                          const struct octo_watch *watch)
 {
     const struct octo_verdict *const verdict = &result->verdict;
-    struct text_line line = {.size = 0};
+    char line[2 * TEXT_LINE_BYTES] = "ok";
     if (verdict->property != OCTO_PROPERTY_NONE) {
         const struct verdict_finding finding = verdict_finding(verdict);
         char subject[OCTO_WHY_BYTES];
@@ -230,13 +232,11 @@ void octo_sim_last_lines(const struct octo_sim_result *result, const char *comma
     }
     last_line(result, watch, "run", command);
     if (verdict->property != OCTO_PROPERTY_NONE)
-        text_add(&line, "broken %s event=%" PRIu64 ": %s", octo_property_text(verdict->property),
-                 verdict->event, verdict->why);
+        (void)snprintf(line, sizeof line, "broken %s event=%" PRIu64 ": %s",
+                       octo_property_text(verdict->property), verdict->event, verdict->why);
     else if (verdict->undecided)
-        text_add(&line, "undecided: %s", verdict->undecided_why);
-    else
-        text_add(&line, "ok");
-    last_line(result, watch, "verdict", line.text);
+        (void)snprintf(line, sizeof line, "undecided: %s", verdict->undecided_why);
+    last_line(result, watch, "verdict", line);
 }
 
 /* ---- The state of a node --------------------------------------------------------------------- */

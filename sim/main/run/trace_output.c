@@ -1,10 +1,12 @@
 #include "sim/main/run/trace_output.h"
 
 #include "sim/main/isolation/supervisor.h"
+#include "sim/plan/routine.h"
 #include "sim/world/trap.h"
 #include "sim/view/view.h"
 
 #include <errno.h>
+#include <inttypes.h>
 
 #define TRACE_BUFFER_BYTES (1u << 20)
 
@@ -84,6 +86,7 @@ void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
     const bool needs_text = plan != NULL && (strstr(plan->expect, " " TRAP_TEXT_CALL) != NULL ||
                                              strstr(plan->expect, " " TRAP_DESCRIBE_CALL) != NULL);
 
+    watching->plan = plan;
     if (lines != NULL) {
         watching->skip = sim_crash_flushed() ? lines->buffered : lines->flushed;
         lines->buffered = lines->flushed = watching->skip;
@@ -97,8 +100,15 @@ static void last_lines(const struct sim_program *program, struct sim_watching *w
 {
     const struct octo_watch watch = {.context = watching, .line = take_line};
     struct sim_program anywhere = *program; /* traces do not depend on where the program is */
-    char command[SIM_REPLAY_BYTES];
+    char command[SIM_REPLAY_BYTES], kinds[VIEW_KINDS_BYTES], line[2 * VIEW_KINDS_BYTES];
 
+    if (watching->plan != NULL && plan_routine(watching->plan, kinds)) {
+        const struct octo_sim_result *const result = &outcome->result;
+        (void)snprintf(line, sizeof line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - routine  %s",
+                       result->events, result->virtual_ns / 1000,
+                       (unsigned)(result->virtual_ns % 1000), kinds);
+        take_line(watching, result->events, line);
+    }
     anywhere.path = program->name;
     sim_replay_text(&anywhere, &outcome->options, command);
     octo_sim_last_lines(&outcome->result, command, &watch);

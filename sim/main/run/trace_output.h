@@ -15,6 +15,7 @@ struct sim_trace_lines {
 struct sim_watching {
     FILE *trace, *page; /* NULL: not wanted */
     struct view *view;
+    const struct octo_plan *plan; /* NULL: a seed runs */
     struct sim_trace_lines *lines;
     uint64_t skip;    /* lines that an earlier process wrote */
     size_t unflushed; /* bytes */

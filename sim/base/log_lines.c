@@ -1,4 +1,4 @@
-#include "sim/programs/log_lines.h"
+#include "sim/base/log_lines.h"
 
 #include <ctype.h>
 #include <stdbool.h>

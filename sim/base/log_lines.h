@@ -1,7 +1,7 @@
 /* The level and the message of a line, in the usual formats of loggers: JSON, logfmt, glog, Redis,
- * and text with the name of a level near its start. Private to sim/programs/. */
-#ifndef OCTO_SIM_PROGRAMS_LOG_LINES_H
-#define OCTO_SIM_PROGRAMS_LOG_LINES_H
+ * and text with the name of a level near its start. */
+#ifndef OCTO_SIM_BASE_LOG_LINES_H
+#define OCTO_SIM_BASE_LOG_LINES_H
 
 #include <stddef.h>
 

@@ -1,0 +1,373 @@
+/* Chooses the output that a story quotes. Each line gets points for its level, its rarity, its
+ * words and its place, and the best are told. A line loses points as similar ones are told.
+ *
+ * A kind of line is routine if the run prints it before its first fault, or if the same plan prints
+ * it without faults. Such a line is told only if it is no warning and describes a node's state. */
+#include "sim/view/output.h"
+#include "sim/view/routine.h"
+#include "sim/view/story_programs.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LAST_MAX     4u        /* last lines of the program that the verdict cites */
+#define PANIC_MAX    7u        /* lines of its panic */
+#define PANIC_US     1000000.0 /* A panic begins at most so long before the last line. */
+#define ORDINARY_MAX 6u        /* lines that only their rarity recommends */
+#define BURST_US     2000.0    /* Lines that are closer describe one step. */
+
+enum points {
+    POINTS_LEAST = 3, /* for a line to be told */
+    POINTS_UNUSUAL = 5,
+    POINTS_WARNING = 4,
+    POINTS_DATA = 5,
+    POINTS_STATE = 3,
+    POINTS_NETWORK = -8, /* Every fault breaks connections. */
+    POINTS_CLIENT = -2,
+    POINTS_SUSPECT = 2,   /* A fault has hit its node, or the verdict cites that. */
+    POINTS_DURING = 3,    /* Its node works on a cited operation, or is about to be hit. */
+    POINTS_UNRELATED = -5 /* It follows no event of the story. */
+};
+
+struct kind {
+    uint32_t hash, count;
+    int topic; /* points for its words */
+    bool routine;
+};
+
+struct clue {
+    uint32_t line, kind, author;
+    uint32_t period; /* the latest fault or event before it, or VIEW_NONE */
+    int points;      /* for its place */
+    bool warns;
+};
+
+struct clues {
+    struct choice *choice;
+    struct table kinds, lines;
+    struct map by_hash;
+    uint32_t ordinary; /* So many such lines have been told. */
+};
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+static bool begins(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Says whether a word of the text begins with one of the stems, each of which ends with a bar. */
+static bool mentions(const char *text, const char *stems)
+{
+    for (const char *at = text; *at != '\0'; at++) {
+        if (at > text && isalpha((unsigned char)at[-1]))
+            continue;
+        for (const char *stem = stems; *stem != '\0'; stem = strchr(stem, '|') + 1) {
+            if (strncasecmp(at, stem, strcspn(stem, "|")) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static int topic_points(const char *text)
+{
+    const char *const dash = strstr(text, " - "); /* after the name of a logger */
+
+    text = dash != NULL ? dash : text;
+    if (mentions(text, "connect|disconnect|reconnect|socket|dial|eof|interrupt|unreachable|channel|"
+                       "handshake|broken pipe|link|thread|tcp|java.|goodbye|"))
+        return POINTS_NETWORK;
+    if (mentions(text, "truncat|discard|corrupt|torn|conflict|overwrit|rollback|rolling back|"
+                       "rolled back|rewind|diverg|full resync|full sync|missing|lost|stale|"
+                       "skipp|duplicate|gap|inconsisten|checksum|repair|replac|expected|"))
+        return POINTS_DATA;
+    if (strstr(text, " = ") == NULL && /* a setting */
+        mentions(text, "leader|leading|primary|master|replica |vote|elect|term |term:|term=|epoch|"
+                       "snapshot|restor|recover|replay|commit |committed|applied|member|lease|"
+                       "promot|demot|compact|checkpoint|"))
+        return POINTS_STATE;
+    return 0;
+}
+
+/* These are the frames of Java, JavaScript, Python, Go, Rust, gdb and the sanitizers. */
+static bool is_frame(const char *text)
+{
+    text += strspn(text, " ");
+    const size_t digits = strspn(text, "0123456789"), word = strcspn(text, " ");
+    const char *const place = strstr(text, ".go:");
+
+    return begins(text, "at ") || begins(text, "File \"") || begins(text, "... ") ||
+           begins(text, "goroutine ") || begins(text, "created by ") ||
+           (text[0] == '#' && isdigit((unsigned char)text[1])) ||
+           (digits > 0 && begins(text + digits, ": ") && strstr(text, "::") != NULL) ||
+           (place != NULL && (text[word] == '\0' || begins(text + word, " +0x"))) ||
+           (strcspn(text, "(") < word && text[strlen(text) - 1] == ')');
+}
+
+/* ---- Last words ------------------------------------------------------------------------------ */
+
+static bool is_panic(const char *text, enum log_level level)
+{
+    return level == LEVEL_FATAL || strstr(text, "panicked at ") != NULL ||
+           begins(text, "fatal error: ") || begins(text, "Exception in thread ") ||
+           strstr(text, "Sanitizer: ") != NULL || strstr(text, "WARNING: DATA RACE") != NULL;
+}
+
+/* The innermost frames of a panic only raise it. */
+static bool is_machinery(const char *text)
+{
+    return begins(text, "stack backtrace:") ||
+           (is_frame(text) &&
+            mentions(text, "runtime.|runtime/|panic|goroutine |log.go|logger|zap|rustc/|unwind|"));
+}
+
+/* Returns false unless the cited author has printed that row of view->outputs. */
+static bool cited_read(const struct choice *choice, uint32_t row, char text[OUTPUT_BYTES])
+{
+    const struct output_row *const outputs = choice->story->view->outputs.rows;
+    const struct parts parts = story_read(choice->story, outputs[row].line);
+
+    output_brief(parts, text);
+    return outputs[row].line <= choice->focus && author_of(parts) == choice->cited;
+}
+
+/* Returns the line at which the cited author has last started. */
+static uint32_t cited_start(const struct choice *choice)
+{
+    uint32_t line = choice->focus;
+
+    while (line > 0 && (view_line_at(choice->story->view, line)->what != WHAT_BOOT ||
+                        story_node(choice->story, line) != choice->cited))
+        line--;
+    return line;
+}
+
+/* Returns the row at which the last words begin to tell of a panic, or VIEW_NONE. An error that has
+ * a stack trace counts as one. */
+static uint32_t panic_find_head(const struct choice *choice, uint32_t end)
+{
+    const struct story *const story = choice->story;
+    const struct output_row *const outputs = story->view->outputs.rows;
+    const uint32_t start = cited_start(choice);
+    const double from = story_time(story, outputs[end - 1].line) - PANIC_US;
+    uint32_t error = VIEW_NONE, traced = VIEW_NONE, since = 0;
+    char text[OUTPUT_BYTES];
+
+    for (uint32_t row = 0; row < end; row++) {
+        if (outputs[row].line < start || story_time(story, outputs[row].line) < from ||
+            !cited_read(choice, row, text))
+            continue;
+        if (is_panic(text, outputs[row].level))
+            return row;
+        since = outputs[row].level == LEVEL_ERROR ? 0 : since + 1;
+        error = since == 0 ? row : error;
+        if (traced == VIEW_NONE && since <= 2 && begins(text, "at "))
+            traced = error;
+    }
+    return traced;
+}
+
+void last_words_tell(struct choice *choice)
+{
+    const struct output_row *const outputs = choice->story->view->outputs.rows;
+    uint32_t end = choice->cited != 0 ? choice->story->view->outputs.count : 0;
+    char text[OUTPUT_BYTES];
+
+    while (end > 0 && !cited_read(choice, end - 1, text))
+        end--;
+    if (end == 0)
+        return;
+    const uint32_t head = panic_find_head(choice, end);
+    for (uint32_t row = head, count = 0; row < end && count < PANIC_MAX; row++) {
+        if (cited_read(choice, row, text) && (row == head || !is_machinery(text))) {
+            choice_tell(choice, outputs[row].line);
+            count++;
+        }
+    }
+    if (head != VIEW_NONE)
+        choice->panic = outputs[head].line;
+    /* Only Python prints its innermost frame last. */
+    for (uint32_t row = end, count = 0; row-- > 0 && count < LAST_MAX;) {
+        if (!cited_read(choice, row, text))
+            continue;
+        if (head == VIEW_NONE || !is_frame(text))
+            choice_tell(choice, outputs[row].line);
+        count++;
+    }
+}
+
+/* ---- Points ---------------------------------------------------------------------------------- */
+
+static struct kind *kind_of(const struct clues *clues, const struct clue *clue)
+{
+    return (struct kind *)clues->kinds.rows + clue->kind;
+}
+
+/* `faults` are the lines of those in the story. */
+static int place_points(const struct choice *choice, const struct clue *clue,
+                        const uint32_t *faults, uint32_t fault_count)
+{
+    const struct story *const story = choice->story;
+    bool suspect = clue->author == choice->cited, during = false;
+
+    for (uint32_t i = 0; i < fault_count; i++) {
+        const bool own = story_node(story, faults[i]) == clue->author;
+        suspect |= own;
+        during |= own && clue->line < faults[i] &&
+                  story_time(story, faults[i]) - story_time(story, clue->line) < HIT_US;
+    }
+    for (uint32_t i = 0; i < choice->span_count; i++) {
+        const struct span *const span = &choice->spans[i];
+        suspect |= span->node == clue->author;
+        during |= span->node == clue->author && span->first < clue->line && clue->line < span->last;
+    }
+    const bool related =
+        during || fault_count == 0 || (clue->line > faults[0] && choice->told[clue->period]);
+    return (suspect                      ? POINTS_SUSPECT
+            : clue->author >= VIEW_NODES ? POINTS_CLIENT
+                                         : 0) +
+           (during ? POINTS_DURING : 0) + (related ? 0 : POINTS_UNRELATED);
+}
+
+static bool clue_add(struct clues *clues, struct clue clue, const char *text, bool routine)
+{
+    const uint32_t hash = routine_kind(text);
+    uint32_t *const number = map_at(&clues->by_hash, (uint64_t)hash + 1);
+    struct clue *const row = table_add(&clues->lines);
+
+    if (number == NULL || row == NULL)
+        return false;
+    if (*number == VIEW_NONE) {
+        struct kind *const kind = table_add(&clues->kinds);
+        if (kind == NULL)
+            return false;
+        *kind = (struct kind){hash, .topic = topic_points(text), .routine = routine};
+        *number = clues->kinds.count - 1;
+    }
+    *row = clue;
+    row->kind = *number;
+    kind_of(clues, row)->count++;
+    return true;
+}
+
+/* Of stack traces, only the first frames of the cited author count. */
+static bool clues_find(struct clues *clues)
+{
+    const struct choice *const choice = clues->choice;
+    const struct view *const view = choice->story->view;
+    const struct output_row *const outputs = view->outputs.rows;
+    uint32_t faults[VIEW_STORY_LINES], fault_count = 0, period = VIEW_NONE, row = 0;
+    bool harmed = false, in_trace = false;
+    char text[OUTPUT_BYTES];
+
+    for (uint32_t line = 0; line <= choice->focus; line++) {
+        if (choice->told[line] && choice->parts[line] == PART_FAULT)
+            faults[fault_count++] = line;
+    }
+    for (uint32_t line = 0; line <= choice->focus && row < view->outputs.count; line++) {
+        harmed |= choice->parts[line] == PART_FAULT;
+        if (choice->parts[line] == PART_FAULT || choice->parts[line] == PART_EVENT)
+            period = line;
+        if (outputs[row].line != line)
+            continue;
+        const struct parts parts = story_read(choice->story, line);
+        const uint8_t level = outputs[row++].level;
+        struct clue clue = {line, .author = author_of(parts), .period = period,
+                            .warns = level != LEVEL_INFO && level != LEVEL_PLAIN};
+        output_brief(parts, text);
+        const bool cited = clue.author == choice->cited, frame = is_frame(text);
+        const bool skipped = frame && (!cited || in_trace || choice->panic != VIEW_NONE);
+        in_trace = cited ? frame : in_trace;
+        clue.points = place_points(choice, &clue, faults, fault_count);
+        if (!skipped && !clue_add(clues, clue, text, fault_count > 0 && !harmed))
+            return false;
+    }
+    return true;
+}
+
+static bool is_ordinary(const struct clues *clues, const struct clue *clue)
+{
+    const int topic = kind_of(clues, clue)->topic;
+
+    return topic < 0 || (topic == 0 && !clue->warns);
+}
+
+static int points_of(const struct clues *clues, const struct clue *clue)
+{
+    const struct kind *const kind = kind_of(clues, clue);
+    const int frequency = (31 - __builtin_clz(kind->count)) / 2; /* a point for a factor of four */
+
+    if (clues->choice->told[clue->line] || (kind->routine && (clue->warns || kind->topic <= 0)) ||
+        (is_ordinary(clues, clue) && !clue->warns && clues->ordinary >= ORDINARY_MAX))
+        return 0;
+    return clue->points + kind->topic + (kind->routine ? 0 : POINTS_UNUSUAL) +
+           (clue->warns ? POINTS_WARNING : 0) - frequency;
+}
+
+/* A state is worth telling again for another node, or after another event. */
+static void similar_demote(struct clues *clues, const struct clue *told)
+{
+    const struct story *const story = clues->choice->story;
+    struct clue *const lines = clues->lines.rows;
+
+    for (uint32_t i = 0; i < clues->lines.count; i++) {
+        struct clue *const clue = &lines[i];
+        const double apart = story_time(story, clue->line) - story_time(story, told->line);
+        if (clue->kind == told->kind)
+            clue->points -= kind_of(clues, clue)->topic <= 0 ? 20
+                            : clue->period != told->period   ? 2
+                            : clue->author != told->author   ? 5
+                                                             : 8;
+        else if (clue->author == told->author && apart > -BURST_US && apart < BURST_US &&
+                 !clue->warns)
+            clue->points--;
+    }
+}
+
+/* Of equals, the first is told: what follows it is more often a consequence. */
+static const struct clue *clue_best(const struct clues *clues)
+{
+    const struct clue *const lines = clues->lines.rows, *best = NULL;
+    int most = POINTS_LEAST - 1;
+
+    for (uint32_t i = 0; i < clues->lines.count; i++) {
+        const int points = points_of(clues, &lines[i]);
+        if (points > most) {
+            most = points;
+            best = &lines[i];
+        }
+    }
+    return best;
+}
+
+/* Only a line that would be told is looked up, which keeps the header `routine` of a plan short. */
+bool clues_tell(struct choice *choice)
+{
+    struct clues clues = {choice, .kinds.row_bytes = sizeof(struct kind),
+                          .lines.row_bytes = sizeof(struct clue)};
+    const bool found = clues_find(&clues);
+    const struct kind *led = NULL;
+
+    for (const struct clue *best;
+         found && choice->left > 0 && (best = clue_best(&clues)) != NULL;) {
+        struct kind *const kind = kind_of(&clues, best);
+        if (!kind->routine && routine_has(choice->story->view, kind->hash)) {
+            kind->routine = true;
+            continue;
+        }
+        if ((kind->topic == POINTS_DATA || (best->warns && kind->topic >= 0)) && !kind->routine &&
+            kind != led && choice->warnings[1] == VIEW_NONE) {
+            choice->warnings[led != NULL] = best->line;
+            led = kind;
+        }
+        choice_tell(choice, best->line);
+        clues.ordinary += is_ordinary(&clues, best);
+        similar_demote(&clues, best);
+    }
+    free(clues.kinds.rows);
+    free(clues.lines.rows);
+    free(clues.by_hash.slots);
+    return found;
+}

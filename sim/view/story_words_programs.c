@@ -1,0 +1,294 @@
+/* The sentences of a story of programs. */
+#include "sim/view/output.h"
+#include "sim/view/story_programs.h"
+
+#include <string.h>
+
+#define CITED_BYTES  120u   /* of an operation that has a role to tell */
+#define AROUND_US    5000.0 /* A call on a file is told with what its node does so near to it, */
+#define AROUND_MAX   4u     /* in at most so many steps on each side, */
+#define AROUND_LINES 2000u  /* among so many lines. */
+#define SHORT_STORY  12u    /* So many sentences need no lead. */
+
+/* Returns what follows the bar in a line about an operation. */
+static struct text after_bar(struct text detail)
+{
+    const char *const bar = memchr(detail.at, '|', detail.size);
+    const size_t skipped = bar != NULL ? (size_t)(bar - detail.at) + 2 : detail.size;
+
+    return skipped < detail.size ? (struct text){bar + 2, detail.size - skipped}
+                                 : (struct text){"", 0};
+}
+
+struct text programs_field(struct text detail, const char *name)
+{
+    const size_t size = strlen(name);
+
+    for (struct text word = text_word(&detail); word.size > 0 && !text_is(word, "|");
+         word = text_word(&detail)) {
+        if (word.size > size && memcmp(word.at, name, size) == 0)
+            return (struct text){word.at + size, word.size - size};
+    }
+    return (struct text){"", 0};
+}
+
+bool citation_read(const struct parts *parts, struct citation *citation)
+{
+    const struct text role = after_bar(parts->detail);
+    const struct text fields = {parts->detail.at, parts->detail.size - role.size};
+    const struct text edge = programs_field(fields, "edge=");
+    uint64_t transaction = 0, to = 0;
+
+    (void)text_number(fields, "transaction", &transaction);
+    (void)text_number(fields, "to", &to);
+    *citation = (struct citation){.transaction = (uint32_t)transaction, .to = (uint32_t)to};
+    (void)snprintf(citation->edge, sizeof citation->edge, "%.*s", (int)edge.size, edge.at);
+    story_add(citation->text, "%.*s", (int)role.size, role.at);
+    return role.size > 0;
+}
+
+static void operation_write(struct story *story, struct parts parts, char *text)
+{
+    const struct text status = clients_status(parts.detail), what = after_bar(parts.detail);
+    const uint32_t operation = clients_find(story->view, &parts, false);
+    const struct text target = programs_field(parts.detail, "node=");
+    const struct citation *cited = NULL;
+    uint64_t client = 0;
+
+    for (uint32_t i = story->citation_count; i-- > 0;)
+        cited = story->citations[i].operation == operation ? &story->citations[i] : cited;
+    (void)text_number(parts.detail, "client", &client);
+    story_add(text, "%c%u %s", parts.node != 0 ? 'n' : 'c',
+              parts.node != 0 ? parts.node : (unsigned)client,
+              parts.what == WHAT_REQUEST  ? "begins"
+              : text_is(status, "ok")     ? "succeeds"
+              : text_is(status, "failed") ? "fails"
+                                          : "learns no outcome");
+    if (target.size > 0 && parts.what == WHAT_REQUEST)
+        story_add(text, " on %.*s", (int)target.size, target.at);
+    if (cited != NULL && cited->transaction != 0)
+        story_add(text, " (T%u)", cited->transaction);
+    const bool cut = cited != NULL && cited->text[0] != '\0' && what.size > CITED_BYTES;
+    story_add(text, ":%s%.*s%s", what.size > 0 ? " " : "", (int)(cut ? CITED_BYTES : what.size),
+              what.at, cut ? "..." : "");
+    if (cited != NULL && cited->to == 0 && cited->text[0] != '\0' && parts.what == WHAT_REPLY)
+        story_add(text, " [%s]", cited->text);
+}
+
+/* Writes a line that holds a program's own text, in which nothing is renamed. */
+static void quotation_write(const struct story *story, struct parts parts, char *text)
+{
+    const bool acts = text_is(parts.word, "action");
+    char brief[OUTPUT_BYTES];
+
+    output_brief(parts, brief);
+    const struct text first = parts.node == 0 || acts ? text_word(&parts.detail) : parts.word;
+
+    if (acts)
+        story_add(text, "the action '%.*s' for n%u", (int)first.size, first.at, parts.node);
+    else if (parts.node != 0)
+        story_add(text, "n%u", parts.node);
+    else
+        story_add(text, "%.*s", (int)first.size, first.at);
+    roles_rename(story->view, text, SENTENCE_BYTES);
+    if (acts)
+        story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+    else
+        story_add(text, " | %s", brief);
+}
+
+/* The power may also fail after a reply or a promise, and then no call precedes this line. */
+static void crash_at_io_write(struct story *story, uint32_t line, uint32_t node, char *text)
+{
+    const uint32_t before = line - (line > 0);
+    const struct parts call = story_read(story, before);
+
+    story_add(text, "n%u ", node);
+    if (story_time(story, before) == story_time(story, line) && call.node == node &&
+        story_file_call(call, text))
+        story_add(text, ", and loses power");
+    else
+        story_add(text, "loses power");
+}
+
+static void fault_write(const struct choice *choice, uint32_t line, struct parts parts, char *text)
+{
+    struct story *const story = choice->story;
+    const bool has_step =
+        story->steps[line].kind != STEP_NONE && choice->parts[line] != PART_SMALL_FAULT;
+    const struct text name = text_word(&parts.detail);
+
+    if (text_is(name, "crash-at-io"))
+        crash_at_io_write(story, line, parts.node, text);
+    else if (has_step)
+        story_sentence(story, line, 0, text);
+    else if (text_is(name, "majority-crash"))
+        story_add(text, "these nodes have crashed at once");
+    else if (parts.node == 0)
+        story_add(text, "a client has the fault %.*s", (int)name.size, name.at);
+    else if (text_is(name, "terminate"))
+        story_add(text, "n%u gets SIGTERM", parts.node);
+    else
+        story_add(text, "n%u has the fault %.*s", parts.node, (int)name.size, name.at);
+}
+
+static void sentence_write(const struct choice *choice, uint32_t line, char *text)
+{
+    struct story *const story = choice->story;
+    struct parts parts = story_read(story, line);
+    struct citation citation;
+
+    if (parts.what == WHAT_REQUEST || parts.what == WHAT_REPLY) {
+        operation_write(story, parts, text);
+        return;
+    }
+    if (text_is(parts.word, "cites") && citation_read(&parts, &citation)) {
+        story_add(text, "T%u, %s -> T%u: %s", citation.transaction, citation.edge, citation.to,
+                  citation.text);
+        return;
+    }
+    if (story_is_file_outcome(parts)) {
+        story_add(text, "n%u", parts.node);
+        story_file_outcomes(story, line, true, text);
+        return;
+    }
+    char damage[SENTENCE_BYTES] = "";
+    if (story_file_damage(parts, damage)) {
+        story_add(text, "n%u%s", parts.node, damage);
+        return;
+    }
+    if (parts.what == WHAT_CALM) {
+        story_add(text, "faults end, and every link is open");
+        return;
+    }
+    if (parts.what == WHAT_FAULT) {
+        fault_write(choice, line, parts, text);
+        return;
+    }
+    if (parts.node != 0) {
+        story_add(text, "n%u ", parts.node);
+    } else {
+        const struct text client = text_word(&parts.detail);
+        story_add(text, "%.*s", (int)client.size, client.at);
+    }
+    if (parts.what == WHAT_BOOT)
+        story_add(text, "starts again");
+    else if (text_is(parts.word, "check"))
+        story_add(text, " starts the command 'check'");
+    else
+        story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+}
+
+/* ---- What a node was doing ------------------------------------------------------------------- */
+
+/* Writes "syncs db" or "sends to n2". Returns false for a line of another kind. */
+static bool activity_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES])
+{
+    struct parts parts = story_read(story, line);
+
+    text[0] = '\0';
+    if (parts.what != WHAT_SEND && parts.what != WHAT_MESSAGE)
+        return story_file_call(parts, text);
+    const struct text peer = text_word(&parts.detail);
+    story_add(text, "%s %.*s", parts.what == WHAT_SEND ? "sends to" : "hears from", (int)peer.size,
+              peer.at);
+    return text_among(text_word(&parts.detail), "data datagram");
+}
+
+/* Returns the most distant line on one side of `line` that its sentence covers. */
+static uint32_t activity_end(const struct choice *choice, uint32_t line, bool later)
+{
+    struct story *const story = choice->story;
+    char step[SENTENCE_BYTES], last[SENTENCE_BYTES];
+    uint32_t end = line;
+
+    (void)activity_read(story, line, last);
+    for (uint32_t i = 1, steps = 0; i < AROUND_LINES && steps < AROUND_MAX; i++) {
+        if (later ? line + i >= story->end : i > line)
+            break;
+        const uint32_t at = later ? line + i : line - i;
+        const double apart = story_time(story, at) - story_time(story, line);
+        if (apart > AROUND_US || apart < -AROUND_US || choice->parts[at] == PART_FAULT)
+            break;
+        if (story_node(story, at) != story_node(story, line) || !activity_read(story, at, step))
+            continue;
+        if (choice->told[at])
+            return later ? end : line; /* An earlier sentence has these steps. */
+        steps += strcmp(step, last) != 0;
+        memcpy(last, step, sizeof last);
+        end = at;
+    }
+    return end;
+}
+
+/* The order of writes, syncs and messages shows what a node has promised too early. */
+static void activity_write(const struct choice *choice, uint32_t line, char *text)
+{
+    struct story *const story = choice->story;
+    const uint32_t end = activity_end(choice, line, true);
+    char step[SENTENCE_BYTES], last[SENTENCE_BYTES] = "";
+
+    story_add(text, "n%u", story_node(story, line));
+    for (uint32_t at = activity_end(choice, line, false); at <= end; at++) {
+        if (story_node(story, at) != story_node(story, line) || !activity_read(story, at, step) ||
+            strcmp(step, last) == 0)
+            continue;
+        story_add(text, "%s %s", last[0] != '\0' ? "," : "", step);
+        memcpy(last, step, sizeof last);
+    }
+}
+
+/* ---- The whole ------------------------------------------------------------------------------- */
+
+static void line_write(const struct choice *choice, uint32_t line, char *text)
+{
+    const struct parts parts = story_read(choice->story, line);
+
+    if (text_among(parts.word, "log exit action")) {
+        quotation_write(choice->story, parts, text);
+        return;
+    }
+    if (choice->parts[line] == PART_FILE || choice->parts[line] == PART_FILE_NAME)
+        activity_write(choice, line, text);
+    else if (choice->parts[line] == PART_TRIGGER)
+        story_add(text, "the trigger%s %.*s", text_is(parts.word, "aim") ? " of a fault:" : "",
+                  (int)parts.detail.size, parts.detail.at);
+    else
+        sentence_write(choice, line, text);
+    roles_rename(choice->story->view, text, SENTENCE_BYTES);
+}
+
+static void lead_add(const struct choice *choice, uint32_t line, const char *label)
+{
+    struct story *const story = choice->story;
+    char text[SENTENCE_BYTES] = "";
+
+    if (line == VIEW_NONE)
+        return;
+    struct sentence *const sentence = &story->lead[story->lead_count++];
+    line_write(choice, line, text);
+    sentence->line = line;
+    story_add(sentence->text, "%s: %s", label, text);
+}
+
+void choice_write(const struct choice *choice)
+{
+    struct story *const story = choice->story;
+    char label[SENTENCE_BYTES] = "";
+
+    for (uint32_t line = 0; line < story->end; line++) {
+        if (!choice->told[line])
+            continue;
+        story->sentences[story->count].line = line;
+        line_write(choice, line, story->sentences[story->count++].text);
+    }
+    if (story->count <= SHORT_STORY)
+        return;
+    if (choice->hit != VIEW_NONE)
+        story_add(label, "Just before the fault at %.3f ms",
+                  story_time(story, choice->fault) / 1000);
+    lead_add(choice, choice->hit, label);
+    lead_add(choice, choice->warnings[0], "Unusual");
+    lead_add(choice, choice->warnings[1], "Unusual");
+    lead_add(choice, choice->panic, "Fatal");
+}
