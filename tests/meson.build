@@ -402,6 +402,8 @@ test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), oct
 test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: 'cli', kwargs: usual)
 test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: 'view',
   kwargs: usual)
+test('programs-stories', python, args: [runner, files('programs/test_stories.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view', kwargs: usual)
 test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view',
   depends: octo_sim, is_parallel: false, kwargs: usual)

@@ -130,6 +130,7 @@ static int write_page(struct view *view, const struct options *options, const ch
                  : slash == NULL ? trace
                                  : slash + 1,
         .whole = options->whole,
+        .despite_citations = options->whole,
     };
     if (options->output != NULL || standard)
         return write_to(options->output == NULL ? "-" : options->output, view, &about, view_page);

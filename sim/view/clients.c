@@ -3,6 +3,7 @@
  * included. */
 #include "sim/view/model.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,6 +41,17 @@ static bool attempt_add(struct view *view, uint32_t operation, enum attempt_kind
     return true;
 }
 
+/* An operation's function is the first word of its text, if that is a name. */
+static uint8_t function_of(struct view *view, struct text detail, bool read)
+{
+    while (detail.size > 0 && !text_is(text_word(&detail), "|"))
+        continue;
+    struct text name = text_word(&detail);
+    if (name.size == 0 || isdigit((unsigned char)name.at[0]))
+        name = read ? (struct text){"read", 4} : (struct text){"write", 5};
+    return words_find(&view->function_words, name.at, name.size);
+}
+
 bool clients_asked(struct view *view, const struct parts *parts, uint32_t line)
 {
     const bool read = parts->what == WHAT_READ;
@@ -63,6 +75,7 @@ bool clients_asked(struct view *view, const struct parts *parts, uint32_t line)
         .answered_line = VIEW_NONE,
         .node = parts->node,
         .read = read,
+        .function = function_of(view, parts->detail, read),
     };
     *row = view->operations.count - 1;
     return attempt_add(view, *row, ATTEMPT_ASKED, UNANSWERED, 0, line);

@@ -2,6 +2,7 @@
 view_scripts = files('page/arrows.js', 'page/clients.js', 'page/clock.js', 'page/detail.js', 'page/disks.js',
   'page/find.js', 'page/frame.js', 'page/hands.js', 'page/history.js', 'page/lanes.js', 'page/legend.js',
   'page/marks.js', 'page/model.js', 'page/page.js', 'page/pen.js', 'page/picture.js', 'page/repeats.js',
+  'page/latency.js', 'page/logs.js', 'page/plot.js',
   'page/cited.js', 'page/no_return.js', 'page/run.js', 'page/unpack.js', 'page/view.js', 'page/words.js')
 view_page = custom_target('view-page', output: 'view_page.c',
   input: [files('page/index.html', 'page/style.css'), view_scripts],

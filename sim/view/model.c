@@ -39,6 +39,7 @@ struct view *view_create(void)
         return NULL;
     tables_init(view);
     (void)words_find(&view->status_words, unanswered, strlen(unanswered));
+    (void)words_find(&view->function_words, "others", strlen("others"));
     view->event_line = view->send_line = view->partition = VIEW_NONE;
     view->verdict_line = view->broke_line = VIEW_NONE;
     for (uint32_t id = 0; id < VIEW_NODES; id++)

@@ -180,7 +180,7 @@ struct link_row {
 struct operation_row {
     double client, asked, answered;
     uint32_t asked_line, answered_line;
-    uint8_t node, status, read;
+    uint8_t node, status, read, function;
 };
 
 /* An attempt is one request for an operation, or one reply from a node. */
@@ -275,7 +275,7 @@ uint32_t packed_read(const struct packed *packed, uint32_t number, char *out);
 struct view {
     struct table lines, messages, copies, states, bands, links, operations, attempts, commits, logs,
         marks, places, outputs;
-    struct words message_words, fault_words, status_words, mark_words;
+    struct words message_words, fault_words, status_words, mark_words, function_words;
     struct packed packed;
     struct map by_words;     /* the newest message for each sender, receiver and text */
     struct map by_operation; /* keyed by client and sequence number */

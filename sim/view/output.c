@@ -103,9 +103,24 @@ static void fields_erase(char *text)
     }
 }
 
+/* Identifiers of 32 or more hexadecimal digits keep their first eight. */
+static void identifiers_shorten(char *text)
+{
+    while (*text != '\0') {
+        const size_t size = strspn(text, DIGITS "abcdef");
+        if (size < 32 || strspn(text, DIGITS) == size) {
+            text += size > 0 ? size : 1;
+            continue;
+        }
+        memset(text + 8, '.', 3);
+        erase(text + 11, text + size);
+    }
+}
+
 void output_brief(struct parts parts, char brief[OUTPUT_BYTES])
 {
     output_copy(parts, brief);
+    identifiers_shorten(brief);
     if (brief[0] == '{') {
         fields_erase(brief);
         return;

@@ -69,6 +69,9 @@ static const struct column columns[] = {
     COLUMN(operations, "operation.node", operation_row, node, U8),
     COLUMN(operations, "operation.status", operation_row, status, U8),
     COLUMN(operations, "operation.read", operation_row, read, U8),
+    COLUMN(operations, "operation.function", operation_row, function, U8),
+    COLUMN(outputs, "output.line", output_row, line, U32),
+    COLUMN(outputs, "output.level", output_row, level, U8),
     COLUMN(attempts, "attempt.operation", attempt_row, operation, U32),
     COLUMN(attempts, "attempt.line", attempt_row, line, U32),
     COLUMN(attempts, "attempt.says", attempt_row, says, U32),
@@ -176,6 +179,7 @@ static void vocabulary_write(struct octo_json *header, const struct view *view)
     octo_json_close(&list);
     words_write(&words, "fault", &view->fault_words);
     words_write(&words, "status", &view->status_words);
+    words_write(&words, "function", &view->function_words);
     words_write(&words, "mark", &view->mark_words);
     if (view->hosts[1][0] != '\0') {
         list = octo_json_open_list(&words, "host");
@@ -211,7 +215,7 @@ static void verdict_write(struct octo_json *header, const struct view *view)
     octo_json_close(&verdict);
 }
 
-/* The operations that show an anomaly lie in the right half, beside their texts. */
+/* The transactions of a cycle lie in the right half, beside their texts. */
 static void cited_opens_write(struct octo_json *header, const struct story *story)
 {
     const struct operation_row *const operations = story->view->operations.rows;
@@ -224,8 +228,9 @@ static void cited_opens_write(struct octo_json *header, const struct story *stor
         to = operation->answered > to ? operation->answered : to;
     }
     const double span = to - from + 1;
-    octo_json_format(header, "opens", "[%.3f,%.3f]", from > 1.5 * span ? from - 1.5 * span : 0,
-                     to + span / 4);
+    const double before = story->citations[0].to != 0 ? 1.5 * span : span / 50;
+    octo_json_format(header, "opens", "[%.3f,%.3f]", from > before ? from - before : 0,
+                     to + before / 6);
 }
 
 /* Writes the time range that the page shows first: the whole run, or the last second before the
@@ -257,6 +262,20 @@ static void citations_write(struct octo_json *object, const struct story *story)
     octo_json_close(&list);
 }
 
+static void sentences_write(struct octo_json *object, const char *name,
+                            const struct sentence *sentences, uint32_t count)
+{
+    struct octo_json list = octo_json_open_list(object, name);
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct octo_json step = octo_json_open(&list, NULL);
+        octo_json_number(&step, "line", sentences[i].line);
+        octo_json_text(&step, "text", sentences[i].text);
+        octo_json_close(&step);
+    }
+    octo_json_close(&list);
+}
+
 static void story_write(struct octo_json *header, const struct story *story)
 {
     struct octo_json object = octo_json_open(header, "story");
@@ -269,14 +288,8 @@ static void story_write(struct octo_json *header, const struct story *story)
     for (uint32_t i = 0; i < story->subject.events.count; i++)
         octo_json_number(&list, NULL, story->subject.events.items[i]);
     octo_json_close(&list);
-    list = octo_json_open_list(&object, "steps");
-    for (uint32_t i = 0; i < story->count; i++) {
-        struct octo_json step = octo_json_open(&list, NULL);
-        octo_json_number(&step, "line", story->sentences[i].line);
-        octo_json_text(&step, "text", story->sentences[i].text);
-        octo_json_close(&step);
-    }
-    octo_json_close(&list);
+    sentences_write(&object, "lead", story->lead, story->lead_count);
+    sentences_write(&object, "steps", story->sentences, story->count);
     octo_json_close(&object);
 }
 
@@ -297,7 +310,7 @@ static void header_write(FILE *out, const struct view *view, const struct story 
     octo_json_bool(&header, "history", view->is_history);
     if (view->of_programs)
         octo_json_bool(&header, "programs", true);
-    if (story->citation_count > 0 && (!about->whole || story->faults == 0))
+    if (story->citation_count > 0 && !about->despite_citations)
         cited_opens_write(&header, story);
     else
         opens_write(&header, view, about->whole);

@@ -20,6 +20,7 @@
 enum points {
     POINTS_LEAST = 3, /* for a line to be told */
     POINTS_UNUSUAL = 5,
+    POINTS_OTHER_NODE = 2, /* It is routine, but not on its node. */
     POINTS_WARNING = 4,
     POINTS_DATA = 5,
     POINTS_STATE = 3,
@@ -34,6 +35,7 @@ struct kind {
     uint32_t hash, count;
     int topic; /* points for its words */
     bool routine;
+    uint32_t usual_on; /* the nodes that print it before the first fault, as bits */
 };
 
 struct clue {
@@ -80,8 +82,9 @@ static int topic_points(const char *text)
                        "handshake|broken pipe|link|thread|tcp|java.|goodbye|"))
         return POINTS_NETWORK;
     if (mentions(text, "truncat|discard|corrupt|torn|conflict|overwrit|rollback|rolling back|"
-                       "rolled back|rewind|diverg|full resync|full sync|missing|lost|stale|"
-                       "skipp|duplicate|gap|inconsisten|checksum|repair|replac|expected|"))
+                       "rolled back|rewind|diverg|full resync|full sync|missing|is lost|are "
+                       "lost|was lost|data loss|stale|"
+                       "skipp|duplicate|gap|inconsisten|checksum|repair|replac|"))
         return POINTS_DATA;
     if (strstr(text, " = ") == NULL && /* a setting */
         mentions(text, "leader|leading|primary|master|replica |vote|elect|term |term:|term=|epoch|"
@@ -205,6 +208,11 @@ static struct kind *kind_of(const struct clues *clues, const struct clue *clue)
     return (struct kind *)clues->kinds.rows + clue->kind;
 }
 
+static uint32_t node_bit(const struct clue *clue)
+{
+    return clue->author < VIEW_NODES ? 1u << clue->author : 1;
+}
+
 /* `faults` are the lines of those in the story. */
 static int place_points(const struct choice *choice, const struct clue *clue,
                         const uint32_t *faults, uint32_t fault_count)
@@ -249,6 +257,7 @@ static bool clue_add(struct clues *clues, struct clue clue, const char *text, bo
     *row = clue;
     row->kind = *number;
     kind_of(clues, row)->count++;
+    kind_of(clues, row)->usual_on |= routine ? node_bit(row) : 0;
     return true;
 }
 
@@ -298,12 +307,13 @@ static int points_of(const struct clues *clues, const struct clue *clue)
 {
     const struct kind *const kind = kind_of(clues, clue);
     const int frequency = (31 - __builtin_clz(kind->count)) / 2; /* a point for a factor of four */
+    const bool elsewhere = kind->usual_on != 0 && (kind->usual_on & node_bit(clue)) == 0;
+    const int novelty = !kind->routine ? POINTS_UNUSUAL : elsewhere ? POINTS_OTHER_NODE : 0;
 
     if (clues->choice->told[clue->line] || (kind->routine && (clue->warns || kind->topic <= 0)) ||
         (is_ordinary(clues, clue) && !clue->warns && clues->ordinary >= ORDINARY_MAX))
         return 0;
-    return clue->points + kind->topic + (kind->routine ? 0 : POINTS_UNUSUAL) +
-           (clue->warns ? POINTS_WARNING : 0) - frequency;
+    return clue->points + kind->topic + novelty + (clue->warns ? POINTS_WARNING : 0) - frequency;
 }
 
 /* A state is worth telling again for another node, or after another event. */

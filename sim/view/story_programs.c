@@ -44,7 +44,10 @@ static void operation_tell(struct choice *choice, const struct parts *parts, uin
     if (has_role && (operation == VIEW_NONE || story->citation_count == CITATIONS_MAX))
         return;
     citation.operation = operation;
-    if (operation != VIEW_NONE && story->citation_count < CITATIONS_MAX)
+    bool known = operation == VIEW_NONE || story->citation_count == CITATIONS_MAX;
+    for (uint32_t i = 0; i < story->citation_count && !has_role; i++)
+        known |= story->citations[i].operation == operation;
+    if (!known)
         story->citations[story->citation_count++] = citation;
     if (has_role && citation.to != 0)
         choice_tell(choice, line);
@@ -99,7 +102,7 @@ static enum part part_of(struct parts parts)
     if (text_among(parts.word, "stall preempt"))
         return text_is(parts.word, "stall") ? PART_STALL : PART_PREEMPTION;
     if (text_among(parts.word, "trigger aim"))
-        return PART_TRIGGER;
+        return parts.node != 0 ? PART_TRIGGER : PART_NONE;
     if (is_cluster_event(parts.word))
         return PART_FAULT;
     return parts.time > 0 && text_among(parts.word, "boot calm leader exit check") ? PART_EVENT
@@ -169,12 +172,23 @@ static uint32_t recent_find(const struct choice *choice, uint32_t fault, enum pa
     return VIEW_NONE;
 }
 
+/* A fault may follow its trigger after any delay, but before later faults. */
+static uint32_t trigger_find(const struct choice *choice, uint32_t fault)
+{
+    for (uint32_t line = fault; line-- > 0 && choice->parts[line] != PART_FAULT;) {
+        if (choice->parts[line] == PART_TRIGGER)
+            return line;
+    }
+    return VIEW_NONE;
+}
+
 /* Returns the call whose data the power loss at `fault` is the first to lose, or VIEW_NONE. */
 static uint32_t lost_write_find(const struct choice *choice, uint32_t fault)
 {
     struct story *const story = choice->story;
     char call[SENTENCE_BYTES] = "";
     uint32_t found = VIEW_NONE;
+    uint64_t implied;
 
     for (uint32_t line = fault + 1; line < story->end && call[0] == '\0'; line++) {
         struct parts parts = story_read(story, line);
@@ -182,7 +196,8 @@ static uint32_t lost_write_find(const struct choice *choice, uint32_t fault)
             return VIEW_NONE;
         (void)text_word(&parts.detail);
         const char *const end = memmem(parts.detail.at, parts.detail.size, " length=", 8);
-        if (parts.what == WHAT_FAULT && end != NULL)
+        if (parts.what == WHAT_FAULT && end != NULL &&
+            !text_number(parts.detail, "implied", &implied))
             story_add(call, "%.*s", (int)(end - parts.detail.at), parts.detail.at + 1);
     }
     for (uint32_t line = 0; line < fault && call[0] != '\0'; line++) {
@@ -201,7 +216,7 @@ static uint32_t hit_tell(struct choice *choice, uint32_t fault)
 {
     const uint8_t node = story_node(choice->story, fault);
     const uint32_t lost = lost_write_find(choice, fault);
-    const uint32_t trigger = recent_find(choice, fault, PART_TRIGGER, 0);
+    const uint32_t trigger = trigger_find(choice, fault);
     uint32_t hit = recent_find(choice, fault, PART_FILE_NAME, 0);
 
     if (hit == VIEW_NONE)

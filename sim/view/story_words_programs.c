@@ -221,6 +221,22 @@ static uint32_t activity_end(const struct choice *choice, uint32_t line, bool la
     return end;
 }
 
+/* Adds a step without the folders of its paths, and with "it" for the file of the step before. */
+static void step_add(char *text, const char *step, const char *before)
+{
+    const char *const file = strrchr(before, ' ');
+    struct text rest = {step, strlen(step)};
+
+    for (struct text word; (word = text_word(&rest)).size > 0;) {
+        const char *const slash = memrchr(word.at, '/', word.size - 1);
+        const char *const name = slash != NULL ? slash + 1 : word.at;
+        if (file != NULL && text_is(word, file + 1) && word.size > sizeof "n15")
+            story_add(text, " it");
+        else
+            story_add(text, " %.*s", (int)(word.at + word.size - name), name);
+    }
+}
+
 /* The order of writes, syncs and messages shows what a node has promised too early. */
 static void activity_write(const struct choice *choice, uint32_t line, char *text)
 {
@@ -233,7 +249,8 @@ static void activity_write(const struct choice *choice, uint32_t line, char *tex
         if (story_node(story, at) != story_node(story, line) || !activity_read(story, at, step) ||
             strcmp(step, last) == 0)
             continue;
-        story_add(text, "%s %s", last[0] != '\0' ? "," : "", step);
+        story_add(text, "%s", last[0] != '\0' ? "," : "");
+        step_add(text, step, last);
         memcpy(last, step, sizeof last);
     }
 }
@@ -285,8 +302,7 @@ void choice_write(const struct choice *choice)
     if (story->count <= SHORT_STORY)
         return;
     if (choice->hit != VIEW_NONE)
-        story_add(label, "Just before the fault at %.3f ms",
-                  story_time(story, choice->fault) / 1000);
+        story_add(label, "The fault at %.3f ms follows", story_time(story, choice->fault) / 1000);
     lead_add(choice, choice->hit, label);
     lead_add(choice, choice->warnings[0], "Unusual");
     lead_add(choice, choice->warnings[1], "Unusual");

@@ -50,7 +50,8 @@ bool view_judge(struct view *view, const char *result, const char *property, con
 /* Information that is not in the trace. */
 struct view_about {
     const char *title;
-    bool whole; /* the page initially shows the whole run, not just its last second */
+    bool whole;             /* the page initially shows the whole run, not just its last second */
+    bool despite_citations; /* It does so even if the verdict cites operations. */
 };
 
 /* view_page writes the page, view_perfetto Chrome's trace events, and view_shiviz a log for ShiViz.

@@ -1,9 +1,9 @@
 'use strict';
-// The operations that show an anomaly, above those of the clients. Each has three rows: its text, its bar, and its role
-// or the reason for its edge. Arrows draw the edges of a cycle.
+// The operations that show an anomaly, above those of the clients. They are red, and have their text and their role
+// beside them. In a cycle, each has three rows: its text, its bar and the reason for its edge, which an arrow draws.
 
 const CITED_MAX = 8;
-const CITED_ROWS = 3;
+const CYCLE_ROWS = 3;
 const CITED_LETTERS = 120;
 const CITED_BOW = 28; // pixels, by which the edge that closes a cycle passes the bars
 
@@ -42,10 +42,47 @@ function drawCitedEdge(sheet, at, right) {
     drawWords(sheet, (to > at + 1 ? (middle + aim) / 2 : right + CITED_BOW) + 6, (from.y + target.y) / 2, edge, colors.bad, 11, true);
 }
 
+/**
+ * An operation outside a cycle. Its words go to the side that has more room, and point to it if it is out of sight.
+ * @param {Sheet} sheet
+ * @param {number} at
+ */
+function drawCitedAlone(sheet, at) {
+    const {frame, pen, colors} = sheet;
+    const {run, clients} = frame.model;
+    const {operation, text} = clients.cited[at];
+    const {x, end, y} = citedBox(sheet, at);
+    const node = Number(/^[^|]* node=n(\d+)/.exec(run.detail(run.tables.operation.asked_line[operation]))?.[1] ?? 0);
+    const role = text || (operation === run.header.story.operation ? 'no order explains this' : '');
+    const words = `${end < frame.left ? '←' : x > frame.right ? '→' : '✕'} ${shortened(operationText(run, operation), 44)}` +
+        `${node > 0 ? ` on ${nodeText(run, node)}` : ''}${role ? `: ${role}` : ''}`;
+    const width = textWidth(words, 10);
+    const wanted = frame.right - end > x - frame.left ? end + 5 : x - 5 - width;
+    const from = Math.max(frame.left + 2, Math.min(wanted, frame.right - width));
+    if (node > 0) {
+        pen.start();
+        pen.move(end, y);
+        pen.to(end, frame.lane(node));
+        pen.stroke(colors.bad, 1, DOTTED);
+    }
+    frame.shapes.add(THING.operation, operation, from, y - 5, from + width, y + 5);
+    drawOperationBar(sheet, operation, false);
+    if (Math.min(end, frame.right) - Math.max(x, frame.left) > width)
+        pen.text(Math.max(x, frame.left) + 4, y, words, colors.card, 10);
+    else
+        drawWords(sheet, from, y, words, colors.bad);
+}
+
 /** @param {Sheet} sheet */
 function drawCited(sheet) {
-    const {frame, colors} = sheet;
+    const {frame, pen, colors} = sheet;
     const {run, clients} = frame.model;
+    if (clients.cited.length > 0)
+        pen.rect(frame.left, frame.clients + 13 + clients.topRows * OPERATION - 1, frame.right - frame.left, 1, colors.line);
+    if (clients.citedRows === 1) {
+        clients.cited.forEach((_, at) => drawCitedAlone(sheet, at));
+        return;
+    }
     const boxes = clients.cited.map((_, at) => citedBox(sheet, at));
     const letters = Math.min(Math.floor((frame.right - frame.left - 8) / (10 * BOLD * LETTER)), CITED_LETTERS);
     clients.cited.forEach(({operation, transaction, to, edge, text}, at) => {

@@ -17,10 +17,6 @@ function drawOperations(sheet) {
     const from = after(list.reach, frame.from);
     const to = after(list.from, frame.to);
     pen.text(frame.left + 2, frame.clients + 6, 'clients', colors.soft, 10);
-    frame.model.programs.forEach((client, lane) => {
-        const row = lane + frame.model.clients.topRows;
-        pen.text(frame.left + 2, frame.clients + 19 + row * OPERATION, clientText(frame.model.run, client), colors.soft, 10);
-    });
     drawCited(sheet);
     if (to - from > frame.right - frame.left) {
         const {accused} = frame.model.clients;
@@ -38,7 +34,7 @@ function drawOperations(sheet) {
  * @param {number[]} rows
  */
 function drawOperationBars(sheet, rows) {
-    const beside = rows.length < 24;
+    const beside = rows.length < (sheet.frame.model.run.header.programs ? 80 : 24);
     for (const {row, x, end, y} of rows.flatMap((row) => drawOperationBar(sheet, row, beside)))
         drawOperationWords(sheet, row, x, end, y, beside || row === sheet.frame.model.clients.accused);
 }
@@ -93,7 +89,8 @@ function drawOperationBar(sheet, row, beside) {
     const accused = row === model.clients.accused;
     const ok = operation.answered_line[row] !== NONE;
     pen.fade(operation.read[row] ? 0.45 : 0.8);
-    pen.rect(x, y, width, high, ok ? colors.good : colors.soft);
+    const cited = model.clients.citedAt(row) >= 0;
+    pen.rect(x, y, cited ? Math.max(width, 4) : width, high, cited ? colors.bad : ok ? colors.good : colors.soft);
     pen.fade(1);
     if (accused)
         pen.rect(x, y + high - 1, width, 2, colors.bad);
@@ -116,7 +113,7 @@ function drawOperationBar(sheet, row, beside) {
 function drawOperationWords(sheet, row, x, end, y, beside) {
     const {frame, pen, colors, slots} = sheet;
     const {operation} = frame.model.run.tables;
-    const text = operationText(frame.model.run, row);
+    const text = shortened(operationText(frame.model.run, row), frame.model.run.header.programs ? 40 : Infinity);
     const width = textWidth(text, 10);
     if (end - x > width + 6) {
         pen.text(x + 3, y, text, operation.read[row] ? colors.ink : colors.card, 10);
@@ -189,8 +186,9 @@ class Clients {
         /** The operation at fault, or -1. */
         this.accused = run.header.story.operation === NONE || run.header.story.cited ? -1 : run.header.story.operation;
         this.cited = (run.header.story.cited ?? []).slice(0, CITED_MAX);
+        this.citedRows = this.cited.some(({to}) => to > 0) ? CYCLE_ROWS : 1;
         /** Either of these has so many rows above the others. */
-        this.topRows = this.accused < 0 ? CITED_ROWS * this.cited.length : 2;
+        this.topRows = this.accused < 0 ? this.citedRows * this.cited.length : 2;
     }
 
     /**

@@ -14,6 +14,9 @@ const ROOM = {'disk': 0.25, 'timer': 0.25, '  disk': 0, '  trace': 0, 'other': 0
 const LAST = 40;
 const LAST_ROOM = 6;
 
+// Programs chatter all the time, so the steps of their story get this much for each line of the run.
+const STORY_ROOM = 0.7;
+
 class Clock {
     /** @param {Run} run */
     constructor({line: {time, what}, header, end}) {
@@ -23,12 +26,13 @@ class Clock {
         /** @type {number[]} */
         const places = [];
         const broke = header.verdict.line === NONE ? -1 : header.verdict.line;
+        const told = new Set(header.programs ? header.story.steps.map(({line}) => time[line]) : []);
         let place = 0;
         for (let line = 0; line < time.length; line++) {
             const late = line > broke ? 0 : LAST_ROOM * Math.exp((line - broke) / LAST);
             const room = header.untimed ? 1 : rooms[what[line]] * (1 + late);
             if (line === 0 || time[line] > time[line - 1]) {
-                place += room;
+                place += room + (told.has(time[line]) ? STORY_ROOM * time.length / told.size : 0);
                 moments.push(time[line]);
                 places.push(place);
             }

@@ -56,15 +56,55 @@ function saidOf(what, causes, effects) {
     return [what, ...ways].join('; ');
 }
 
+/**
+ * The command that repeats the run up to the event of a line. For programs, it can also look around there.
+ * @param {Run} run
+ * @param {number} line
+ */
+function stopCommand(run, line) {
+    const command = `${run.header.command} --until ${Math.max(run.line.event[line], 1)}`;
+    const node = nodeText(run, run.line.node[line] || 1);
+    const code = made('code', command, {id: 'stop'});
+    const copy = made('button', 'Copy');
+    const bar = made('div', '', {class: 'bar'});
+    copy.addEventListener('click', () => {
+        getSelection()?.selectAllChildren(code);
+        copy.textContent = document.execCommand('copy') ? 'Copied' : 'Press Ctrl+C'; // also over plain HTTP
+    });
+    bar.append(copy);
+    if (run.header.programs) {
+        const then = /** @type {HTMLSelectElement} */ (made('select', '', {'aria-label': 'What to do there'}));
+        then.append(...[['only stop', ''], ['print stacks', ' --stacks'], [`open gdb on ${node}`, ` --gdb ${node}`],
+            [`run a command on ${node}`, ` --exec '${node}: ls -l'`]].map(([text, value]) => made('option', text, {value})));
+        then.addEventListener('change', () => {
+            code.textContent = command + then.value;
+            copy.textContent = 'Copy';
+        });
+        bar.append(then);
+    }
+    const fault = run.word('what', run.line.what[line]) === 'fault';
+    return [made('h3', fault ? 'stop at the last event up to this fault' : 'stop at this event'), code, bar];
+}
+
+/**
+ * Marks the link of a list that leads to a line.
+ * @param {HTMLElement} list
+ * @param {number} line
+ */
+function markCurrent(list, line) {
+    list.querySelector('[aria-current]')?.removeAttribute('aria-current');
+    list.querySelector(`[href="#line=${line}"]`)?.setAttribute('aria-current', 'true');
+}
+
 /** @param {View} view */
 function showDetail(view) {
+    markCurrent(element('story'), view.line);
     const section = element('detail');
     const {run, line} = view;
     if (line === NONE) {
         element('said').textContent = 'Nothing is selected';
         section.replaceChildren(made('h2', 'Nothing is selected'),
-            made('p', 'Point at an arrow, a bar or a mark and click: here is what the trace says, what caused it, ' +
-                'and what came of it.', {class: 'soft'}));
+            made('p', 'Click anything for its cause, its effects and the command that stops there.', {class: 'soft'}));
         return;
     }
     const shape = view.shapeOf(line);
@@ -73,7 +113,9 @@ function showDetail(view) {
     const causes = causesOf(run, line);
     const what = shape < 0 ? `Line ${line + 1} of the trace` : thingText(view.model, shapes.kind[shape], shapes.row[shape]);
     element('said').textContent = saidOf(shape < 0 ? `${what}: ${run.detail(line).trim()}` : what, causes.length, effects.length);
-    section.replaceChildren(made('h2', what), made('code', run.lines.text(line).trim()));
+    section.replaceChildren(made('h2', shortened(what, 90)), made('code', run.lines.text(line).trim()));
+    if (run.header.command !== '' && !run.header.untimed)
+        section.append(...stopCommand(run, line));
     if (causes.length > 0)
         section.append(made('h3', 'because of, the nearest first'), listLines(view, causes));
     if (effects.length > 0)
@@ -97,7 +139,7 @@ function showDetail(view) {
  */
 function momentsOf({run}) {
     const {mark, band} = run.tables;
-    const usual = run.header.words.mark.map((kind) => USUAL.test(kind));
+    const usual = run.header.words.mark.map((kind) => USUAL.test(kind) || LOGGED.test(kind));
     const story = [];
     for (let row = 0; row < mark.kind.length; row++) {
         if (!usual[mark.kind[row]])
@@ -136,7 +178,7 @@ function momentText({model, run}, {kind, row}) {
 function electedText(model, row) {
     const {mark, state} = model.run.tables;
     const at = model.at(model.states[mark.node[row]], mark.time[row]);
-    return `n${mark.node[row]} is elected${at < 0 ? '' : ` in term ${state.term[at]}`}`;
+    return `${nodeText(model.run, mark.node[row])} is elected${at < 0 || model.run.header.programs ? '' : ` in term ${state.term[at]}`}`;
 }
 
 /**
@@ -186,6 +228,9 @@ function showStory(view) {
     listMoments(view, story.steps.length === 0 ? list : element('moments'));
     if (story.steps.length === 0)
         return;
+    element('lead').hidden = story.lead.length === 0;
+    for (const {line, text} of story.lead)
+        element('lead').appendChild(made('li', '')).append(made('a', text, {href: `#line=${line}`}));
     if (story.incomplete)
         list.append(made('li', 'More distant causes are left out.', {class: 'soft'}));
     for (const [at, {line, text}] of story.steps.entries()) {

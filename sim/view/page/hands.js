@@ -89,16 +89,22 @@ function listenToMap(view) {
  */
 function point(view, at, event) {
     const {frame, model} = view;
-    const tip = element('tip');
     const shape = frame.shapes.nearest(at.x, at.y, 6);
     if (at.x >= frame.left && at.x <= frame.right && view.line === NONE) {
         view.cursor = frame.time(at.x);
         view.draw();
     }
-    tip.hidden = shape < 0;
-    if (shape < 0)
-        return;
-    tip.textContent = thingText(model, frame.shapes.kind[shape], frame.shapes.row[shape]);
+    showTip(shape < 0 ? '' : thingText(model, frame.shapes.kind[shape], frame.shapes.row[shape]), event);
+}
+
+/**
+ * @param {string} text empty: no tip
+ * @param {PointerEvent} event
+ */
+function showTip(text, event) {
+    const tip = element('tip');
+    tip.hidden = text === '';
+    tip.textContent = text;
     tip.style.left = `${Math.min(event.clientX + 14, window.innerWidth - tip.offsetWidth - 8)}px`;
     tip.style.top = `${event.clientY + 18}px`;
 }

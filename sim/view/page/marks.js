@@ -6,10 +6,11 @@ const USUAL = /^(clock-offset|clock-drift)$/;
 
 /** Marks that have a shape; the others are a small diamond. */
 const CRASHES = /^(crash|power-loss|kill|crash-.*|majority-crash|halt|exit)$/;
+const LOGGED = /^(warning|error)$/;
 const VOTES = /^votes for /;
 
 /** What a node does by itself, and nothing is wrong with it. */
-const FINE = /^(boot|log|elected|recovered|snapshot-saved|snapshot-installed|truncate|votes for .*|admin: .*)$/;
+const FINE = /^(boot|elected|recovered|snapshot-saved|snapshot-installed|truncate|votes for .*|admin: .*)$/;
 
 const LESSER_APART = 120; // pixels between lesser marks, where a lane has many
 
@@ -22,6 +23,9 @@ function markWords(run, row) {
     const {kind: kinds, first, last} = run.tables.mark;
     const kind = run.word('mark', kinds[row]);
     switch (kind) {
+    case 'warning':
+    case 'error':
+        return run.detail(run.tables.mark.line[row]).trim();
     case 'truncate':
         return `drops ${rangeText(first[row], last[row])}`;
     case 'snapshot-saved':
@@ -70,7 +74,7 @@ function drawMark({pen, colors}, x, y, kind) {
         pen.to(x + 4, low);
         pen.to(x, low + 5);
         pen.to(x - 4, low);
-        pen.fill(FINE.test(kind) ? colors.ink : colors.bad);
+        pen.fill(FINE.test(kind) ? colors.ink : kind === 'warning' ? colors.cut : colors.bad);
     }
 }
 
@@ -140,7 +144,7 @@ function drawMarkWords(sheet, node, marks) {
     const {frame, colors, slots} = sheet;
     const y = frame.lane(node);
     for (const {row, x, kind, rank} of marks) {
-        if (rank === RANKS.boot)
+        if (rank === RANKS.boot || LOGGED.test(kind))
             continue;
         const text = markWords(frame.model.run, row);
         const elected = rank === RANKS.elected;

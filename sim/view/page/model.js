@@ -191,18 +191,18 @@ class Model {
 
     /**
      * Operations that overlap stand below each other: which row each has. The accused one has two to itself,
-     * and each cited one three. Clients that are programs have a row each.
+     * and each cited one its own. Clients that are programs have a row each.
      */
     pack() {
         const {asked, client} = this.run.tables.operation;
-        const {accused, ends, topRows} = this.clients;
+        const {accused, ends, topRows, citedRows} = this.clients;
         const places = new Uint8Array(asked.length);
         const free = new Array(topRows).fill(Infinity);
         for (let row = 0; row < places.length; row++) {
             if (row === accused)
                 continue;
             const cited = this.clients.citedAt(row);
-            let place = cited >= 0 ? CITED_ROWS * cited + 1 :
+            let place = cited >= 0 ? citedRows * cited + (citedRows >> 1) :
                 this.run.header.programs ? topRows + this.programs.indexOf(client[row]) :
                 free.findIndex((time) => time < asked[row]);
             if (place < 0)

@@ -144,7 +144,12 @@ function openPage() {
     data.remove();
     showHeader(run);
     element('map').hidden = element('stretch').hidden = Boolean(run.header.history);
+    document.body.classList.toggle('programs', Boolean(run.header.programs));
+    if (run.header.programs)
+        element('query').placeholder = 'Find: n2 rename';
     const view = new View(new Model(run));
+    view.plot = run.header.untimed || !(run.header.programs || view.frame.hasOperations) ? null : new Plot(view);
+    view.resize();
     const finder = new Finder(view);
     listenToTheme(view);
     listenToPointers(view);
@@ -164,6 +169,8 @@ function openPage() {
         line = view.line;
     });
     showStory(view);
+    if (run.tables.output.line.length > 0)
+        new Logs(view).open();
     readAddress(view, finder);
     keepAddress(view, finder);
     window.addEventListener('resize', () => view.resize());

@@ -263,6 +263,8 @@ function drawPicture(sheet, cursor) {
     pen.unclip();
     for (let node = 1; node <= frame.model.nodes; node++)
         pen.text(4, frame.lane(node), nodeText(frame.model.run, node), colors.ink, 13, 'left', true);
+    frame.model.programs.forEach((client, lane) => pen.text(4, frame.clients + 19 + (lane + frame.model.clients.topRows) * OPERATION,
+        clientText(frame.model.run, client), colors.soft, 10));
     drawClients(sheet);
     drawVerdict(sheet);
     drawLogs(sheet, cursor);

@@ -9,6 +9,7 @@
  * @property {boolean} incomplete
  * @property {number[]} events
  * @property {{line: number, text: string}[]} steps
+ * @property {{line: number, text: string}[]} lead repeats what matters most
  * @property {Citation[]} [cited] the operations that show an anomaly
  */
 /**
@@ -41,7 +42,8 @@ const TABLES = {
     state: 'node from to role term line',
     band: 'kind node from to line',
     link: 'band from to',
-    operation: 'client node asked answered status asked_line answered_line read',
+    operation: 'client node asked answered status asked_line answered_line read function',
+    output: 'line level',
     attempt: 'operation line says kind status',
     order: 'place',
     commit: 'node time index line',

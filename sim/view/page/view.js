@@ -2,6 +2,7 @@
 // What is in sight and what is selected; draws it anew when either changes.
 
 const MARGIN = 0.025; // beside the run, as a part of it
+const VISITED = 150; // moments in sight after a jump
 
 /**
  * @param {string} id
@@ -36,6 +37,8 @@ class View {
         /** @type {Uint32Array} lines that a search has found */
         this.found = new Uint32Array(0);
         this.waiting = false;
+        /** @type {Plot | null} */
+        this.plot = null;
         /** @type {{found: Uint32Array, image: HTMLCanvasElement} | null} */
         this.mapDrawn = null;
         /** @type {(() => void)[]} told after each change of what is in sight or selected */
@@ -49,11 +52,13 @@ class View {
     resize() {
         const width = this.canvas.clientWidth;
         const narrow = width < 640;
+        this.plot?.resize();
         const above = this.canvas.getBoundingClientRect().top + window.scrollY;
         this.frame.size(width, 400);
         const history = this.model.order !== null;
-        const least = this.frame.heightFor(history ? 26 : narrow ? 58 : 76);
-        const height = Math.round(Math.min(this.frame.heightFor(history ? 40 : 150), Math.max(least, window.innerHeight - above - 12)));
+        const {programs} = this.run.header;
+        const least = this.frame.heightFor(history ? 26 : narrow || programs ? 58 : 76);
+        const height = Math.round(Math.min(this.frame.heightFor(history ? 40 : programs ? 70 : 150), Math.max(least, window.innerHeight - above - 12)));
         this.frame.size(width, height);
         this.canvas.style.height = `${height}px`;
         fit(this.canvas, width, height);
@@ -104,6 +109,8 @@ class View {
     opening() {
         const {clock} = this.model;
         const [from, to] = this.run.header.opens.map((time) => clock.place(time));
+        if (this.model.clients.cited.length > 0 && this.line === NONE)
+            this.cursor = this.run.tables.operation.asked[this.model.clients.cited[0].operation];
         const margin = (to - from) * MARGIN;
         this.look(from - margin, to - from + 2 * margin);
     }
@@ -121,6 +128,18 @@ class View {
                 this.look(this.model.clock.place(time) - this.frame.span / 2, this.frame.span);
         }
         this.changed();
+    }
+
+    /**
+     * Brings the surroundings of a time into sight, near enough to read them.
+     * @param {number} from
+     * @param {number} to
+     */
+    visit(from, to = from) {
+        const {clock} = this.model;
+        const [begin, end] = [clock.place(from), clock.place(to)];
+        const span = Math.max(1.5 * (end - begin), Math.min(VISITED / clock.moments.length, 0.25));
+        this.look((begin + end - span) / 2, span);
     }
 
     changed() {
@@ -147,6 +166,7 @@ class View {
         drawPicture(sheet, this.cursor);
         this.drawSelected();
         this.drawMap();
+        this.plot?.draw();
     }
 
     /** A halo around what is selected, and the line of its moment. */

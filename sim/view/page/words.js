@@ -35,7 +35,7 @@ function clientText(run, session) {
  * @param {number} row
  */
 function commandText(run, row) {
-    return run.lines.text(run.tables.operation.asked_line[row]).split(' | ')[1] ?? '';
+    return run.lines.text(run.tables.operation.asked_line[row]).split(/ \| (.*)/s)[1] ?? '';
 }
 
 /**
@@ -52,7 +52,7 @@ function replyText(run, row) {
     const {event} = run.line;
     for (const step of [-1, 1]) {
         for (let line = answer; line !== run.tables.operation.asked_line[row] && event[line] === event[answer]; line += step) {
-            const [fields, words] = run.lines.text(line).split(' | ');
+            const [fields, words] = run.lines.text(line).split(/ \| (.*)/s);
             if (words !== undefined && `${fields} `.includes(name ?? '\n'))
                 return words;
         }
@@ -70,7 +70,19 @@ function operationText(run, row) {
     const asks = commandText(run, row) || (operation.read[row] ? 'reads' : 'writes');
     const status = run.word('status', operation.status[row]);
     const outcome = status === 'ok' && operation.answered_line[row] === NONE ? 'unanswered' : status; // The reply was lost.
-    return `${clientText(run, operation.client[row])} ${replyText(run, row) || `${asks}: ${outcome}`}`;
+    const reply = replyText(run, row);
+    // A program's reply need not repeat the arguments.
+    const words = asks.match(/[\w-]+/g)?.filter((word) => word !== 'nil') ?? [];
+    const lacks = run.header.programs && reply !== '' && words.some((word) => !reply.includes(word));
+    return `${clientText(run, operation.client[row])} ${lacks ? `${asks} → ` : ''}${reply || `${asks}: ${outcome}`}`;
+}
+
+/**
+ * @param {string} text
+ * @param {number} letters
+ */
+function shortened(text, letters) {
+    return text.length > letters ? `${text.slice(0, letters - 1)}…` : text;
 }
 
 /**

@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+"""Tests the stories of real programs. tests/view/test_stories.py has the rules in detail, on written traces.
+
+usage: test_stories.py BUILD [unittest's arguments]
+"""
+import re
+import unittest
+
+from scenario import Case
+
+KILL = "octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\ncrash by=n1 time=1s fault=kill down=100ms\n"
+
+
+class Stories(Case):
+    def minimize(self, node):
+        self.scenario(node=node, check="true", time="3s", more="faults:\n  kill: on\n")
+        (self.folder / "long.plan").write_text(KILL)
+        return self.tool("octo-min", "long.plan", "--jobs", 1, "--for", 0, "-o", "short.plan", status=0).stdout
+
+    def viewed(self, plan):
+        self.tool("octo-sim", "--replay", plan, "--trace", "trace", "--strict", status=1)
+        return self.tool("octo-view", "trace", "--story", "-", status=0).stdout
+
+    def test_both_programs_tell_the_warning_that_a_passing_run_lacks(self):
+        """Every run warns of its cache, but this one only after the fault."""
+        report = self.minimize("""
+            say() { for word in a b c d e f g h i j k l m n o p q r s t u v w x y z; do echo "INFO $1 part $word"; done; }
+            [ -e ran ] || { : >ran; sleep 1.2; echo WARN the cache is cold; rm ran; exec sleep 99; }
+            sleep 1.2; echo WARN the cache is cold; say opens; echo WARN the index is rebuilt; say checks
+            echo octo: violated x y; exec sleep 99""")
+        story = report.split("What happens:\n")[1]
+        self.assertEqual(set(re.findall(r"WARN (.*)", story)), {"the index is rebuilt"})
+        self.assertEqual(self.viewed("short.plan"), story)
+        plan = (self.folder / "short.plan").read_text()
+        (self.folder / "bare.plan").write_text(re.sub(r"\nroutine .*", "", plan))
+        self.assertIn("the cache is cold", self.viewed("bare.plan"))
+        (self.folder / "bad.plan").write_text(plan.replace("\nroutine ", "\nroutine ?"))
+        self.assertIn("routine wants", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
+
+    def test_a_wide_interval_is_not_marked_as_a_point(self):
+        """Long after the last event that the search can try, the order of processes decides."""
+        self.scenario(node="sleep 0.5; order=$(for n in 1 2 3 4 5; do echo -n $n & done; wait); echo order $order; "
+                           "[ $order != $(cat $OCTO_FILES/wrong) ] || echo octo: violated x y; exec sleep 99", check="true")
+        (self.folder / "wrong").write_text("00000")
+        for seed in self.seeds_until("a rare order"):
+            order = self.output("n1", seed=seed).split()[-1]
+            if order[0] in "23" and sorted(order[2:]) != list(order[2:]):
+                break
+        (self.folder / "wrong").write_text(order)
+        report = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "--jobs", 1, "--for", 0, status=0).stdout
+        after, until = map(float, re.search(r"point of no return: between (\S+) and (\S+) ms", report).groups())
+        self.assertLess(after + 10, until)
+        self.assertNotRegex(report, "no-return-ns|-- point")
+
+
+if __name__ == "__main__":
+    unittest.main()
