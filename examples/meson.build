@@ -25,7 +25,7 @@ if fs.exists(sqlite_archive)
   sqlite_object = custom_target('sqlite3.o', input: sqlite_archive, output: 'sqlite3.o', command: globals_command)
   foreach name, synchronous : {'sqlite': 'FULL', 'sqlite-off': 'OFF'}
     sqlite_engines += executable(name, 'engines/sqlite.c', sqlite_object, kwargs: plain,
-      dependencies: [wrap, farm, sqlite.partial_dependency(compile_args: true), cc.find_library('m'), dependency('dl')],
+      dependencies: [wrap, farm, sqlite.partial_dependency(compile_args: true), cc.find_library('m'), cc.find_library('dl')],
       c_args: strict + ['-DSYNCHRONOUS=' + synchronous])
   endforeach
 endif

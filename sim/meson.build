@@ -1,6 +1,6 @@
 elf_sources = files('elf/file.c', 'elf/functions.c', 'elf/rust_names.c', 'elf/symbols.c', 'elf/unwind.c')
 sim_sources = elf_sources + files(
-  'base/child.c',
+  'base/child.c', 'base/host_limits.c',
   'base/clock.c',
   'base/crash_site.c',
   'base/names.c',

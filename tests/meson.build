@@ -255,7 +255,7 @@ if shim_sources.length() > 0
     'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +
       (raft.found() ? {'engines/libraft': [farm, raft]} : {}) +
       (sqlite_engines.length() == 0 ? {} : {'engines/sqlite': [wrap, declare_dependency(sources: sqlite_object),
-        sqlite.partial_dependency(compile_args: true), cc.find_library('m'), dependency('dl')]}),
+        sqlite.partial_dependency(compile_args: true), cc.find_library('m'), cc.find_library('dl')]}),
     '2c0fe5b': {'node': farm, 'engines/raft': farm, 'project/seats': farm},
   }
   foreach release, sources : samples

@@ -1,6 +1,7 @@
 #include "common/command/command.h"
 
 #include "common/command/line.h"
+#include "common/signals/signals.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -243,6 +244,7 @@ static enum command_verdict found_take(const struct command *command, const stru
 enum command_verdict command_parse(const struct command *command, int argc, char **argv,
                                    void *values, struct command_given *given)
 {
+    command_signals_heed();
     struct table table;
     struct line line = {
         .argc = argc, .argv = argv, .options = table.options, .letters = table.letters};

@@ -1,5 +1,7 @@
 #include "sim/base/child.h"
 
+#include "sim/base/host_limits.h"
+
 #include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
@@ -19,6 +21,7 @@ pid_t sim_child_fork(void)
     (void)backtrace(&frame, 1); /* Its first call loads a library, which a dying process cannot. */
     if (sigaction(SIGCHLD, NULL, &children) == 0 && children.sa_handler == SIG_IGN)
         (void)signal(SIGCHLD, SIG_DFL); /* Otherwise the child's status is discarded. */
+    sim_limits_watch();
     (void)fflush(NULL);
     const pid_t child = fork();
     if (child == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() != parent)

@@ -15,8 +15,8 @@ bool min_repeats(const struct min_search *search)
 
     if (file != NULL && octo_plan_write(&search->best, file, "octo-min") &&
         fseek(file, 0, SEEK_SET) == 0 && setenv(PROGRAM_VARIABLE, min_simulator, 1) == 0) {
-        (void)snprintf(command, sizeof command, "\"$" PROGRAM_VARIABLE "\" --replay /dev/fd/%d",
-                       fileno(file));
+        (void)snprintf(command, sizeof command,
+                       "\"$" PROGRAM_VARIABLE "\" --replay /proc/self/fd/%d", fileno(file));
         repeats = sim_confirm(command, search->signature, 0);
     }
     if (file != NULL)

@@ -113,12 +113,14 @@ void plan_bundle_compare(const struct octo_sim_options *options)
         programs_add_line(&programs->changes, note);
     features_compare(programs, "lost", run->features, support()->features());
     features_compare(programs, "gained", support()->features(), run->features);
+}
+
+const char *plan_bundle_doubt(const struct packed_run *run)
+{
     if (!support()->traps_cpuid())
-        programs_add_line(&programs->changes,
-                          "the processor may differ: this host does not trap cpuid");
-    else if (!run->traps_cpuid)
-        programs_add_line(&programs->changes,
-                          "the processor may differ: the bundle's host did not trap cpuid");
+        return "the processor may differ: this host does not trap cpuid";
+    return run->traps_cpuid ? NULL
+                            : "the processor may differ: the bundle's host did not trap cpuid";
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */

@@ -22,6 +22,8 @@ void plan_bundle_header(const struct octo_sim_options *options, FILE *file);
  * and otherwise NULL. plan_bundle_compare then notes how this host differs from the bundle's. */
 const struct packed_run *plan_packed_run(const struct octo_sim_options *options);
 void plan_bundle_compare(const struct octo_sim_options *options);
+/* plan_bundle_doubt returns what else may explain another trace hash than the bundle's, or NULL. */
+const char *plan_bundle_doubt(const struct packed_run *run);
 
 /* plan_watch starts or stops logging the inputs of runs. False: programs cannot run here, or the
  * host lacks resources. plan_pack writes those inputs with a plan, whose run has this trace hash,

@@ -135,7 +135,8 @@ class Bundles(Packed):
         done = self.replay(status=4)
         self.assertIn("/bin/sh gives ENOENT", done.stdout)
         self.assertIn("not the run that was packed", done.stdout)
-        for note in "from release 0.0.1", "has lost novel", "has gained tsc", "trap cpuid":
+        self.assertIn("trap cpuid", done.stdout)
+        for note in "from release 0.0.1", "has lost novel", "has gained tsc":
             self.assertIn(note, done.stderr)
         for paths in [b"/../escape"], [b"relative"], [b"/a//b"], [b"/b", b"/a"], [b"/a", b"/a"]:
             write(plan, *paths)

@@ -6,6 +6,7 @@
 #include "sim/main/run/checkpoints.h"
 #include "sim/farm/run/backlog.h"
 #include "sim/farm/run/cpus.h"
+#include "sim/base/host_limits.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -288,9 +289,12 @@ static bool replace(struct pool *pool, struct worker *worker)
 {
     const int status = sim_worker_collect(&pool->children, worker->number);
     if (WIFEXITED(status) && WEXITSTATUS(status) == SIM_EXIT_HARNESS) {
-        farm_complain("a worker cannot make worlds: is there memory left?");
+        farm_complain("a worker cannot make worlds: %s", sim_limit_of_memory());
         return false;
     }
+    const char *const limit = WIFSIGNALED(status) ? sim_limit_of_signal(WTERMSIG(status)) : NULL;
+    if (limit != NULL && worker->killed_for == 0)
+        farm_complain("a worker was killed: %s", limit);
     if (worker->length != 0 && !worker->late && !kinds_broke_run(&pool->kinds[worker->number])) {
         worker->retried = deserves_retry(worker, status);
         if (!worker->retried)

@@ -12,6 +12,7 @@
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/isolate.h"
 #include "sim/main/report/known.h"
+#include "sim/base/host_limits.h"
 
 #define LOOK_SECONDS  2u
 #define COMMAND_BYTES 64u
@@ -263,9 +264,13 @@ static bool reader_left(int status)
 static void killed_tell(const struct sim_program *program, int status)
 {
     char text[SIM_SIGNAL_BYTES];
+    const char *const limit = WIFSIGNALED(status) ? sim_limit_of_signal(WTERMSIG(status)) : NULL;
 
-    if (WIFSIGNALED(status) && !shared->raised &&
-        sim_crash_cause_text(SIM_CAUSE_SIGNAL, WTERMSIG(status)) == NULL)
+    if (limit != NULL)
+        sim_complain(program, "the simulator was killed in seed %" PRIu64 ": %s", shared->seed,
+                     limit);
+    else if (WIFSIGNALED(status) && !shared->raised &&
+             sim_crash_cause_text(SIM_CAUSE_SIGNAL, WTERMSIG(status)) == NULL)
         sim_complain(program,
                      "the simulator was killed by %s in seed %" PRIu64 ", outside any callback",
                      sim_signal_text(WTERMSIG(status), text), shared->seed);

@@ -1,6 +1,7 @@
 #include "sim/main/run/interruption.h"
 
 #include "sim/main/run/world_memory.h"
+#include "common/signals/signals.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -34,8 +35,7 @@ static void on_signal(int number)
     }
     if (getpid() == watcher) /* Another of the signals may be pending. */
         shared->sizes[current] = 0;
-    (void)signal(number, SIG_DFL);
-    (void)raise(number);
+    command_signal_end(number);
 }
 
 void sim_interruption_watch(const struct sim_program *program)
@@ -48,7 +48,8 @@ void sim_interruption_watch(const struct sim_program *program)
     descriptor = fileno(program->out);
     (void)sigfillset(&action.sa_mask);
     for (size_t i = 0; i < NUMBERS; i++)
-        handled[i] = sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler == SIG_DFL &&
+        handled[i] = sigaction(numbers[i], NULL, &before) == 0 &&
+                     (before.sa_handler == SIG_DFL || before.sa_handler == command_signal_end) &&
                      sigaction(numbers[i], &action, NULL) == 0;
 }
 
@@ -60,6 +61,7 @@ void sim_interruption_unwatch(void)
         if (handled[i])
             (void)signal(numbers[i], SIG_DFL);
     }
+    command_signals_heed();
     sim_shared_unmap(shared, sizeof *shared);
     shared = NULL;
 }

@@ -66,9 +66,10 @@ static void programs_judge(const struct sim_program *program, const struct octo_
     if (packed == NULL || packed->hash == outcome->result.hash || outcome->stopped ||
         program->arguments.branches || environment_given.count > 0)
         return;
+    const char *const doubt = plan_bundle_doubt(packed);
     (void)snprintf(outcome->stale, sizeof outcome->stale,
-                   "this is not the run that was packed, whose trace hash was %016" PRIx64,
-                   packed->hash);
+                   "this is not the run that was packed, whose trace hash was %016" PRIx64 "%s%s",
+                   packed->hash, doubt != NULL ? "; " : "", doubt != NULL ? doubt : "");
     changes_add(plan, "Octo is another build of its release, or the host shows through\n",
                 outcome->stale, sizeof outcome->stale);
 }

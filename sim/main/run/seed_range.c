@@ -10,6 +10,7 @@
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
 #include "sim/main/report/report.h"
+#include "sim/base/host_limits.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -284,7 +285,7 @@ static enum sim_exit run_and_sum(void *context)
 
     if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL) ||
         (many->cache = checkpoints_create(&settings)) == NULL) {
-        sim_complain(program, "no address space for a world: %s", strerror(errno));
+        sim_complain(program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
     if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */

@@ -12,6 +12,7 @@
 #include "sim/main/run/trace_output.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
+#include "sim/base/host_limits.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -276,7 +277,7 @@ enum sim_exit sim_single(struct sim_program *program)
     if (!sim_watching_open(program, &watching))
         return SIM_EXIT_USAGE;
     if (!sim_block_map(&block, &program->arguments.options, plan.count, NULL)) {
-        sim_complain(program, "no address space for a world: %s", strerror(errno));
+        sim_complain(program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
     struct single single = {

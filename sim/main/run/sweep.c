@@ -18,6 +18,7 @@
 #include "sim/main/run/interruption.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/world.h"
+#include "sim/base/host_limits.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -368,7 +369,7 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
     if (sweep->cache == NULL ||
         !sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL)) {
         checkpoints_destroy(sweep->cache);
-        sim_complain(sweep->program, "no address space for a world: %s", strerror(errno));
+        sim_complain(sweep->program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
     for (uint64_t seed = arguments->many ? arguments->first : last; !is_over(sweep); seed++) {

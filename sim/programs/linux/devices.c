@@ -123,21 +123,23 @@ const struct file_kind terminal_kind = {.name = "terminal",
 
 int64_t terminal_control(struct thread *thread, uint32_t request, uint64_t address)
 {
-    static const struct termios settings = {.c_cflag = B38400 | CS8 | CREAD, .c_lflag = ICANON};
+    static const struct termios2 settings = {
+        .c_cflag = B38400 | CS8 | CREAD, .c_lflag = ICANON, .c_ispeed = 38400, .c_ospeed = 38400};
     static const uint16_t window[4] = {50, 200}; /* rows and columns */
 
     switch (request) {
     case TCGETS:
-        return guest_write(thread, address, &settings, sizeof settings);
+        return guest_write(thread, address, &settings, sizeof(struct termios));
     case TCGETS2:
-        return guest_write(thread, address,
-                           &(struct termios2){.c_cflag = settings.c_cflag, .c_lflag = ICANON},
-                           sizeof(struct termios2));
+        return guest_write(thread, address, &settings, sizeof settings);
     case TIOCGWINSZ:
         return guest_write(thread, address, window, sizeof window);
     case TCSETS:
     case TCSETSW:
     case TCSETSF:
+    case TCSETS2:
+    case TCSETSW2:
+    case TCSETSF2:
     case TCSBRK:
     case TCFLSH:
         return 0;

@@ -177,7 +177,7 @@ int64_t call_execveat(struct thread *thread, int at, guest_ptr path, guest_ptr a
         error = -ENOENT;
     if (error == 0 && (error = process_empty(thread, &line)) == 0) {
         process_renew(thread, place.inode, script);
-        if (!executable_load(thread, &executable)) {
+        if (!executable_load(thread, &executable, script)) {
             process_exit(thread->process, SIGSEGV, true);
             error = CALL_SETTLED;
         }
@@ -245,7 +245,7 @@ void program_launch(struct thread *thread, const struct launch *launch)
         error = interpreter_spawn(thread, launch, &line);
     space_begin(thread);
     thread->process->program = executable.program.inode;
-    if (error == 0 && !executable_load(thread, &executable))
+    if (error == 0 && !executable_load(thread, &executable, path))
         error = -ENOEXEC;
     if (error != 0 && error != CALL_SETTLED)
         (void)model_undecided(

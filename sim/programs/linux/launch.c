@@ -142,10 +142,14 @@ static void first_start(struct computer *computer, uint32_t owner, char *const *
     model_random(computer, launch.random, sizeof launch.random);
     struct tracee *const tracee = tracer_spawn(computer->model->tracer, computer->clock, argv,
                                                variables.items, launch.random);
-    if (tracee != NULL)
+    if (tracee != NULL) {
         program_launch(process_first(computer, owner, tracee, piped), &launch);
-    else
-        world->engine->checks->undecided(world, "the host cannot start another process");
+        return;
+    }
+    char why[OCTO_WHY_BYTES];
+    (void)snprintf(why, sizeof why, "the host cannot start another process: %s",
+                   tracer_refusal(computer->model->tracer));
+    world->engine->checks->undecided(world, why);
 }
 
 static void command_run(struct linux_model *model, uint32_t number, char *const *argv, bool piped)

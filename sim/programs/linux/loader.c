@@ -2,11 +2,14 @@
 
 #include "sim/programs/linux/maps.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/scenario/programs.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #define PROGRAM_BASE 0x555555554000ull /* Linux has it without randomization. */
+/* Under the old rules every program has this path, whose length decides where its stack begins. */
+#define OLD_PATH     "/dev/fd/2"
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
@@ -210,7 +213,7 @@ static bool stack_protect(struct thread *thread, const struct elf_file *program)
                                            stack->protection}) == 0;
 }
 
-bool executable_load(struct thread *thread, const struct executable *executable)
+bool executable_load(struct thread *thread, const struct executable *executable, const char *path)
 {
     const struct elf_file *const program = &executable->program;
     const struct elf_file *const interpreter = &executable->interpreter;
@@ -226,12 +229,14 @@ bool executable_load(struct thread *thread, const struct executable *executable)
                                               ? PROGRAM_BASE + PAGE_BYTES
                                               : own.span.end + own.bias;
     const uint64_t entry = program->header.e_entry + own.bias;
+    const bool old = programs_rules_are_old(&model_of(thread)->world->options);
     const struct program_start start = {.first = dynamic ? interpreter->header.e_entry + other.bias
                                                          : entry,
                                         .entry = entry,
                                         .headers = headers_address(program) + own.bias,
                                         .header_count = program->header.e_phnum,
-                                        .interpreter = other.bias};
+                                        .interpreter = other.bias,
+                                        .path = old ? OLD_PATH : path};
     if (start.first >= ADDRESS_END || !tracer_enter(thread->tracee, &start, &space->layout))
         return false;
     stack_fit(thread, true);

@@ -24,7 +24,7 @@ int64_t executable_read(struct thread *thread, struct inode *inode, struct execu
 void executable_close(struct linux_model *model, struct executable *executable);
 
 /* executable_load follows space_begin, and sets the thread to the first instruction. It returns
- * false if the segments cannot be mapped. */
-bool executable_load(struct thread *thread, const struct executable *executable);
+ * false if the segments cannot be mapped. `path` is what execve was given. */
+bool executable_load(struct thread *thread, const struct executable *executable, const char *path);
 
 #endif

@@ -2,6 +2,7 @@
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/maps.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/base/host_limits.h"
 
 #include <sys/syscall.h>
 
@@ -22,9 +23,14 @@ bool span_of(uint64_t address, uint64_t size, struct span *span)
 /* The model has found enough space and has applied the limits, so a lack is the host's. */
 static int64_t host_result(const struct thread *thread, int64_t result)
 {
-    if (result == -ENOMEM || result == -ENFILE || result == -EEXIST || result == -ESRCH)
-        return model_undecided(thread, "needs memory that the host refuses; see ulimit -v, "
-                                       "vm.overcommit_memory and vm.max_map_count");
+    if (tracer_loss(thread->tracee) != NULL)
+        return model_undecided(thread, "cannot go on: %s", tracer_loss(thread->tracee));
+    if (result == -EEXIST)
+        return model_undecided(thread, "needs the addresses of the host's sealed vDSO; allow the "
+                                       "call personality in the host's seccomp filter");
+    if (result == -ENOMEM || result == -ENFILE)
+        return model_undecided(thread, "needs memory that the host refuses: %s",
+                               sim_limit_of_memory());
     return result;
 }
 
@@ -126,9 +132,6 @@ int64_t memory_map(struct thread *thread, struct map added, struct span wanted, 
         thread->tracee,
         (const uint64_t[]){added.start, size, added.protection, real, 0, added.offset},
         inode != NULL ? &(struct mapped_file){inode->handle, inode->number, added.stores} : NULL);
-    if (result == -EPERM)
-        return model_undecided(thread,
-                               "runs code that the host forbids, as on a mount with noexec");
     if (result < 0)
         return host_result(thread, result);
     octo_assert(result == address);

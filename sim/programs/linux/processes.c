@@ -199,8 +199,9 @@ static int64_t child_start(struct thread *thread, const struct clone_args *wante
         return error;
     struct tracee *const tracee = tracer_clone(thread->tracee, flags, wanted->stack, wanted->tls);
     if (tracee == NULL)
-        return model_undecided(thread,
-                               "starts a thread or process, for which the host has no resources");
+        return model_undecided(
+            thread, "starts a thread or process, for which the host has no resources: %s",
+            tracer_refusal(model_of(thread)->tracer));
     struct thread *const child = child_add(thread, tracee, flags);
     child->clear_id_at = (flags & CLONE_CHILD_CLEARTID) != 0 ? wanted->child_tid : 0;
     if ((flags & CLONE_PIDFD) != 0)

@@ -18,8 +18,8 @@ struct pty {
     struct pty_file *files;
     bool has_master, locked, had_slave;
     uint32_t slaves;
-    int session, foreground; /* 0: it controls no session */
-    struct termios settings;
+    int session, foreground;  /* 0: it controls no session */
+    struct termios2 settings; /* It begins with a struct termios. */
     uint16_t window[4];
     struct byte_queue input, output; /* With ICANON, each chunk of input is a line. */
     uint8_t line[LINE_BYTES];        /* that is being typed */
@@ -360,18 +360,20 @@ static int master_open(struct thread *thread, struct inode *inode, int flags)
     struct pty *const pty = model_alloc(model, sizeof *pty);
     pty->name = name_make(model, directory_find(model, inode_parent(inode), "pts"), number);
     pty->has_master = pty->locked = true;
-    pty->settings = (struct termios){.c_iflag = ICRNL | IXON,
-                                     .c_oflag = OPOST | ONLCR,
-                                     .c_cflag = B38400 | CS8 | CREAD,
-                                     .c_lflag = ISIG | ICANON | ECHO | ECHOE | ECHOK | ECHOCTL |
-                                                ECHOKE | IEXTEN,
-                                     .c_cc = {[VINTR] = 3,
-                                              [VQUIT] = 28,
-                                              [VERASE] = 127,
-                                              [VKILL] = 21,
-                                              [VEOF] = 4,
-                                              [VMIN] = 1,
-                                              [VSUSP] = 26}};
+    pty->settings = (struct termios2){.c_ispeed = 38400,
+                                      .c_ospeed = 38400,
+                                      .c_iflag = ICRNL | IXON,
+                                      .c_oflag = OPOST | ONLCR,
+                                      .c_cflag = B38400 | CS8 | CREAD,
+                                      .c_lflag = ISIG | ICANON | ECHO | ECHOE | ECHOK | ECHOCTL |
+                                                 ECHOKE | IEXTEN,
+                                      .c_cc = {[VINTR] = 3,
+                                               [VQUIT] = 28,
+                                               [VERASE] = 127,
+                                               [VKILL] = 21,
+                                               [VEOF] = 4,
+                                               [VMIN] = 1,
+                                               [VSUSP] = 26}};
     pty->next = *link;
     *link = pty;
     return end_open(thread, pty, inode, flags);
@@ -398,17 +400,44 @@ int pty_open(struct thread *thread, struct inode *inode, int flags)
 
 /* ---- ioctl ----------------------------------------------------------------------------------- */
 
-static int64_t settings_set(struct thread *thread, struct pty *pty, guest_ptr address, bool flushes)
+/* Returns the bits per second for a code of c_cflag. */
+static speed_t speed_of(tcflag_t code, speed_t other)
 {
-    struct termios wanted;
+    static const speed_t low[] = {0,   50,   75,   110,  134,  150,  200,   300,
+                                  600, 1200, 1800, 2400, 4800, 9600, 19200, 38400};
+    static const speed_t high[] = {57600,   115200,  230400,  460800,  500000,
+                                   576000,  921600,  1000000, 1152000, 1500000,
+                                   2000000, 2500000, 3000000, 3500000, 4000000};
 
-    if (guest_read(thread, address, &wanted, sizeof wanted) != 0)
+    if (code == BOTHER)
+        return other;
+    return code < BOTHER ? low[code] : high[code - B57600];
+}
+
+/* Returns the size of the settings that a request sets, or 0. */
+static size_t settings_size(uint32_t request)
+{
+    if (request == TCSETS2 || request == TCSETSW2 || request == TCSETSF2)
+        return sizeof(struct termios2);
+    return request == TCSETS || request == TCSETSW || request == TCSETSF ? sizeof(struct termios)
+                                                                         : 0;
+}
+
+static int64_t settings_set(struct thread *thread, struct pty *pty, guest_ptr address,
+                            uint32_t request)
+{
+    struct termios2 wanted = pty->settings;
+
+    if (guest_read(thread, address, &wanted, settings_size(request)) != 0)
         return -EFAULT;
     if ((wanted.c_lflag & ICANON) == 0 &&
         (wanted.c_cc[VMIN] > 1 || (wanted.c_cc[VMIN] == 0 && wanted.c_cc[VTIME] != 0)))
         return model_refuse(thread, EINVAL, "VTIME, or VMIN above 1");
+    const tcflag_t input = wanted.c_cflag >> IBSHIFT & CBAUD;
+    wanted.c_ospeed = speed_of(wanted.c_cflag & CBAUD, wanted.c_ospeed);
+    wanted.c_ispeed = input == B0 ? wanted.c_ospeed : speed_of(input, wanted.c_ispeed);
     pty->settings = wanted;
-    if (flushes) {
+    if (request == TCSETSF || request == TCSETSF2) {
         pty->typed = 0;
         byte_queue_clear(model_of(thread), &pty->input);
     }
@@ -472,15 +501,17 @@ int64_t pty_control(struct thread *thread, struct file *file, uint32_t request, 
 {
     struct pty *const pty = pty_of(file);
     const bool master = file->kind == &pty_master_kind;
-    const bool sets = request == TCSETS || request == TCSETSW || request == TCSETSF;
+    const bool sets = settings_size(request) != 0;
     const int64_t error = sets || request == TIOCSPGRP ? background_stop(thread, pty, SIGTTOU) : 0;
 
     if (error != 0 || !pty->has_master)
         return error != 0 ? error : -EIO;
     if (sets)
-        return settings_set(thread, pty, argument, request == TCSETSF);
+        return settings_set(thread, pty, argument, request);
     switch (request) {
     case TCGETS:
+        return guest_write(thread, argument, &pty->settings, sizeof(struct termios));
+    case TCGETS2:
         return guest_write(thread, argument, &pty->settings, sizeof pty->settings);
     case TIOCGWINSZ:
         return guest_write(thread, argument, pty->window, sizeof pty->window);

@@ -237,8 +237,7 @@ static bool thread_advance(struct thread *thread)
         (void)model_undecided(thread, "uses more than %u MiB of memory", TRACER_MEMORY_MIB);
         break;
     case STOP_LOST:
-        (void)model_undecided(
-            thread, "was killed from outside the simulator, or made a 32-bit system call");
+        (void)model_undecided(thread, "cannot go on: %s", tracer_loss(thread->tracee));
         break;
     }
     return false;

@@ -225,9 +225,9 @@ static void trap_describe(struct tracee *tracee, const siginfo_t *signal, uint64
     tracee->registers.rsp = AREA_ADDRESS + AREA_BYTES;
     tracee->changed = true;
     (void)syscall(SYS_tgkill, process->pid, tracee->tid, SIGUSR1);
-    while (WSTOPSIG(tracee_resume(tracee, PTRACE_CONT, 0)) != SIGUSR1 && !tracee->lost) {
+    while (WSTOPSIG(tracee_resume(tracee, PTRACE_SYSEMU, 0)) != SIGUSR1 && !tracee->lost) {
     }
-    (void)tracee_resume(tracee, PTRACE_SINGLESTEP, SIGUSR1);
+    (void)tracee_resume(tracee, PTRACE_SYSEMU_SINGLESTEP, SIGUSR1);
     tracee_load(tracee);
     (void)tracer_read(tracee, tracee->registers.rdx, &real, sizeof real);
     tracee->registers = saved;

@@ -6,13 +6,11 @@
 #include "sim/programs/tracer/borrowed.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/base/host_limits.h"
 
 #include <asm/prctl.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/audit.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,48 +20,12 @@
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CPUID_VARIABLE "OCTO_CPUID"
-#define WORDS_BYTES    0x8000u /* of the scratch space, before the array of arguments */
-
-/* These are the exit statuses of a child that cannot become a tracee. */
-enum refusal { REFUSED_PTRACE = 1, REFUSED_LAYOUT, REFUSED_FILTER, REFUSED_MEMORY, REFUSED_OTHER };
+#define WORDS_BYTES 0x8000u /* of the scratch space, before the array of arguments */
 
 /* ---- The first program of a process tree ----------------------------------------------------- */
-
-#define LOAD(member, half) \
-    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, member) + 4 * (half))
-#define RETURN(action)            BPF_STMT(BPF_RET | BPF_K, action)
-#define IF_IS(value, skipped)     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)(value), 0, skipped)
-#define IF_IS_NOT(value, skipped) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)(value), skipped, 0)
-
-static bool filter_install(void)
-{
-    const uint64_t native = vdso_native() + 2;
-    /* clang-format off */
-    struct sock_filter rules[] = {
-        LOAD(arch, 0), IF_IS_NOT(AUDIT_ARCH_X86_64, 1), RETURN(SECCOMP_RET_KILL_PROCESS),
-        LOAD(instruction_pointer, 1), IF_IS(native >> 32, 3),
-            LOAD(instruction_pointer, 0), IF_IS(native, 1), RETURN(SECCOMP_RET_ALLOW),
-        LOAD(nr, 0),
-        /* Of arch_prctl, the simulated Linux has only the bases of FS and GS. */
-        IF_IS(SYS_arch_prctl, 5), LOAD(args[0], 0),
-            BPF_STMT(BPF_ALU | BPF_SUB | BPF_K, ARCH_SET_GS),
-            BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, ARCH_GET_GS - ARCH_SET_GS, 1, 0),
-            RETURN(SECCOMP_RET_ALLOW), RETURN(SECCOMP_RET_ERRNO | EINVAL),
-        RETURN(SECCOMP_RET_TRACE),
-    };
-    /* clang-format on */
-    const struct sock_fprog program = {sizeof rules / sizeof rules[0], rules};
-
-    return prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
-           prctl(PR_SET_TSC, (long)PR_TSC_SIGSEGV) == 0 &&
-           syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW,
-                   &program) == 0;
-}
 
 static _Noreturn void child_run(pid_t parent, const struct area *area, char *const *argv,
                                 char *const *environment)
@@ -89,12 +51,16 @@ static _Noreturn void child_run(pid_t parent, const struct area *area, char *con
     (void)prctl(PR_SET_THP_DISABLE, 1L, 0L, 0L, 0L);
     if (ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0)
         _exit(REFUSED_PTRACE);
-    if (personality(ADDR_NO_RANDOMIZE) < 0 ||
-        setrlimit(RLIMIT_STACK, &(struct rlimit){TRACER_STACK_BYTES, TRACER_STACK_BYTES}) != 0)
-        _exit(REFUSED_LAYOUT);
+    /* This keeps a sealed vDSO out of the way. Docker forbids it, and nothing else needs it. */
+    (void)personality(ADDR_NO_RANDOMIZE);
+    /* The kernel derives its limit on arguments from this one. */
+    if (setrlimit(RLIMIT_STACK, &(struct rlimit){TRACER_STACK_BYTES, TRACER_STACK_BYTES}) != 0)
+        _exit(REFUSED_STACK);
     (void)raise(SIGSTOP);
-    if (!filter_install())
+    if (!vsyscall_close())
         _exit(REFUSED_FILTER);
+    if (prctl(PR_SET_TSC, (long)PR_TSC_SIGSEGV) != 0)
+        _exit(REFUSED_COUNTER);
     (void)syscall(SYS_execveat, STUB_DESCRIPTOR, "", argv, environment, AT_EMPTY_PATH);
     (void)syscall(SYS_exit_group, REFUSED_OTHER);
     __builtin_unreachable();
@@ -124,29 +90,34 @@ static struct tracee *process_add(const struct traced_process *like, pid_t pid)
 }
 
 static struct tracee *spawn(struct tracer *tracer, struct area *area, char *const *argv,
-                            char *const *environment, const uint8_t *random, int *refusal)
+                            char *const *environment, const uint8_t *random)
 {
     const pid_t parent = getpid(), pid = fork();
 
-    *refusal = REFUSED_OTHER;
     if (pid == 0)
         child_run(parent, area, argv, environment);
-    if (pid < 0)
+    if (pid < 0) {
+        tracer->refusal = call_refusal(SYS_clone, errno);
         return NULL;
+    }
     int status = tracee_wait(pid);
     (void)ptrace(PTRACE_SETOPTIONS, pid, NULL, (long)TRACE_OPTIONS);
     while (WIFSTOPPED(status) && !status_is(status, PTRACE_EVENT_EXEC)) {
-        (void)ptrace(PTRACE_CONT, pid, NULL, NULL);
+        const bool fatal = WSTOPSIG(status) == SIGSYS || WSTOPSIG(status) == SIGSEGV;
+        (void)ptrace(PTRACE_CONT, pid, NULL, fatal ? (long)WSTOPSIG(status) : 0L);
         status = tracee_wait(pid);
     }
     if (!WIFSTOPPED(status)) {
-        *refusal = WIFEXITED(status) ? WEXITSTATUS(status) : REFUSED_PTRACE;
+        tracer->refusal = WIFEXITED(status) ? refusal_text(WEXITSTATUS(status))
+                                            : sim_limit_of_signal(WTERMSIG(status));
         return NULL;
     }
     struct tracee *const tracee =
         process_add(&(struct traced_process){.tracer = tracer, .area = area}, pid);
-    if (program_begin(tracee, random))
+    program_begin(tracee, random);
+    if (!tracee->lost)
         return tracee;
+    tracer->refusal = tracer_loss(tracee);
     tracer_kill(tracee);
     return NULL;
 }
@@ -155,12 +126,16 @@ struct tracee *tracer_spawn(struct tracer *tracer, struct shared_clock *clock, c
                             char *const *environment, const uint8_t *random)
 {
     struct area *area = tracer->areas;
-    int refusal;
 
     while (area != NULL && area->bytes + AREA_CLOCK != (uint8_t *)clock)
         area = area->next;
     octo_assert(area != NULL);
-    return spawn(tracer, area, argv, environment, random, &refusal);
+    return spawn(tracer, area, argv, environment, random);
+}
+
+const char *tracer_refusal(const struct tracer *tracer)
+{
+    return tracer->refusal != NULL ? tracer->refusal : "it was killed from outside the simulator";
 }
 
 /* ---- Further threads, processes and programs ------------------------------------------------- */
@@ -172,8 +147,11 @@ struct tracee *tracer_clone(struct tracee *parent, uint64_t flags, uint64_t stac
                                  : (flags & CLONE_VM) | CLONE_PARENT | SIGCHLD;
     const int64_t tid = tracee_call(parent, SYS_clone, (const uint64_t[6]){real});
 
-    if (tid <= 0 || !WIFSTOPPED(tracee_wait((pid_t)tid)))
+    if (tid <= 0 || !WIFSTOPPED(tracee_wait((pid_t)tid))) {
+        parent->process->tracer->refusal =
+            tid < 0 && !parent->lost ? call_refusal(SYS_clone, (int)-tid) : tracer_loss(parent);
         return NULL;
+    }
     struct tracee *const child =
         thread ? thread_add(parent->process, (pid_t)tid) : process_add(parent->process, (pid_t)tid);
     child->registers = parent->registers;
@@ -205,7 +183,16 @@ static int64_t file_lend(struct tracee *tracee, const struct mapped_file *file)
         tracee, SYS_open,
         (const uint64_t[6]){AREA_ADDRESS + AREA_SCRATCH, file->writable ? O_RDWR : O_RDONLY});
     process->file = opened == FILE_DESCRIPTOR ? *file : (struct mapped_file){.identity = 0};
+    if (opened < 0)
+        tracee_abandon(tracee, call_refusal(SYS_open, (int)-opened));
     return opened < 0 ? opened : 0;
+}
+
+/* The model has checked the program's rights, so these errors come from a policy of the host. */
+static void denial_check(struct tracee *tracee, uint64_t number, int64_t result)
+{
+    if (result == -EPERM || result == -ENOSYS || (result == -EACCES && number == SYS_mmap))
+        tracee_abandon(tracee, call_refusal(number, (int)-result));
 }
 
 int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struct mapped_file *file)
@@ -223,6 +210,9 @@ int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struc
     const int64_t address = tracee_call(
         tracee, SYS_mmap,
         (const uint64_t[6]){arguments[0], size, rights, flags, FILE_DESCRIPTOR, offset});
+    if (address == -EPERM && file != NULL && (rights & PROT_EXEC) != 0)
+        tracee_abandon(tracee, "it runs code that the host forbids, as on a mount with noexec");
+    denial_check(tracee, SYS_mmap, address);
     if (address < 0 || (rights & PROT_EXEC) == 0)
         return address;
     const struct code_range code = {(uint64_t)address,
@@ -243,6 +233,7 @@ int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_
     if (number == SYS_mremap && (arguments[3] & MREMAP_FIXED) != 0)
         watches_drop(tracee, arguments[4], arguments[2]);
     const int64_t result = tracee_call(tracee, number, arguments);
+    denial_check(tracee, number, result);
     /* The real kernel merges fewer maps after a fork, and mremap works only within one. */
     if (number == SYS_mremap && result == -EFAULT)
         borrowed_give_up("a program moves memory that it has mapped before and after the copy");
@@ -270,6 +261,8 @@ static void arguments_write(const struct area *area, const struct exec *exec)
     }
     for (uint32_t i = 0; i < exec->argument_count; i++)
         *array++ = exec->arguments[i];
+    if (exec->word_count + exec->argument_count == 0) /* as Linux does since 5.18 */
+        *array++ = AREA_ADDRESS + AREA_SCRATCH;
     *array = 0;
 }
 
@@ -294,9 +287,11 @@ int64_t tracer_exec(struct tracee *tracee, const struct exec *exec)
         (void)ptrace(PTRACE_CONT, process->pid, NULL, NULL);
         status = tracee_wait(-getpgid(process->pid));
     }
-    if (status_is(status, PTRACE_EVENT_SECCOMP)) {
+    if (status_is(status, 0)) {
         tracee_load(tracee);
-        const int64_t result = (int64_t)tracee->registers.rdi;
+        const int64_t result = (int64_t)tracee->registers.r12;
+        if (result != -E2BIG && result != -EFAULT)
+            tracee_abandon(tracee, result < 0 ? call_refusal(SYS_execveat, (int)-result) : NULL);
         tracee->registers = saved;
         tracee->changed = true;
         return result;
@@ -304,7 +299,8 @@ int64_t tracer_exec(struct tracee *tracee, const struct exec *exec)
     tracee->tid = process->pid;
     memset(tracee->watched, 0, sizeof tracee->watched);
     process->leader_parked = false;
-    tracee->lost = !status_is(status, PTRACE_EVENT_EXEC) || !program_begin(tracee, exec->random);
+    tracee->lost = !status_is(status, PTRACE_EVENT_EXEC);
+    program_begin(tracee, exec->random);
     return 0;
 }
 
@@ -327,9 +323,8 @@ void tracer_exit(struct tracee *tracee)
     if (tracee->tid == process->pid) {
         process->leader_parked = true;
     } else {
-        tracee_prepare(tracee, SYS_exit, (const uint64_t[6]){0});
-        while (!tracee->lost)
-            (void)tracee_resume(tracee, PTRACE_CONT, 0);
+        (void)tracee_call(tracee, SYS_exit, (const uint64_t[6]){0});
+        tracee_abandon(tracee, NULL); /* if the host has refused that */
         reap(tracee->tid);
     }
     while (*link != tracee)
@@ -351,6 +346,7 @@ static void process_kill(struct traced_process **link)
     }
     reap(process->pid);
     *link = process->next;
+    free(process->strings);
     free(process);
 }
 
@@ -388,6 +384,7 @@ struct tracer *tracer_create(bool first_core)
         free(tracer);
         return NULL;
     }
+    sim_limits_watch();
     tracer->never_traps = patches_cpuid();
     if (!tracer->never_traps)
         processor_claim();
@@ -438,60 +435,4 @@ struct shared_clock *tracer_clock(struct tracer *tracer)
     tracer->areas = area;
     vdso_write(area->bytes);
     return (struct shared_clock *)(void *)(area->bytes + AREA_CLOCK);
-}
-
-static bool memory_calls_work(void)
-{
-    char from = 1, to = 0;
-    const struct iovec here = {&from, 1}, there = {&to, 1};
-
-    return process_vm_writev(getpid(), &here, 1, &there, 1, 0) == 1 &&
-           process_vm_readv(getpid(), &here, 1, &there, 1, 0) == 1;
-}
-
-/* Returns 0 if a process can be started, and otherwise an enum refusal. */
-static int trial(void)
-{
-    static const uint8_t random[TRACER_RANDOM_BYTES];
-    char *const words[] = {"trial", NULL};
-    int refusal = REFUSED_OTHER;
-
-    if (!memory_calls_work())
-        return REFUSED_MEMORY;
-    struct tracer *const tracer = tracer_create(false);
-    if (tracer == NULL)
-        return refusal;
-    if (access("/proc/self/fd", X_OK) == 0 && tracer_clock(tracer) != NULL &&
-        spawn(tracer, tracer->areas, words, words + 1, random, &refusal) != NULL)
-        refusal = 0;
-    tracer_destroy(tracer);
-    return refusal;
-}
-
-const char *tracer_unsupported(void)
-{
-    static int refusal = -1;
-    const char *const way = getenv(CPUID_VARIABLE);
-
-    if (way != NULL && way[0] != '\0' && strcmp(way, "patch") != 0)
-        return CPUID_VARIABLE " must be 'patch', or empty";
-    if (refusal < 0)
-        refusal = trial();
-    switch (refusal) {
-    case 0:
-        return NULL;
-    case REFUSED_PTRACE:
-        return "this system forbids ptrace, or a debugger traces the simulator's children";
-    case REFUSED_LAYOUT:
-        return "this system forbids fixed addresses (personality) or a stack of 8 MiB; "
-               "Docker needs --security-opt seccomp=unconfined";
-    case REFUSED_FILTER:
-        return "this system forbids seccomp filters, or traps of the time-stamp counter";
-    case REFUSED_MEMORY:
-        return "this system forbids process_vm_readv or process_vm_writev; "
-               "Docker needs --security-opt seccomp=unconfined";
-    default:
-        return "a program in memory cannot be started under ptrace (see vm.memfd_noexec), or /proc "
-               "is not mounted";
-    }
 }

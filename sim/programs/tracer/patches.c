@@ -87,10 +87,39 @@ void tracer_breakpoint_clear(const struct tracee *tracee, uint64_t address, uint
     (void)code_replace(tracee, address, OPCODE_BREAKPOINT, before);
 }
 
+/* Neighbouring sites share one read and one write of their word. */
+struct code_word {
+    uint64_t address; /* 0: none has been read */
+    uint8_t bytes[8];
+};
+
+static void word_store(const struct tracee *tracee, const struct code_word *word)
+{
+    long value;
+
+    memcpy(&value, word->bytes, sizeof value);
+    if (word->address != 0)
+        (void)ptrace(PTRACE_POKETEXT, tracee->tid, word->address, value);
+}
+
+static void word_patch(const struct tracee *tracee, struct code_word *word, uint64_t address,
+                       const struct site *site)
+{
+    if (word->address != address - address % 8) {
+        word_store(tracee, word);
+        word->address = address - address % 8;
+        const long value = ptrace(PTRACE_PEEKTEXT, tracee->tid, word->address, NULL);
+        memcpy(word->bytes, &value, sizeof value);
+    }
+    if (word->bytes[address % 8] == site->before)
+        word->bytes[address % 8] = site->after;
+}
+
 static void sites_apply(struct tracee *tracee, const struct sites *sites,
                         const struct code_range *range, uint64_t offset)
 {
     const bool traps = tracee->process->traps_cpuid;
+    struct code_word word = {.address = 0};
 
     if (!sites->is_elf)
         watch_add(tracee->process, WATCH_GENERATED, range);
@@ -104,8 +133,9 @@ static void sites_apply(struct tracee *tracee, const struct sites *sites,
             watch_add(tracee->process, WATCH_DOUBTFUL,
                       &(struct code_range){page, page + PAGE_BYTES, range->rights});
         else if (site->kind == SITE_ALWAYS || !traps)
-            (void)code_replace(tracee, address, site->before, site->after);
+            word_patch(tracee, &word, address, site);
     }
+    word_store(tracee, &word);
 }
 
 void patches_apply(struct tracee *tracee, const struct code_range *range, int handle,

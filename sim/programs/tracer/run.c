@@ -1,8 +1,11 @@
-/* This runs one thread from stop to stop. */
+/* This runs one thread from stop to stop. PTRACE_SYSEMU stops each system call before a seccomp
+ * filter of the host can see it, and the kernel then skips the call. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
+#include "sim/base/host_limits.h"
 
+#include <asm/prctl.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,13 +16,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define NO_CALL         UINT64_MAX /* in orig_rax: the kernel skips the call, and keeps rax */
+#define NO_CALL         UINT64_MAX /* in orig_rax: the kernel restarts no call, and keeps rax */
 #define CALL_BYTES      2u         /* of the instruction `syscall` */
 #define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
 #define THOROUGH_NS     200000000u /* Until a program has spun, probes are short for this long. */
 #define WAITING_SECONDS 2u         /* of CPU time, after which a loop that only waits is endless */
 #define ENDLESS_SECONDS 30u        /* after which any computation is */
 #define MEMORY_TICKS    8u         /* of the watchdog, between two looks at a process's size */
+#define CODE_SEGMENT    0x33u      /* of 64-bit programs */
 #define PUSH_FLAGS      0x9cu      /* the opcode of pushf */
 
 int tracee_wait(pid_t tid)
@@ -36,6 +40,29 @@ bool status_is(int status, int event)
     return WIFSTOPPED(status) && status >> 16 == event;
 }
 
+static bool status_is_call(int status)
+{
+    return WIFSTOPPED(status) && WSTOPSIG(status) == (SIGTRAP | 0x80);
+}
+
+void tracee_abandon(struct tracee *tracee, const char *why)
+{
+    if (tracee->lost)
+        return;
+    (void)kill(tracee->tid, SIGKILL); /* Linux takes the ID of any thread. */
+    tracee->lost = true;
+    tracee->loss = why;
+}
+
+const char *tracer_loss(const struct tracee *tracee)
+{
+    if (!tracee->lost || tracee->loss != NULL)
+        return tracee->loss;
+    const char *const limit =
+        sim_limit_of_signal(tracee->fatal_signal != 0 ? tracee->fatal_signal : SIGKILL);
+    return limit != NULL ? limit : "it was killed from outside the simulator";
+}
+
 int tracee_resume(struct tracee *tracee, int request, int signal)
 {
     if (tracee->lost)
@@ -48,6 +75,11 @@ int tracee_resume(struct tracee *tracee, int request, int signal)
     (void)ptrace((enum __ptrace_request)request, tracee->tid, NULL, (long)signal);
     const int status = tracee_wait(tracee->tid);
     tracee->lost = !WIFSTOPPED(status) || status_is(status, PTRACE_EVENT_EXIT);
+    if (tracee->lost) {
+        long end = status;
+        (void)ptrace(PTRACE_GETEVENTMSG, tracee->tid, NULL, &end);
+        tracee->fatal_signal = WIFSIGNALED((int)end) ? WTERMSIG((int)end) : 0;
+    }
     return status;
 }
 
@@ -68,6 +100,11 @@ void tracee_prepare(struct tracee *tracee, uint64_t number, const uint64_t argum
     registers->r10 = arguments[3];
     registers->r8 = arguments[4];
     registers->r9 = arguments[5];
+    /* The thread then stops itself. int3 would replace what the kernel knows of its last trap. */
+    registers->r12 = SYS_tkill;
+    registers->rbx = (uint32_t)tracee->tid;
+    registers->rbp = SIGTRAP;
+    registers->eflags &= ~(uint64_t)TRAP_FLAG;
     tracee->changed = true;
 }
 
@@ -76,11 +113,12 @@ int64_t tracee_call(struct tracee *tracee, uint64_t number, const uint64_t argum
     const struct user_regs_struct saved = tracee->registers;
 
     tracee_prepare(tracee, number, arguments);
-    while (!status_is(tracee_resume(tracee, PTRACE_CONT, 0), PTRACE_EVENT_SECCOMP) &&
-           !tracee->lost) {
+    while (!tracee->lost && tracee->registers.rip != vdso_native() + NATIVE_BYTES) {
+        if (WSTOPSIG(tracee_resume(tracee, PTRACE_CONT, 0)) == SIGSYS)
+            tracee_abandon(tracee, call_refusal(number, EPERM));
+        tracee_load(tracee);
     }
-    tracee_load(tracee);
-    const int64_t result = tracee->lost ? -ESRCH : (int64_t)tracee->registers.rdi;
+    const int64_t result = tracee->lost ? -ESRCH : (int64_t)tracee->registers.r12;
     tracee->registers = saved;
     tracee->changed = true;
     return result;
@@ -124,21 +162,50 @@ void tracer_jump(struct tracee *tracee, uint64_t address)
     tracee->changed = true;
 }
 
+static bool debug_register_set(const struct tracee *tracee, uint32_t number, uint64_t value)
+{
+    return ptrace(PTRACE_POKEUSER, tracee->tid,
+                  offsetof(struct user, u_debugreg) + number * sizeof value, value) == 0;
+}
+
+/* Some hypervisors accept an address, and never stop there. So the first use is a trial. */
+static bool debug_registers_work(struct tracee *tracee)
+{
+    static bool work;
+    const struct user_regs_struct saved = tracee->registers;
+
+    if (work || !debug_register_set(tracee, 0, vdso_call()) || !debug_register_set(tracee, 7, 1))
+        return work;
+    tracer_jump(tracee, vdso_call());
+    for (int status = 0; !work && !status_is_call(status) && !tracee->lost;) {
+        status = tracee_resume(tracee, PTRACE_SYSEMU, 0);
+        work = !tracee->lost && WSTOPSIG(status) == SIGTRAP;
+    }
+    tracee->registers = saved;
+    tracee->changed = true;
+    return debug_register_set(tracee, 7, 0) && work;
+}
+
 void tracer_watch(struct tracee *tracee, uint32_t number, uint64_t address)
 {
     octo_assert(number < TRACER_WATCHES);
     const uint64_t before = tracee->watched[number];
-    long enabled = 0;
+    uint64_t enabled = 0;
 
-    tracee->watched[number] = address;
-    if (address != 0 && address != before)
-        (void)ptrace(PTRACE_POKEUSER, tracee->tid,
-                     offsetof(struct user, u_debugreg) + number * sizeof address, address);
-    if ((address != 0) == (before != 0))
+    if (address == before)
         return;
+    tracee->watched[number] = address;
     for (uint32_t i = 0; i < TRACER_WATCHES; i++)
-        enabled |= (long)(tracee->watched[i] != 0) << 2 * i;
-    (void)ptrace(PTRACE_POKEUSER, tracee->tid, offsetof(struct user, u_debugreg[7]), enabled);
+        enabled |= (uint64_t)(tracee->watched[i] != 0) << 2 * i;
+    errno = 0;
+    bool set = address == 0 ||
+               (debug_registers_work(tracee) && debug_register_set(tracee, number, address));
+    if (set && (address == 0 || before == 0))
+        set = debug_register_set(tracee, 7, enabled);
+    if (!set && errno != ESRCH)
+        tracee_abandon(tracee, "this host has no free debug registers, which stop threads in "
+                               "generated code; use another host, or set 'preemption: off' and let "
+                               "loops sleep while they wait");
 }
 
 uint64_t tracer_watched(const struct tracee *tracee, uint32_t number)
@@ -186,20 +253,53 @@ static bool signal_describe(struct tracee *tracee, struct stop *stop)
            !watch_enter(tracee, &stop->signal);
 }
 
+/* Of arch_prctl, the simulated Linux has only the bases of FS and GS. */
+static int64_t base_control(struct tracee *tracee, uint32_t request, uint64_t address)
+{
+    struct user_regs_struct *const registers = &tracee->registers;
+    unsigned long long *const base = request == ARCH_SET_FS || request == ARCH_GET_FS
+                                         ? &registers->fs_base
+                                         : &registers->gs_base;
+
+    if (request == ARCH_GET_FS || request == ARCH_GET_GS)
+        return tracer_write(tracee, address, base, sizeof *base) ? 0 : -EFAULT;
+    if (request != ARCH_SET_FS && request != ARCH_SET_GS)
+        return -EINVAL;
+    if (address >= TRACER_STACK_END)
+        return -EPERM;
+    *base = address;
+    return 0;
+}
+
+/* False: the tracer has answered the call. Only `syscall` leaves its return address in rcx. */
+static bool call_describe(struct tracee *tracee, struct stop *stop)
+{
+    const struct user_regs_struct *const registers = &tracee->registers;
+    const uint64_t arguments[] = {registers->rdi, registers->rsi, registers->rdx,
+                                  registers->r10, registers->r8,  registers->r9};
+
+    if (registers->rcx != registers->rip || registers->cs != CODE_SEGMENT) {
+        tracee_abandon(tracee, "it made a 32-bit system call, which is not simulated");
+        stop->kind = STOP_LOST;
+        return true;
+    }
+    if (registers->orig_rax == SYS_arch_prctl) {
+        tracer_return(tracee, base_control(tracee, (uint32_t)arguments[0], arguments[1]));
+        return false;
+    }
+    stop->kind = STOP_CALL;
+    stop->number = registers->orig_rax;
+    memcpy(stop->arguments, arguments, sizeof arguments);
+    return true;
+}
+
 /* False: the model need not know of the stop. */
 static bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
 {
-    const struct user_regs_struct *const registers = &tracee->registers;
-
-    if (status_is(status, PTRACE_EVENT_SECCOMP)) {
-        const uint64_t arguments[] = {registers->rdi, registers->rsi, registers->rdx,
-                                      registers->r10, registers->r8,  registers->r9};
-        stop->kind = STOP_CALL;
-        stop->number = registers->orig_rax;
-        memcpy(stop->arguments, arguments, sizeof arguments);
-        return true;
-    }
-    return ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &stop->signal) == 0 &&
+    if (status_is_call(status))
+        return call_describe(tracee, stop);
+    return !vsyscall_redirect(tracee, status) &&
+           ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &stop->signal) == 0 &&
            signal_describe(tracee, stop);
 }
 
@@ -215,8 +315,7 @@ bool tracee_step(struct tracee *tracee)
         return false;
     if (opcode == PAUSE_PATCH && pause_answer(tracee))
         return true;
-    const uint64_t address = tracee->registers.rip;
-    const int status = tracee_resume(tracee, PTRACE_SINGLESTEP, 0);
+    const int status = tracee_resume(tracee, PTRACE_SYSEMU_SINGLESTEP, 0);
     tracee_load(tracee);
     if (tracee->lost)
         return false;
@@ -225,28 +324,26 @@ bool tracee_step(struct tracee *tracee)
         tracee->registers.eflags &= ~(uint64_t)TRAP_FLAG;
         tracee->changed = true;
     }
+    if (status_is_call(status)) { /* in code that cannot be read */
+        tracer_repeat(tracee, tracee->registers.orig_rax);
+        return false;
+    }
+    if (vsyscall_redirect(tracee, status))
+        return true;
     if (WSTOPSIG(status) != SIGTRAP)
         return known && ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &signal) == 0 &&
                is_protection_fault(&signal) && processor_answer(tracee, &instruction);
     uint16_t flags;
-    /* The first step after a system call only leaves the kernel. */
-    if (opcode == PUSH_FLAGS && tracee->registers.rip != address &&
-        tracer_read(tracee, tracee->registers.rsp, &flags, sizeof flags)) {
+    if (opcode == PUSH_FLAGS && tracer_read(tracee, tracee->registers.rsp, &flags, sizeof flags)) {
         flags &= (uint16_t)~TRAP_FLAG; /* The step has set it. */
         (void)tracer_write(tracee, tracee->registers.rsp, &flags, sizeof flags);
     }
     return true;
 }
 
-/* The first step after a system call only leaves the kernel, and must not count. */
 bool tracer_step(struct tracee *tracee)
 {
-    const struct user_regs_struct before = tracee->registers;
-
     if (!watch_step(tracee))
-        return false;
-    if (tracee->registers.rip == before.rip && tracee->registers.rcx == before.rcx &&
-        !watch_step(tracee))
         return false;
     if ((tracee->registers.eflags & RESUME_FLAG) != 0)
         tracer_jump(tracee, tracee->registers.rip);
@@ -265,14 +362,16 @@ bool tracer_stores(const struct tracee *tracee)
  * again, and takes the signal. */
 static void race_undo(struct tracee *tracee, int status)
 {
-    if (status_is(status, PTRACE_EVENT_SECCOMP)) {
+    if (status_is_call(status)) {
         tracer_repeat(tracee, tracee->registers.orig_rax);
     } else if (WSTOPSIG(status) == SIGTRAP) {
         siginfo_t signal = {.si_code = 0};
         (void)ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &signal);
         tracer_jump(tracee, tracee->registers.rip - (signal.si_code != TRAP_HWBKPT)); /* int3 */
+    } else {
+        (void)vsyscall_redirect(tracee, status);
     }
-    (void)tracee_resume(tracee, PTRACE_CONT, 0);
+    (void)tracee_resume(tracee, PTRACE_SYSEMU, 0);
     tracee_load(tracee);
 }
 
@@ -306,7 +405,7 @@ static bool limit_is_met(const struct tracee *tracee, struct stop *stop)
 static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct stop *stop)
 {
     for (watchdog_begin(tracee, limit_ns);; watchdog_continue(tracee)) {
-        const int status = tracee_resume(tracee, PTRACE_CONT, 0);
+        const int status = tracee_resume(tracee, PTRACE_SYSEMU, 0);
         const uint64_t used_ns = watchdog_end();
         tracee_load(tracee);
         if (limit_is_met(tracee, stop))

@@ -245,6 +245,27 @@ static void site_add(struct search *search, size_t offset, enum site_kind kind, 
     sites->items[sites->count++] = (struct site){offset, kind, search->file[offset], after};
 }
 
+/* xsave also stores the host's MXCSR_MASK, which has one more bit on AMD. This replaces the last
+ * four stores below and the xsave with as many instructions, which also clear that bit. */
+static void mxcsr_mask_hide(struct search *search, size_t offset)
+{
+    static const char before[] = "\x48\x89\x94\x24\x60\x02\0\0\x48\x89\x94\x24\x68\x02\0\0"
+                                 "\x48\x89\x94\x24\x70\x02\0\0\x48\x89\x94\x24\x78\x02\0\0"
+                                 "\x0f\xae\x64\x24\x40";
+    static const char after[] = "\x0f\xae\xa4\x24\x40\0\0\0" /* xsave 0x40(%rsp) */
+                                "\x66\x89\x94\x24\x5e\0\0\0" /* mov %dx, 0x5e(%rsp) */
+                                "\x0f\x57\xc0" /* xorps %xmm0, %xmm0, which is saved */
+                                "\x66\x0f\x11\x84\x24\x60\x02\0\0"  /* movupd %xmm0, 0x260(%rsp) */
+                                "\x66\x0f\x11\x84\x24\x70\x02\0\0"; /* movupd %xmm0, 0x270(%rsp) */
+    const size_t size = sizeof before - 1, stores = 32, at = offset - stores;
+
+    _Static_assert(sizeof before == sizeof after, "the code keeps its size");
+    if (offset < stores || size > search->size - at || memcmp(search->file + at, before, size) != 0)
+        return;
+    for (size_t i = 0; i < size; i++)
+        site_add(search, at + i, SITE_ALWAYS, (uint8_t)after[i]);
+}
+
 /* The dynamic linker of glibc saves the vector state on the stack at each lazy binding, which is
  * too often for a trap. Its mask is cut to the model's components instead. The code is:
  *
@@ -263,6 +284,7 @@ static void mask_cut(struct search *search, size_t offset)
     site_add(search, at - 6, SITE_ALWAYS, search->file[at - 6] & MODEL_COMPONENTS);
     for (size_t i = 5; i > 2; i--)
         site_add(search, at - i, SITE_ALWAYS, 0);
+    mxcsr_mask_hide(search, offset);
 }
 
 static void candidate_settle(struct search *search, const struct candidate *candidate)

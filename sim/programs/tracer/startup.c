@@ -1,5 +1,5 @@
-/* The real kernel executes only a stub, which empties the address space and puts the arguments on
- * a new stack. This removes what the host has left in the process: its vDSO, its auxiliary vector,
+/* The real kernel executes only a stub, which empties the address space and collects the arguments.
+ * This removes what the host has left in the process: its vDSO, its stack, which may lie anywhere,
  * and the way to its processor. The model then maps the program. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/state.h"
@@ -11,11 +11,13 @@
 #include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #define SIGNAL_STACK_BYTES 1776u /* that a frame needs, as Linux counts on such a processor */
 #define TICKS_PER_SECOND   100u
-#define ENTRIES_MAX        64u /* of the kernel's vector */
+#define STUB_ADDRESS       0x400000u
+#define PLATFORM           "x86_64"
 #ifndef AT_MINSIGSTKSZ
 #define AT_MINSIGSTKSZ 51
 #endif
@@ -25,12 +27,12 @@
 
 /* ---- The stub -------------------------------------------------------------------------------- */
 
-/* Its one page lies where the area belongs. Its two instructions map the area over it, so the next
- * ones are those that follow the call at vdso_native(). */
+/* It maps the area, and goes on there as any call of tracee_prepare does. */
 int stub_create(void)
 {
-    static const uint8_t code[] = {0xb0, SYS_mmap, 0x0f, 0x05}; /* mov $SYS_mmap, %al; syscall */
-    const uint64_t entry = vdso_native() - 2;
+    /* mov $SYS_mmap, %al; syscall; jmp *%r13 */
+    static const uint8_t code[] = {0xb0, SYS_mmap, 0x0f, 0x05, 0x41, 0xff, 0xe5};
+    const uint64_t entry = STUB_ADDRESS + PAGE_BYTES - sizeof code;
     const struct {
         Elf64_Ehdr header;
         Elf64_Phdr segments[2];
@@ -43,16 +45,15 @@ int stub_create(void)
                .e_ehsize = sizeof(Elf64_Ehdr),
                .e_phentsize = sizeof(Elf64_Phdr),
                .e_phnum = 2},
-              {{PT_LOAD, PF_R | PF_X, 0, AREA_ADDRESS, 0, PAGE_BYTES, PAGE_BYTES, PAGE_BYTES},
+              {{PT_LOAD, PF_R | PF_X, 0, STUB_ADDRESS, 0, PAGE_BYTES, PAGE_BYTES, PAGE_BYTES},
                {.p_type = PT_GNU_STACK, .p_flags = PF_R | PF_W}}};
     uint8_t page[PAGE_BYTES] = {0};
     int stub = memfd_create("octo-program", MFD_EXEC);
 
     if (stub < 0 && errno == EINVAL) /* before Linux 6.3 */
         stub = memfd_create("octo-program", 0);
-    octo_assert(entry - AREA_ADDRESS >= sizeof head);
     memcpy(page, &head, sizeof head);
-    memcpy(page + (entry - AREA_ADDRESS), code, sizeof code);
+    memcpy(page + (entry - STUB_ADDRESS), code, sizeof code);
     return stub >= 0 && write(stub, page, sizeof page) == sizeof page ? stub : -1;
 }
 
@@ -65,71 +66,67 @@ static bool stub_run(struct tracee *tracee)
                    (const uint64_t[6]){AREA_ADDRESS, AREA_BYTES, PROT_READ | PROT_WRITE | PROT_EXEC,
                                        MAP_SHARED | MAP_FIXED, AREA_DESCRIPTOR, 0});
     tracee->registers.rip = first.rip;
+    tracee->registers.r13 = vdso_native() + 2;
     (void)tracee_resume(tracee, PTRACE_CONT, 0);
     tracee_load(tracee);
-    const bool mapped = !tracee->lost && tracee->registers.rdi == AREA_ADDRESS;
+    const bool mapped = !tracee->lost && tracee->registers.r12 == AREA_ADDRESS;
     tracee->registers = first;
     tracer_return(tracee, 0);
     return mapped;
 }
 
-/* ---- The auxiliary vector -------------------------------------------------------------------- */
+/* ---- The first stack ------------------------------------------------------------------------- */
 
-/* The new stack has the number of arguments, their addresses, those of the environment, and the
- * vector. Above it are the random bytes and the strings, at addresses that no host changes. */
-struct first_stack {
-    uint64_t *words;
-    size_t count, lists;       /* of all words, and of those before the vector */
-    uint64_t random, platform; /* These three are addresses from the kernel's vector. */
-    uint64_t name;
+/* A stack has, from its lowest address: the number of arguments, their addresses, those of the
+ * environment, the auxiliary vector, the random bytes, the platform, the strings of both lists, the
+ * program's path and 8 zeros. This is a copy of the host's. */
+struct first_strings {
+    uint64_t address;  /* of `words` on that stack */
+    uint64_t from, to; /* the addresses of the strings there */
+    size_t lists;      /* the number of words before the vector */
+    uint64_t words[];
 };
 
-static bool stack_read(const struct tracee *tracee, struct first_stack *stack)
+/* Returns NULL if the process has died. A read ends early at the top of the stack. */
+static struct first_strings *strings_read(const struct tracee *tracee)
 {
-    const size_t count = (TRACER_STACK_END - tracee->registers.rsp) / 8;
+    struct first_strings *strings = NULL;
+    size_t capacity = PAGE_BYTES;
+    ssize_t size;
 
-    if (count > TRACER_STACK_BYTES / 8)
-        return false;
-    uint64_t *const words = stack->words = calloc(count + 2 * ENTRIES_MAX, 8);
-    octo_assert(words != NULL);
-    if (!tracer_read(tracee, tracee->registers.rsp, words, 8 * count) || words[0] + 2 >= count)
-        return false;
+    do {
+        capacity *= 4;
+        free(strings);
+        strings = calloc(1, sizeof *strings + capacity);
+        octo_assert(strings != NULL);
+        const struct iovec here = {strings->words, capacity};
+        const struct iovec there = {(void *)tracee->registers.rsp, capacity};
+        size = process_vm_readv(tracee->tid, &here, 1, &there, 1, 0);
+    } while (size == (ssize_t)capacity);
+    const uint64_t *const words = strings->words;
+    const size_t count = size > 0 ? (size_t)size / 8 : 0;
     size_t at = words[0] + 2;
-    while (words[at] != 0)
+    while (at < count && words[at] != 0)
         at++;
-    for (stack->lists = ++at; words[at] != AT_NULL; at += 2) {
-        if (words[at] == AT_RANDOM)
-            stack->random = words[at + 1];
-        else if (words[at] == AT_PLATFORM)
-            stack->platform = words[at + 1];
-        else if (words[at] == AT_EXECFN)
-            stack->name = words[at + 1];
+    for (strings->lists = ++at; at + 1 < count && words[at] != AT_NULL; at += 2) {
+        if (words[at] == AT_EXECFN)
+            strings->to = words[at + 1];
     }
-    stack->count = at + 2;
-    octo_assert(stack->count <= count);
-    return true;
+    strings->address = tracee->registers.rsp;
+    strings->from = words[1];
+    if (strings->to - strings->address < 8 * count)
+        return strings;
+    free(strings);
+    return NULL;
 }
 
-/* The strings end where the name of the program begins. */
-static struct stack_layout layout_of(const struct first_stack *stack, uint64_t address,
-                                     uint64_t end)
-{
-    const uint64_t *const words = stack->words;
-    const uint64_t environment = words[words[0] + 2] != 0 ? words[words[0] + 2] : stack->name;
+struct first_stack {
+    uint64_t random, platform, name; /* addresses */
+};
 
-    return (struct stack_layout){.stack = address,
-                                 .vector = address + 8 * stack->lists,
-                                 .vector_end = end,
-                                 .arguments = words[0] > 0 ? words[1] : environment,
-                                 .environment = environment,
-                                 .end = stack->name};
-}
-
-static bool stack_rewrite(struct tracee *tracee, const struct first_stack *stack,
-                          const struct program_start *start, struct stack_layout *layout)
+static void vector_fill(struct traced_process *process, const struct first_stack *stack,
+                        const struct program_start *start)
 {
-    static const uint64_t zeros[2 * ENTRIES_MAX];
-    struct traced_process *const process = tracee->process;
     /* clang-format off */
     const uint64_t vector[][2] = {
         {AT_SYSINFO_EHDR, AREA_ADDRESS},     {AT_MINSIGSTKSZ, SIGNAL_STACK_BYTES},
@@ -144,32 +141,52 @@ static bool stack_rewrite(struct tracee *tracee, const struct first_stack *stack
         {AT_EXECFN, stack->name},            {AT_PLATFORM, stack->platform},
         {AT_NULL, 0}};
     /* clang-format on */
-    const uint64_t old = tracee->registers.rsp, size = 8 * stack->lists + sizeof vector;
-    const uint64_t address = (stack->random - size) & ~15ull;
-    const uint64_t end = address + size;
 
     _Static_assert(sizeof vector == sizeof process->auxiliary, "core files have a copy");
-    octo_assert(old + 8 * stack->count <= stack->random);
     memcpy(process->auxiliary, vector, sizeof vector);
-    memcpy(stack->words + stack->lists, vector, sizeof vector);
-    *layout = layout_of(stack, address, end);
-    tracee->registers.rsp = address;
-    return tracer_write(tracee, old, zeros,
-                        address > old ? octo_min_u64(address - old, sizeof zeros) : 0) &&
-           tracer_write(tracee, address, stack->words, size) &&
-           tracer_write(tracee, end, zeros, stack->random - end) &&
-           tracer_write(tracee, stack->random, process->first_random, TRACER_RANDOM_BYTES);
+}
+
+/* The addresses are those that Linux chooses without randomization. */
+static bool stack_write(struct tracee *tracee, const struct program_start *start,
+                        struct stack_layout *layout)
+{
+    struct traced_process *const process = tracee->process;
+    struct first_strings *const strings = process->strings;
+    uint64_t *const words = strings->words;
+    const size_t path_bytes = strlen(start->path) + 1, list_bytes = 8 * strings->lists;
+    struct first_stack stack = {.name = TRACER_STACK_END - 8 - path_bytes};
+
+    for (size_t i = 1; i < strings->lists; i++)
+        words[i] += words[i] != 0 ? stack.name - strings->to : 0;
+    stack.platform = (words[1] & ~15ull) - sizeof PLATFORM;
+    stack.random = stack.platform - TRACER_RANDOM_BYTES;
+    vector_fill(process, &stack, start);
+    const uint64_t base = (stack.random - sizeof process->auxiliary - list_bytes) & ~15ull;
+    const uint64_t variable = words[words[0] + 2];
+    *layout = (struct stack_layout){.stack = base,
+                                    .vector = base + list_bytes,
+                                    .vector_end = base + list_bytes + sizeof process->auxiliary,
+                                    .arguments = words[1],
+                                    .environment = variable != 0 ? variable : stack.name,
+                                    .end = stack.name};
+    return tracer_write(tracee, base, words, list_bytes) &&
+           tracer_write(tracee, layout->vector, process->auxiliary, sizeof process->auxiliary) &&
+           tracer_write(tracee, stack.random, process->first_random, TRACER_RANDOM_BYTES) &&
+           tracer_write(tracee, stack.platform, PLATFORM, sizeof PLATFORM) &&
+           tracer_write(tracee, words[1], (char *)words + (strings->from - strings->address),
+                        strings->to - strings->from) &&
+           tracer_write(tracee, stack.name, start->path, path_bytes);
 }
 
 bool tracer_enter(struct tracee *tracee, const struct program_start *start,
                   struct stack_layout *layout)
 {
-    struct first_stack stack = {0};
-    const bool entered = stack_read(tracee, &stack) && stack_rewrite(tracee, &stack, start, layout);
+    const bool entered = !tracee->lost && stack_write(tracee, start, layout);
 
-    tracee->registers.rip = start->first;
-    tracee->changed = true;
-    free(stack.words);
+    tracee->registers.rsp = layout->stack;
+    tracer_jump(tracee, start->first);
+    free(tracee->process->strings);
+    tracee->process->strings = NULL;
     return entered;
 }
 
@@ -194,16 +211,42 @@ static void process_reset(struct tracee *tracee, const uint8_t *random)
         vectors_load_first(tracee, &tracer->first_vectors);
 }
 
-/* The host's vDSO lies below the area. A kernel that seals it leaves it there, above all other
- * maps. Only a thread's own access makes its stack grow, so the tracer could not write below it. */
-bool program_begin(struct tracee *tracee, const uint8_t *random)
+static bool unmap(struct tracee *tracee, uint64_t from, uint64_t to)
+{
+    return tracee_call(tracee, SYS_munmap, (const uint64_t[6]){from, to - from}) == 0;
+}
+
+/* A kernel that seals its vDSO refuses a range that has it. Then the maps go one by one. */
+static void host_maps_remove(struct tracee *tracee)
+{
+    if (unmap(tracee, 0, AREA_ADDRESS) &&
+        unmap(tracee, AREA_ADDRESS + AREA_BYTES, TRACER_STACK_END))
+        return;
+    struct memory memory = memory_open(tracee->tid, false);
+    for (struct region region; region_next(&memory, &region);) {
+        if (region.from != AREA_ADDRESS)
+            (void)unmap(tracee, region.from, region.to);
+    }
+    memory_close(&memory);
+}
+
+/* The area may replace a part of the host's stack, so that is read first. */
+void program_begin(struct tracee *tracee, const uint8_t *random)
 {
     tracee_load(tracee);
-    if (!stub_run(tracee))
-        return false;
+    if (tracee->lost || (tracee->process->strings = strings_read(tracee)) == NULL)
+        tracee_abandon(tracee, NULL);
+    else if (!stub_run(tracee))
+        tracee_abandon(tracee, refusal_text(REFUSED_OTHER));
+    if (tracee->lost)
+        return;
     process_reset(tracee, random);
-    (void)tracee_call(tracee, SYS_munmap, (const uint64_t[6]){0, AREA_ADDRESS});
-    return tracee_call(
-               tracee, SYS_rt_sigprocmask,
-               (const uint64_t[6]){SIG_BLOCK, 0, TRACER_STACK_END - TRACER_STACK_BYTES, 8}) == 0;
+    host_maps_remove(tracee);
+    const int64_t stack =
+        tracee_call(tracee, SYS_mmap,
+                    (const uint64_t[6]){TRACER_STACK_END - TRACER_STACK_BYTES, TRACER_STACK_BYTES,
+                                        PROT_READ | PROT_WRITE,
+                                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED | MAP_NORESERVE});
+    if (stack < 0)
+        tracee_abandon(tracee, call_refusal(SYS_mmap, (int)-stack));
 }

@@ -28,9 +28,11 @@
 /* FILE_DESCRIPTOR is open, but must not be used again. */
 #define FILE_OUTDATED UINT64_MAX
 
-#define TRACE_OPTIONS                                                                          \
-    (PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | \
-     PTRACE_O_TRACEFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACEEXIT)
+#define TRACE_OPTIONS                                                                       \
+    (PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | \
+     PTRACE_O_TRACEEXEC | PTRACE_O_TRACEEXIT)
+
+#define CPUID_VARIABLE "OCTO_CPUID"
 
 #define PAGE_BYTES 4096u
 #define SIGNALS    64
@@ -97,7 +99,8 @@ struct traced_process {
     bool has_handler; /* in the real kernel, for frames.c */
     uint64_t random;  /* the state of rdrand */
     uint8_t first_random[TRACER_RANDOM_BYTES];
-    uint64_t auxiliary[21][2]; /* the vector that its program began with */
+    struct first_strings *strings; /* from program_begin to tracer_enter; one block of malloc */
+    uint64_t auxiliary[21][2];     /* the vector that its program began with */
     struct watches watches;
     struct pauses pauses;
     uint64_t cycles[CYCLES_KEPT];            /* hashes of the loops in which it has spun */
@@ -115,6 +118,8 @@ struct tracee {
     pid_t tid;
     bool changed;                     /* `registers` must be stored before the thread runs. */
     bool lost;                        /* It has ended unexpectedly. */
+    const char *loss;                 /* why, if the tracer has ended it */
+    int fatal_signal;                 /* with which the host has ended it, or 0 */
     uint8_t length;                   /* of the instruction that reads the counter */
     bool spins;                       /* Its latest stop was STOP_SPIN. */
     bool asks_core;                   /* That instruction is rdtscp. */
@@ -127,6 +132,7 @@ struct tracer {
     struct traced_process *processes;
     struct area *areas;
     cpu_set_t cores; /* that this process had before */
+    const char *refusal;
     uint64_t memory_tick;
     bool never_traps;             /* cpuid, even if the host can */
     struct vectors first_vectors; /* of a new program */
@@ -140,9 +146,14 @@ void rewinds_end(void);
 /* ---- run.c ---- */
 
 /* tracee_resume resumes a thread with a ptrace request, and returns its next wait status. It marks
- * a thread that is ending as lost. tracee_load fetches its registers. */
+ * a thread that is ending as lost. tracee_load fetches its registers.
+ *
+ * A program's own code must run only under PTRACE_SYSEMU or PTRACE_SYSEMU_SINGLESTEP. With any
+ * other request, its calls would reach the host. */
 int tracee_resume(struct tracee *tracee, int request, int signal);
 void tracee_load(struct tracee *tracee);
+/* tracee_abandon kills a thread's process, and marks the thread as lost for this reason. */
+void tracee_abandon(struct tracee *tracee, const char *why);
 /* tracee_wait returns the next wait status of a thread, or of any in a process group if `tid` is
  * negative. It is 0 if there is no such thread. */
 int tracee_wait(pid_t tid);
@@ -156,12 +167,29 @@ int64_t tracee_call(struct tracee *tracee, uint64_t number, const uint64_t argum
  * the kernel or cause a stop. */
 bool tracee_step(struct tracee *tracee);
 
+/* ---- trial.c ---- */
+
+/* These are the exit statuses of a child that cannot become a tracee. */
+enum refusal { REFUSED_PTRACE = 1, REFUSED_STACK, REFUSED_FILTER, REFUSED_COUNTER, REFUSED_OTHER };
+
+/* These return a cause and its remedy, valid until the next call. The second is for a valid system
+ * call that has failed with a positive errno. */
+const char *refusal_text(enum refusal refusal);
+const char *call_refusal(uint64_t number, int error);
+
+/* ---- vsyscall.c ---- */
+
+/* vsyscall_close is for a new child. vsyscall_redirect follows tracee_load, and returns true if the
+ * thread has entered the page. It can then run on. */
+bool vsyscall_close(void);
+bool vsyscall_redirect(struct tracee *tracee, int status);
+
 /* ---- startup.c ---- */
 
 /* stub_create returns a descriptor for STUB_DESCRIPTOR, or -1. */
 int stub_create(void);
-/* program_begin prepares a thread that is stopped at the end of execve. False: it cannot run. */
-bool program_begin(struct tracee *tracee, const uint8_t *random);
+/* program_begin prepares a thread that is stopped at the end of execve. It may be lost then. */
+void program_begin(struct tracee *tracee, const uint8_t *random);
 
 /* ---- processor.c ---- */
 
@@ -217,10 +245,13 @@ size_t vectors_normalize(const struct tracer *tracer, struct vectors *vectors);
 
 /* ---- vdso.c ---- */
 
-/* vdso_write writes the vDSO to a zeroed page. The filter lets the call at vdso_native() pass, and
- * the thread stops again right after it. */
+/* vdso_write writes the vDSO to a zeroed page. The code at vdso_native() makes the call of
+ * tracee_prepare, and stops NATIVE_BYTES further with the result in r12. That at vdso_call() is
+ * `syscall; ret`. */
+#define NATIVE_BYTES 10u
 void vdso_write(uint8_t *page);
 uint64_t vdso_native(void);
+uint64_t vdso_call(void);
 
 /* ---- spin.c ---- */
 

@@ -64,7 +64,7 @@ enum stop_kind {
     STOP_SLOW,      /* Its process has exceeded TRACER_SLOW_SECONDS. */
     STOP_PREEMPTED, /* Only the model gives a stop this kind. */
     STOP_MEMORY,    /* Its process exceeds TRACER_MEMORY_MIB. */
-    STOP_LOST,      /* Something outside the simulator has killed it. */
+    STOP_LOST,      /* It cannot run on this host; see tracer_loss. */
 };
 
 #define LOOP_REGISTERS 6u
@@ -91,6 +91,10 @@ struct stop {
  * says that something else can change the thread's memory. */
 void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop);
 uint32_t tracer_endless_seconds(void);
+/* tracer_loss returns NULL unless a thread is lost. tracer_refusal says why tracer_spawn or
+ * tracer_clone has just failed. Each text names a cause and its remedy, until the next call. */
+const char *tracer_loss(const struct tracee *tracee);
+const char *tracer_refusal(const struct tracer *tracer);
 /* After STOP_CALL, tracer_return sets the result, and tracer_repeat has the thread make the call
  * with this number again. */
 void tracer_return(struct tracee *tracee, int64_t result);
@@ -112,7 +116,7 @@ bool tracer_breakpoint_set(const struct tracee *tracee, uint64_t address, uint8_
 void tracer_breakpoint_clear(const struct tracee *tracee, uint64_t address, uint8_t before);
 /* tracer_watch has the processor stop a thread before it executes an address, whatever code is
  * there by then: with SIGTRAP and TRAP_HWBKPT. The thread then passes it, unless it gets
- * tracer_jump. The address 0 ends that. It does nothing on a host without debug registers.
+ * tracer_jump. The address 0 ends that. A host without debug registers loses the thread.
  * tracer_watched returns the address that a register has. */
 #define TRACER_WATCHES 4u
 void tracer_watch(struct tracee *tracee, uint32_t number, uint64_t address);
@@ -178,7 +182,7 @@ bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity);
 
 #define TRACER_RANDOM_BYTES 16u /* A new program finds so many in its auxiliary vector. */
 
-/* tracer_spawn starts a process that has only the area, and a stack with these strings. The caller
+/* tracer_spawn starts a process that has only the area and a stack, for these strings. The caller
  * maps a program, and then calls tracer_enter. NULL: the host lacks resources. */
 struct tracee *tracer_spawn(struct tracer *tracer, struct shared_clock *clock, char *const *argv,
                             char *const *environment, const uint8_t *random);
@@ -214,6 +218,7 @@ struct program_start {
     uint64_t first; /* instruction, which is the interpreter's if there is one */
     uint64_t entry, headers, interpreter; /* AT_ENTRY, AT_PHDR and AT_BASE */
     uint32_t header_count;
+    const char *path; /* for AT_EXECFN */
 };
 
 /* These are addresses on the first stack of a program. */
@@ -223,7 +228,7 @@ struct stack_layout {
     uint64_t arguments, environment, end; /* their strings */
 };
 
-/* tracer_enter writes the auxiliary vector, fills in *layout, and lets the thread begin. False: it
+/* tracer_enter writes the first stack, fills in *layout, and lets the thread begin. False: it
  * cannot run. */
 bool tracer_enter(struct tracee *tracee, const struct program_start *start,
                   struct stack_layout *layout);

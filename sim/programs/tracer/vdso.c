@@ -72,9 +72,11 @@ static const char code[] =
     "\xc3"                                      /* bd: ret */
     /* native: */
     "\x0f\x05"                                  /* be: syscall */
-    "\x48\x89\xc7"                              /* c0: mov %rax,%rdi */
-    "\xb8\x27\x00\x00\x00"                      /* c3: mov $0x27,%eax */
-    "\x0f\x05"                                  /* c8: syscall */
+    "\x49\x94"                                  /* c0: xchg %rax,%r12 */
+    "\x89\xdf"                                  /* c2: mov %ebx,%edi */
+    "\x89\xee"                                  /* c4: mov %ebp,%esi */
+    "\x0f\x05"                                  /* c6: syscall */
+    "\x0f\x0b"                                  /* c8: ud2 */
     /* getcpu: */
     "\x31\xc0"                                  /* ca: xor %eax,%eax */
     "\x48\x85\xff"                              /* cc: test %rdi,%rdi */
@@ -89,6 +91,7 @@ static const char code[] =
 
 enum {
     AT_CLOCK_GETTIME = 0x36,
+    AT_CALL = 0x6f,
     AT_GETTIMEOFDAY = 0x72,
     AT_TIME = 0xa4,
     AT_NATIVE = 0xbe,
@@ -126,6 +129,11 @@ struct image {
 uint64_t vdso_native(void)
 {
     return AREA_ADDRESS + offsetof(struct image, code) + AT_NATIVE;
+}
+
+uint64_t vdso_call(void)
+{
+    return AREA_ADDRESS + offsetof(struct image, code) + AT_CALL;
 }
 
 void vdso_write(uint8_t *page)

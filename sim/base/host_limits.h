@@ -1,0 +1,19 @@
+/* This finds out which limit of the host a process has met. Each text names the cause and its
+ * remedy, and is valid until the next call. Private to sim/. */
+#ifndef OCTO_SIM_BASE_HOST_LIMITS_H
+#define OCTO_SIM_BASE_HOST_LIMITS_H
+
+#include <stdint.h>
+
+/* sim_host_setting returns the number in a file below /proc/sys, or 0. */
+uint64_t sim_host_setting(const char *name);
+
+/* sim_limit_of_signal returns the limit for which the host has killed a child with this signal, or
+ * NULL. sim_limits_watch must precede the child's start. */
+void sim_limits_watch(void);
+const char *sim_limit_of_signal(int signal);
+
+/* sim_limit_of_memory says why a map or a new process has failed with ENOMEM. */
+const char *sim_limit_of_memory(void);
+
+#endif
