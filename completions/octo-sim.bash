@@ -25,15 +25,15 @@ _octo_sim()
             cut -d ' ' -f 1)" -- "$word"; compgen -f -X '!*.yaml' -- "$word")
         return
         ;;
-    --trace | --html | --record | --replay | --pack | --known | --history | --keep | --sweep)
+    --trace | --html | --record | --replay | --verify | --pack | --known | --history | --keep | --sweep)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
-    --seed | --seeds | --ops | --env | --branch | --near | --until | --io-errors | --crash-cycles | --machine-memory)
+    --seed | --seeds | --ops | --env | --branch | --near | --tries | --until | --io-errors | --crash-cycles | --machine-memory)
         return
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --known --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
-        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --near --strict --branch --until --dump --history --keep --sweep --calls --memory-hash --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
+        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --near --strict --branch --until --dump --history --keep --sweep --calls --memory-hash --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

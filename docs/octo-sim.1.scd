@@ -191,6 +191,18 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	programs has lost its failure, the report begins with a warning that this shows
 	nothing about a fix.
 
+*--verify* _PLAN_
+	Programs: try a plan, the plan of a bundle, or all of a folder against today's
+	programs, with other schedules and small shifts. The exit status is 1 if any try
+	fails; its plan is saved as _PLAN_.failed, or where *--record* says. It is 0,
+	_fixed_, if enough tries reach the failure's conditions and pass. Otherwise it
+	is 4, _cannot tell_, as it is without the rate that *octo-min*(1) records.
+	*--known*, *--json* and *--quiet* apply.
+
+*--tries* _N_
+	With *--verify*: make _N_ tries, 1 to 100000, and not as many as the plan's rate
+	needs.
+
 *--near* _N_
 	Programs, with *--replay*: run the plan's faults under _N_ other schedules, 1 to
 	100000, and count the tries that show its failure. *--record* and *--pack* save

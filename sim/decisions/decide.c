@@ -60,6 +60,7 @@ static const struct plan_slot *plan_asked(struct octo_world *world, const struct
     if (slot->name == 0)
         return NULL;
     slot->matched = true;
+    slot->matched_ns = world->now;
     current.entry = slot->entry;
     return slot;
 }

@@ -12,6 +12,9 @@ struct plan_entry {
     struct octo_plan_line line;
     uint32_t number;           /* of the line in its plan */
     struct plan_bytes command; /* bytes == NULL: the line gives no command */
+    /* An operation of programs began then, and has these bits OP_* of sim/plan/tries.h. */
+    octo_time_ns began_ns;
+    uint8_t course;
 };
 
 /* Decisions are found in an open-addressing table, by the hash of their keys. */
@@ -19,6 +22,8 @@ struct plan_slot {
     uint64_t name; /* 0: free */
     uint64_t bits;
     const struct plan_entry *entry; /* NULL: the line has only bits */
+    octo_time_ns matched_ns;
+    uint32_t hits; /* of a preemption that names its function */
     uint32_t number;
     uint8_t fault;
     bool none;

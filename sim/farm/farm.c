@@ -6,6 +6,7 @@
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
 #include "sim/main/run/checkpoints.h"
+#include "sim/farm/run/fixes.h"
 #include "sim/farm/run/minimize.h"
 #include "sim/farm/run/plans.h"
 #include "sim/farm/report/report.h"
@@ -135,6 +136,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
         farm_signatures_confirm(&farm.store, arguments,
                                 began.tv_sec * 1000 + began.tv_nsec / 1000000, &interrupted);
         farm_pictures_make(&farm.store, arguments, &interrupted);
+        farm_fixes_verify(&farm.store, arguments, &interrupted);
     }
     enum sim_exit status = farm_report(&farm.store, arguments);
     if (interrupted)
@@ -159,6 +161,7 @@ static enum sim_exit report(const struct farm_arguments *arguments)
     }
     farm_store_know(&store, arguments);
     farm_pictures_make(&store, arguments, &interrupted);
+    farm_fixes_verify(&store, arguments, &interrupted);
     const enum sim_exit status = farm_report(&store, arguments);
     return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;
 }

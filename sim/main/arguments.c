@@ -83,7 +83,8 @@ static const struct command_flag flags[] = {
     {"fail-on-warning", 0, "", "exit with 1 if a run has a warning", COMMAND_SWITCH,
      INTO(fail_on_warning)},
     {"known", 0, "FILE",
-     "with --seeds or a folder of plans: failures whose signatures FILE lists are expected",
+     "with --seeds, --verify or a folder of plans: failures whose signatures FILE lists are "
+     "expected",
      COMMAND_TEXT, INTO(known)},
     {"scenario", 0, "NAME|FILE",
      "what to live through; other flags go over it. Without --seed and --seeds: its seeds",
@@ -109,6 +110,12 @@ static const struct command_flag flags[] = {
      "run what a plan or a bundle says, instead of a seed; - is standard input; a folder: all its "
      "plans",
      COMMAND_TEXT, INTO(replay), .wants = "the name of a file, or - for standard input"},
+    {"verify", 0, "PLAN",
+     "programs: try a plan, or all in a folder, under other schedules, and say whether its failure "
+     "is fixed (status 0), is still there (1), or that it cannot tell (4)",
+     COMMAND_TEXT, INTO(verify)},
+    {"tries", 0, "N", "with --verify: make N tries, not as many as the plan needs: 1 to 100000",
+     COMMAND_NUMBER, INTO(tries), 1, 100000},
     {"near", 0, "N",
      "programs, with --replay: try the plan's faults under N other schedules, and count the "
      "failures: 1 to 100000",
@@ -277,6 +284,31 @@ static const char *bundle_flaw(const struct sim_arguments *arguments)
     return NULL;
 }
 
+/* Returns why --verify or --tries does not go with the other flags, or NULL. */
+static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t given)
+{
+    const char *const record = arguments->record;
+
+    if (arguments->verify == NULL)
+        return arguments->tries != 0 ? "--tries is for --verify PLAN" : NULL;
+    if (given != 0 || arguments->many || arguments->scenario_name != NULL ||
+        arguments->replay != NULL || arguments->near != 0 || arguments->sweep != NULL ||
+        arguments->branches || arguments->check_determinism || arguments->strict ||
+        arguments->fail_on_warning)
+        return "--verify takes its runs from the plan: it goes without --seed, --scenario, "
+               "--replay, --strict and the like";
+    if (arguments->trace != NULL || arguments->html != NULL || arguments->until != UINT64_MAX ||
+        arguments->dump != 0 || arguments->history != NULL || arguments->keep != NULL ||
+        arguments->pack != NULL)
+        return "--verify makes many runs: to inspect or pack one, replay the plan that it saves";
+    if (strcmp(arguments->verify, "-") == 0)
+        return "--verify wants a file or a folder, not standard input";
+    if (record != NULL && (sim_is_folder(arguments->verify) || strcmp(record, "-") == 0 ||
+                           command_same_file(record, arguments->verify)))
+        return "with --verify, --record is for one plan, and wants another file";
+    return NULL;
+}
+
 static bool is_consistent(const struct sim_program *program, uint32_t given)
 {
     const struct sim_arguments *arguments = &program->arguments;
@@ -284,7 +316,9 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     const bool several = arguments->many || arguments->sweep != NULL;
     const char *text = NULL;
 
-    if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
+    if (verify_flaw(arguments, given) != NULL)
+        text = verify_flaw(arguments, given);
+    else if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
         text = sweep_flaw(arguments);
     else if (bundle_flaw(arguments) != NULL)
         text = bundle_flaw(arguments);
@@ -312,7 +346,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = "--until and --dump are for one run: give --seed, not --seeds";
     else if (arguments->fail_on_warning && arguments->sweep != NULL)
         text = "--sweep reports no warnings: use --fail-on-warning with --seed or --seeds";
-    else if (arguments->known != NULL && !several && !sim_is_folder(arguments->replay))
+    else if (arguments->known != NULL && !several && arguments->verify == NULL &&
+             !sim_is_folder(arguments->replay))
         text = "--known is for many runs: give --seeds A..B, or --replay FOLDER";
     else if (arguments->keep_going && !several)
         text = "--keep-going is for many runs: give --seeds A..B";
@@ -434,5 +469,5 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     char note[SIM_FAULTS_NOTE_BYTES];
     if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
         sim_complain(program, "%s", note);
-    return arguments->replay != NULL || sim_inspection_fits(program);
+    return arguments->replay != NULL || arguments->verify != NULL || sim_inspection_fits(program);
 }

@@ -21,6 +21,8 @@ struct sim_arguments {
     const char *record, *replay; /* NULL: none */
     const char *pack;            /* NULL: none */
     uint32_t near;               /* the number of tries; 0: one replay */
+    const char *verify;          /* a plan or a folder; NULL: none */
+    uint32_t tries;              /* of each of its plans; 0: as many as needed */
     const char *sweep;           /* the folder for its plans; NULL: no sweep */
     uint64_t until;              /* UINT64_MAX: to the end */
     bool branches;               /* --branch branch_ns:branch_seed */

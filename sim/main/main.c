@@ -9,6 +9,7 @@
 #include "sim/main/report/scenario_list.h"
 #include "sim/main/run/single.h"
 #include "sim/main/run/sweep.h"
+#include "sim/main/run/verify.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -32,6 +33,8 @@ static enum sim_exit dispatch(struct sim_program *program)
         sim_scenarios_print(program);
         return SIM_EXIT_OK;
     }
+    if (arguments->verify != NULL)
+        return sim_verify(program);
     if (sim_is_folder(arguments->replay))
         return sim_folder(program);
     sim_crash_watch(program);

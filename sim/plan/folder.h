@@ -13,6 +13,11 @@ const char *plan_folder_note(const struct octo_plan *plan);
  * "". The released struct octo_plan has only its path. */
 const char *plan_scenario_name(void);
 
+/* plan_unbundle (read.c) makes a plan of programs that was loaded from `path` use the host's files,
+ * if it has those of a bundle. False: `error` says why it cannot. */
+bool plan_unbundle(struct octo_plan *plan, const char *path,
+                   char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
 /* The reader of a plan for programs calls these for its headers `folder` and `input`. */
 void plan_folder_recorded(const struct octo_plan *plan, const char *folder);
 void plan_folder_input(struct programs *programs, const char *path);

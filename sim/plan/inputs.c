@@ -2,6 +2,7 @@
  * that the run depends on. */
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
 
 #include <limits.h>
@@ -163,7 +164,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         if (!input_compare(programs, value))
             wants = "input wants a digest of 16 hexadecimal digits and an absolute path";
     } else {
-        return 0;
+        return plan_rate_header(text, plan, error);
     }
     return wants == NULL ? 1 : (plan_refuse(error, value, wants), -1);
 }

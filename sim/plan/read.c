@@ -539,10 +539,16 @@ bool octo_plan_read(struct octo_plan *plan, FILE *file, char error[OCTO_PLAN_ERR
     return plan_read(plan, file, NULL, "", error);
 }
 
+static char *folder_copy(const char *path)
+{
+    const char *const slash = strrchr(path, '/');
+
+    return strndup(path, slash == NULL ? 0 : (size_t)(slash - path) + 1);
+}
+
 bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    const char *slash = strrchr(path, '/');
-    char *folder = slash == NULL ? strdup("") : strndup(path, (size_t)(slash - path) + 1);
+    char *folder = folder_copy(path);
     char why[OCTO_PLAN_ERROR_BYTES];
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
 
@@ -559,6 +565,28 @@ bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PL
                        why[0] >= '0' && why[0] <= '9' ? "" : " ", (int)OCTO_PLAN_ERROR_BYTES - 110,
                        why);
     if (file != stdin)
+        (void)fclose(file);
+    free(folder);
+    return read;
+}
+
+bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct programs *const programs = programs_of(&plan->options);
+    char why[OCTO_PLAN_ERROR_BYTES] = "cannot write a temporary file";
+
+    if (programs->bundle == NULL)
+        return true;
+    char *const folder = folder_copy(path);
+    FILE *const file = tmpfile();
+    programs->packs = true;
+    bool read = folder != NULL && file != NULL && octo_plan_write(plan, file, "") &&
+                fseek(file, 0, SEEK_SET) == 0;
+    octo_plan_free(plan);
+    read = read && plan_read(plan, file, NULL, folder, why);
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "without the files of its bundle: %.200s",
+                   why + strspn(why, "0123456789: "));
+    if (file != NULL)
         (void)fclose(file);
     free(folder);
     return read;

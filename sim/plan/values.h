@@ -70,6 +70,8 @@ enum plan_type {
     V(LEADER, "leader", NODE, 0, 0)                                           \
     V(READ, "read", FLAG, 0, 1)                                               \
     V(NAME, "name", TEXT, 0, 64)                                              \
+    V(IN, "in", TEXT, 0, 127)                                                 \
+    V(CALLER, "caller", TEXT, 0, 127)                                         \
     V(COMMAND, "command", TEXT, 0, PLAN_TEXT_BYTES - 1)                       \
     V(BYTES, "bytes", BYTES, 0, PLAN_COMMAND_BYTES)                           \
     V(MALFORMED, "malformed", CHANGE, 0, PLAN_COMMAND_BYTES)                  \

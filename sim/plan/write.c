@@ -2,6 +2,7 @@
 #include "sim/plan/bundle.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/routine.h"
+#include "sim/plan/tries.h"
 
 static void probes_write(const struct octo_plan *plan, FILE *file)
 {
@@ -159,6 +160,7 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
         fprintf(file, "bug %s\n", plan->bug);
     if (plan->expect[0] != '\0')
         fprintf(file, "expect %s\n", plan->expect);
+    plan_rate_write(plan, file);
     probes_write(plan, file);
     fputc('\n', file);
     lines_write(plan, file);

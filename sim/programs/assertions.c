@@ -88,7 +88,7 @@ static void violation_report(const struct writer *writer, const struct sdk_recor
     output_trace(writer->world, writer->computer, "cites", "output");
     world_break(writer->world, OCTO_PROPERTY_ALWAYS, "%s; %s %s%s", name,
                 linux_name(run_of(writer->world)->model, writer->computer),
-                record->kind == SDK_ALWAYS ? "finds this assertion false"
+                record->kind == SDK_ALWAYS ? ASSERTION_IS_FALSE
                                            : "reaches this unreachable assertion",
                 record->context);
 }

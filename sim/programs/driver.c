@@ -238,6 +238,16 @@ static void line_begin(struct octo_world *world, uint32_t number)
         op_lines_ended(&driver->lines, world, number);
 }
 
+static void line_end(struct octo_world *world, uint32_t number, bool ok)
+{
+    struct driver *const driver = driver_of(world);
+    const bool delivered = run_of(world)->deliveries.computers[FIRST_CLIENT + number].delivered_at >
+                           driver->clients[number].began;
+
+    op_lines_answered(&driver->lines, world, number, delivered, ok);
+    op_lines_ended(&driver->lines, world, number);
+}
+
 static void next_begin(struct octo_world *world, uint32_t number)
 {
     struct driver *const driver = driver_of(world);
@@ -335,7 +345,7 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     else if (!lost && (client->purpose == PURPOSE_PROBE || client->purpose == PURPOSE_RELEASE))
         client_pause(world, client);
     if (client->purpose == PURPOSE_WORK && driver->planned)
-        op_lines_ended(&driver->lines, world, number);
+        line_end(world, number, ok);
     else if (client->purpose == PURPOSE_WORK)
         generator_ended(&driver->generator, world, number, op, answer, lost);
     if (ok && run_of(world)->phase == PHASE_STARTING)

@@ -17,6 +17,9 @@
 /* This stands for the names beyond that limit, and never holds. */
 #define ASSERTION_OTHERS     "(others, beyond the limit of 30000 names)"
 
+/* The verdict on an `always` has these words. */
+#define ASSERTION_IS_FALSE "finds this assertion false"
+
 /* A zeroed one is empty. Each assertion has the bit of its place. */
 struct assertion_sets {
     uint64_t seen[ASSERTION_PLACES / 64];

@@ -215,6 +215,7 @@ struct programs {
     uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
     char **images_paths; /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
+    struct plan_rate *rate; /* see sim/plan/rate.c; may be NULL */
     struct vary vary;
     struct environment environment; /* of a plan; see environment_in_use */
     struct programs_cluster cluster;

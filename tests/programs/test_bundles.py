@@ -236,7 +236,7 @@ class LostFailures(Packed):
             text = execute(TOOLS / "octo-sim", "--replay", self.bundle, *words, status=0,
                            stderr=subprocess.STDOUT).stdout
             self.assertRegex(text,
-                             "^warning: this run shows nothing about a fix: .*its inputs have changed.*\n.*--near")
+                             "^warning: this run shows nothing about a fix: .*its inputs have changed.*\n.*--verify")
             self.assertIn("/octo/files/node.sh has changed", text)
         self.assertIn("nothing about a fix", json.loads(self.replay("--json", status=0).stdout)["caveat"])
         self.assertRegex(self.replay("-q", plan=self.home, status=0).stdout,

@@ -115,7 +115,7 @@ class Farms(Case):
         self.assertIn("does not say which programs", self.tool("octo-farm", "merge", "out", "db", status=0).stderr)
         self.farm(status=2)
         self.assertEqual((self.folder / "db").read_bytes(), old)
-        self.assertIn("[fixed]", self.farm("--mended", status=0).stdout)
+        self.assertIn("[unconfirmed]", self.farm("--mended", status=0).stdout)
         self.tool("octo-farm", "merge", "mixed", "db", "out", status=2)
         self.rebuild()
         self.assertIn("server has changed", self.farm(status=2).stderr)

@@ -231,7 +231,8 @@ void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store)
 {
     static const char query[] =
         "SELECT signature, replay, count(*), sum((scenario, seed) IN"
-        " (SELECT scenario, seed FROM run WHERE verdict='ok')), min(seed) FROM temp.baseline"
+        " (SELECT scenario, seed FROM run WHERE verdict='ok')), min(seed), status, answer"
+        " FROM temp.baseline LEFT JOIN temp.verified USING(signature)"
         " WHERE plain(signature) NOT IN (SELECT plain(name) FROM (" FARM_ALL_NAMES "))"
         " GROUP BY signature ORDER BY count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
@@ -249,6 +250,12 @@ bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *g
         .passed = number(row, 3),
         .status = number(row, 3) != 0 ? "fixed" : "unconfirmed",
     };
+    if (farm_replay_host(group->replay) != OCTO_SIM_HOST_PROGRAMS)
+        return true;
+    const bool verified = text(row, 5) != NULL;
+    group->status = verified ? text(row, 5) : "unconfirmed";
+    group->answer = verified ? some_text(row, 6)
+                             : "only a plan in the folder of --plans can show a fix of programs";
     return true;
 }
 

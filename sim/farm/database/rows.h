@@ -106,7 +106,8 @@ enum octo_sim_host farm_replay_host(const char *replay);
 /* A group of the baseline that no run of this farm belongs to. */
 struct farm_former_group {
     const char *signature, *replay; /* of its smallest seed */
-    const char *status;             /* "fixed" if any of its runs passed, else "unconfirmed" */
+    const char *status;             /* as in docs/farm.md */
+    const char *answer;             /* what its plans say (fixes.h); NULL for linked code */
     uint64_t runs;                  /* in the baseline */
     uint64_t passed;                /* how many of those passed in this farm */
 };

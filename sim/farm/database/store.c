@@ -51,7 +51,8 @@ static const char schema[] =
 /* Tables that last for one invocation and are not part of the file. */
 static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA
     "CREATE TEMP TABLE picture(signature TEXT PRIMARY KEY, plan TEXT, page TEXT, reason TEXT,"
-    " kept TEXT, text TEXT);";
+    " kept TEXT, text TEXT);"
+    "CREATE TEMP TABLE verified(signature TEXT, status TEXT, answer TEXT);";
 
 /* Whether the file is still where the farm opened it. */
 static bool is_there(struct farm_store *store)

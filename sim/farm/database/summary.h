@@ -56,6 +56,7 @@ struct farm_summary {
     bool complete;    /* finished, and no scenario was skipped */
     /* Some of this shard's own runs are missing: the farm was stopped, or is still running. */
     bool lacking;
+    bool plan_fails;          /* No run has a failure of the baseline, but its plan does. */
     char progress[384];       /* "80 runs"; or "20 of 80 runs: " and why */
     int64_t begin_ms, end_ms; /* from the start of the first run to the end of the last */
     uint64_t digest;          /* of the results without their times; equal for equal results */

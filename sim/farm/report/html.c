@@ -80,6 +80,8 @@ static void put_verdict_text(const struct farm_page *page)
               page->out);
     else if (failed != 0)
         fprintf(page->out, "%" PRIu64 " run%s failed", failed, failed == 1 ? "" : "s");
+    else if (summary->plan_fails)
+        fputs("A plan still fails", page->out);
     else if (summary->cases.off)
         fputs("A check judged nothing, or too little", page->out);
     else if (summary->cases.warned)

@@ -390,8 +390,21 @@ static void put_measure(struct suite *suite, const char *name, bool failed, cons
     fputs("</system-out>\n    </testcase>\n", suite->out);
 }
 
+/* No run has these failures, but their plans do. */
+static void put_open_plans(struct suite *suite, struct farm_store *store)
+{
+    struct farm_rows rows;
+    struct farm_former_group group;
+
+    for (farm_former_groups_open(&rows, store); farm_former_groups_next(&rows, &group);) {
+        if (strcmp(group.status, "open") == 0)
+            put_measure(suite, group.signature, true, group.answer);
+    }
+}
+
 /* The last suite has a test for each judgement for which the farm has had enough runs. */
-static bool write_checks(FILE *out, struct suite *sum, const struct farm_summary *summary)
+static bool write_checks(FILE *out, struct suite *sum, const struct farm_summary *summary,
+                         struct farm_store *store)
 {
     static const struct farm_scenario checks = {.name = "all scenarios",
                                                 .summary = "What all runs together have to show"};
@@ -410,6 +423,7 @@ static bool write_checks(FILE *out, struct suite *sum, const struct farm_summary
     }
     if (cases->failovers >= FARM_FAILOVERS_MIN)
         put_measure(&suite, "median failover", cases->slow, farm_failover_text(cases, text));
+    put_open_plans(&suite, store);
     return end_suite(out, &suite, sum, summary);
 }
 
@@ -431,7 +445,7 @@ static bool write_suites(FILE *out, struct suite *sum, const struct farm_summary
         sum->skipped += suite.skipped;
     }
     farm_rows_close(&rows);
-    return good && write_checks(out, sum, summary);
+    return good && write_checks(out, sum, summary, store);
 }
 
 void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm_store *store)

@@ -218,6 +218,8 @@ static void put_former(FILE *out, struct farm_store *store)
         put_span(out, "- ", group.signature, "");
         fprintf(out, " is %s: %" PRIu64 " of its %" PRIu64 " runs were repeated and passed\n",
                 group.status, group.passed, group.runs);
+        if (group.answer != NULL)
+            put_span(out, "  - ", group.answer, "\n");
     }
     put_rest(out, count);
 }

@@ -150,6 +150,8 @@ static void put_groups(struct octo_json *object, struct farm_store *store)
         struct octo_json member = octo_json_open(&groups, former.signature);
         octo_json_number(&member, "runs", 0);
         octo_json_text(&member, "status", former.status);
+        if (former.answer != NULL)
+            octo_json_text(&member, "answer", former.answer);
         octo_json_text(&member, "replay", former.replay);
         octo_json_close(&member);
     }

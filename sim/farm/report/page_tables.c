@@ -327,7 +327,8 @@ void farm_page_former_groups(const struct farm_page *page)
     struct farm_former_group group;
     uint64_t count = 0;
     farm_page_section(page, "baseline", "Failures of the baseline that did not recur",
-                      "A group is fixed if one of its runs was repeated and passed.");
+                      "A group is fixed if one of its runs was repeated and passed. For programs, "
+                      "its plans decide.");
     for (farm_former_groups_open(&rows, page->store); farm_former_groups_next(&rows, &group);
          count++) {
         fputs("<details><summary>", out);
@@ -337,6 +338,11 @@ void farm_page_former_groups(const struct farm_page *page)
                 "</summary>\n<p>%" PRIu64 " of its %" PRIu64
                 " runs were repeated and passed.</p>\n",
                 group.passed, group.runs);
+        if (group.answer != NULL) {
+            fputs("<p>", out);
+            farm_markup(out, group.answer);
+            fputs("</p>\n", out);
+        }
         farm_page_replay(out, group.replay);
         fputs("</details>\n", out);
     }

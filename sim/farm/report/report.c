@@ -137,9 +137,11 @@ static void print_former_failures(FILE *out, struct farm_store *store)
         if (first)
             fprintf(out, "\nfailures of the baseline that did not recur\n");
         fprintf(out,
-                "  %s [%s]\n    %" PRIu64 " of its %" PRIu64
-                " runs were repeated and passed\n    %s\n",
-                group.signature, group.status, group.passed, group.runs, group.replay);
+                "  %s [%s]\n    %" PRIu64 " of its %" PRIu64 " runs were repeated and passed\n",
+                group.signature, group.status, group.passed, group.runs);
+        if (group.answer != NULL)
+            fprintf(out, "    %s\n", group.answer);
+        fprintf(out, "    %s\n", group.replay);
     }
 }
 
@@ -245,6 +247,10 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
     }
     summary.cases.warned = arguments->fail_on_warning && summary.never.warnings[0] != '\0';
     if (summary.cases.warned && summary.status == SIM_EXIT_OK)
+        summary.status = SIM_EXIT_BROKEN;
+    summary.plan_fails =
+        farm_store_count(store, "SELECT count(*) FROM temp.verified WHERE status='open'") != 0;
+    if (summary.plan_fails)
         summary.status = SIM_EXIT_BROKEN;
     if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
         summary.status = SIM_EXIT_HARNESS;

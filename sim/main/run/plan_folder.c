@@ -212,10 +212,9 @@ static enum result result_of(const struct sim_trial *trial, const struct sim_kno
     return INVALID;
 }
 
-/* Replaces control characters, so that a user's text stays on one line. */
-static void line_print(FILE *out, const char *label, const char *text)
+void sim_line_print(FILE *out, const char *label, const char *text)
 {
-    fprintf(out, "%-11s", label);
+    fprintf(out, "%-*s", *label != '\0' ? 11 : 0, label);
     for (; *text != '\0'; text++)
         fputc((unsigned char)*text < ' ' ? '?' : *text, out);
     fputc('\n', out);
@@ -244,15 +243,15 @@ static void trial_print(const struct sim_program *program, const char *path,
     if (program->arguments.quiet && (result == PASSED || result == KNOWN) &&
         trial->caveat[0] == '\0')
         return;
-    line_print(program->out, result_texts[result], path);
+    sim_line_print(program->out, result_texts[result], path);
     if (trial->caveat[0] != '\0')
-        line_print(program->out, "  warning", trial->caveat);
+        sim_line_print(program->out, "  warning", trial->caveat);
     if (trial->signature[0] != '\0')
-        line_print(program->out, "  failure", trial->signature);
+        sim_line_print(program->out, "  failure", trial->signature);
     if (result == PASSED || result == KNOWN)
         return;
-    line_print(program->out, "  why", trial->why);
-    line_print(program->out, "  replay", replay);
+    sim_line_print(program->out, "  why", trial->why);
+    sim_line_print(program->out, "  replay", replay);
 }
 
 static void counts_print(const struct sim_program *program, const uint64_t counts[RESULT_COUNT],

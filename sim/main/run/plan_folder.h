@@ -36,6 +36,9 @@ void sim_plan_try(const struct octo_machine *machine, const char *path, struct s
 /* sim_is_folder says whether the path names a folder. NULL and "-" do not. */
 bool sim_is_folder(const char *path);
 
+/* sim_line_print prints a label, which may be "", and a user's text without control characters. */
+void sim_line_print(FILE *out, const char *label, const char *text);
+
 /* sim_folder replays the folder of --replay, reports on it, and returns the exit status. */
 enum sim_exit sim_folder(const struct sim_program *program);
 

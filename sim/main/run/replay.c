@@ -78,7 +78,7 @@ void sim_replay_warn(const struct sim_program *program, const struct sim_outcome
 {
     if (!program->arguments.json && outcome->caveat[0] != '\0')
         fprintf(program->out,
-                "warning: %s\n  next      --near 20 tries the same faults under other schedules\n",
+                "warning: %s\n  next      --verify in place of --replay says whether it is fixed\n",
                 outcome->caveat);
 }
 

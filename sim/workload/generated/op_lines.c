@@ -1,10 +1,13 @@
 #include "sim/workload/generated/op_lines.h"
 
 #include "sim/decisions/table.h"
+#include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+
+#define LATE_NS (100 * OCTO_MS)
 
 /* Lines name a client as its computer is called, from c1. One without `by=` has c0. */
 uint32_t op_line_client(const struct octo_plan_line *line)
@@ -194,6 +197,11 @@ struct generated_op op_lines_peek(const struct op_lines *lines, const struct oct
 
 void op_lines_take(struct op_lines *lines, const struct octo_world *world, uint32_t client)
 {
+    struct plan_entry *const entry = &world->plan->operations[lines->next[client]];
+    const octo_time_ns due = op_lines_due(lines, world, client);
+
+    entry->began_ns = world->now;
+    entry->course = due != 0 && world->now - due > LATE_NS ? OP_BEGUN : OP_BEGUN | OP_ON_TIME;
     lines->running[client] = lines->next[client];
     lines->next[client] = line_after(world->plan, client, lines->next[client] + 1);
 }
@@ -201,4 +209,28 @@ void op_lines_take(struct op_lines *lines, const struct octo_world *world, uint3
 void op_lines_ended(struct op_lines *lines, const struct octo_world *world, uint32_t client)
 {
     lines->running[client] = world->plan->operation_count;
+}
+
+void op_lines_answered(const struct op_lines *lines, const struct octo_world *world,
+                       uint32_t client, bool delivered, bool ok)
+{
+    struct plan_entry *const entry = &world->plan->operations[lines->running[client]];
+    struct generated_op op;
+
+    octo_assert(lines->running[client] < world->plan->operation_count);
+    if (delivered || ok)
+        entry->course |= ok ? OP_DELIVERED | OP_SUCCEEDED : OP_DELIVERED;
+    if (ok &&
+        op_line_read(programs_workload(&world->options), world->plan->data, &entry->line, &op) &&
+        generated_op_writes(&op))
+        entry->course |= OP_WRITTEN;
+}
+
+void op_lines_cite(const struct octo_world *world, uint32_t client, octo_time_ns began_ns)
+{
+    for (uint32_t i = 0; world->plan != NULL && i < world->plan->operation_count; i++) {
+        struct plan_entry *const entry = &world->plan->operations[i];
+        if (entry->began_ns == began_ns && op_line_client(&entry->line) == client)
+            entry->course |= OP_CITED;
+    }
 }

@@ -49,4 +49,10 @@ struct generated_op op_lines_peek(const struct op_lines *lines, const struct oct
 void op_lines_take(struct op_lines *lines, const struct octo_world *world, uint32_t client);
 void op_lines_ended(struct op_lines *lines, const struct octo_world *world, uint32_t client);
 
+/* These keep what has become of the lines, for the tries of a plan. op_lines_answered precedes
+ * op_lines_ended. op_lines_cite accepts any operation of any world. */
+void op_lines_answered(const struct op_lines *lines, const struct octo_world *world,
+                       uint32_t client, bool delivered, bool ok);
+void op_lines_cite(const struct octo_world *world, uint32_t client, octo_time_ns began_ns);
+
 #endif

@@ -1,0 +1,84 @@
+#include "sim/farm/run/fixes.h"
+
+#include "sim/farm/database/rows.h"
+#include "sim/farm/run/minimize.h"
+#include "sim/main/run/plan_folder.h"
+#include "sim/main/run/verify.h"
+
+static const char *status_of(enum verify_answer answer)
+{
+    switch (answer) {
+    case VERIFY_FIXED:
+        return "fixed";
+    case VERIFY_KNOWN:
+        return "known";
+    case VERIFY_FAILS_DIFFERENTLY:
+    case VERIFY_STILL_FAILS:
+        return "open";
+    case VERIFY_SKIPPED:
+    case VERIFY_CANNOT_TELL:
+    case VERIFY_INVALID:
+    case VERIFY_NO_VERDICT:
+        break;
+    }
+    return "unconfirmed";
+}
+
+static void answer_put(struct farm_store *store, const char *signature, const char *path,
+                       const struct verification *result)
+{
+    sqlite3_stmt *const put = farm_store_prepare(
+        store, "INSERT INTO temp.verified VALUES(?, ?, ? || ': ' || ? || ': ' || ?)");
+    const char *const texts[] = {signature, status_of(result->answer), path,
+                                 verify_answer_text(result->answer), result->summary};
+
+    for (int i = 0; i < 5 && put != NULL; i++)
+        (void)sqlite3_bind_text(put, i + 1, texts[i], -1, SQLITE_TRANSIENT);
+    (void)farm_store_step(store, put);
+    (void)sqlite3_finalize(put);
+}
+
+static void group_verify(struct farm_store *store, struct verify_request request,
+                         const struct sim_plans *plans, const volatile sig_atomic_t *stop)
+{
+    struct verification worst = {.answer = VERIFY_SKIPPED}, result;
+    const char *path = NULL;
+
+    for (size_t i = 0; i < plans->count && !*stop && worst.answer != VERIFY_STILL_FAILS; i++) {
+        request.path = plans->paths[i];
+        sim_plan_verify(&request, &result);
+        if (result.answer > worst.answer) {
+            worst = result;
+            path = request.path;
+        }
+    }
+    if (path != NULL && !*stop)
+        answer_put(store, request.signature, path, &worst);
+}
+
+/* The query ends first, because it would keep a running farm from committing. */
+void farm_fixes_verify(struct farm_store *store, const struct farm_arguments *arguments,
+                       const volatile sig_atomic_t *stop)
+{
+    static char signatures[FARM_GROUPS_SHOWN][OCTO_SIGNATURE_BYTES];
+    struct verify_request request = {.machine = arguments->machine, .known = &arguments->known};
+    struct farm_former_group group;
+    struct farm_rows rows;
+    struct sim_plans plans;
+    uint32_t count = 0;
+
+    if (store->failed || arguments->plans == NULL)
+        return;
+    farm_former_groups_open(&rows, store);
+    while (count < FARM_GROUPS_SHOWN && farm_former_groups_next(&rows, &group)) {
+        if (farm_replay_host(group.replay) == OCTO_SIM_HOST_PROGRAMS)
+            (void)snprintf(signatures[count++], OCTO_SIGNATURE_BYTES, "%s", group.signature);
+    }
+    farm_rows_close(&rows);
+    const bool found = sim_plans_find(&plans, arguments->plans);
+    for (uint32_t i = 0; found && i < count; i++) {
+        request.signature = signatures[i];
+        group_verify(store, request, &plans, stop);
+    }
+    sim_plans_free(&plans);
+}

@@ -1,0 +1,217 @@
+/* The plan's own run comes first, then its tries, and last the wide ones. Any of them can show a
+ * failure. Only the ordinary tries can show a fix, because the rate was measured with those. */
+#include "sim/main/run/verify.h"
+
+#include "sim/base/child.h"
+#include "sim/plan/folder.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <unistd.h>
+
+#define UNRATED_TRIES 10u
+#define PATIENCE      4u /* It makes at most so many times the tries that have to count. */
+
+struct verifier {
+    const struct verify_request *request;
+    struct verification *result;
+    struct octo_plan plan;
+    char missed[TRY_WHY_BYTES]; /* the reason of the first try that did not count */
+};
+
+__attribute__((format(printf, 3, 4))) static void answer(struct verification *result,
+                                                         enum verify_answer given,
+                                                         const char *format, ...)
+{
+    va_list values;
+
+    result->answer = given;
+    va_start(values, format);
+    (void)vsnprintf(result->summary, sizeof result->summary, format, values);
+    va_end(values);
+}
+
+static void failure_save(const struct verifier *verifier, uint32_t number)
+{
+    struct verification *const result = verifier->result;
+    const char *const path = verifier->request->saves;
+    struct octo_plan plan;
+
+    if (path == NULL || !plan_try_make(&plan, &verifier->plan, number))
+        return;
+    memcpy(plan.expect, result->failure.signature, sizeof plan.expect);
+    FILE *const file = fopen(path, "we");
+    const bool wrote = file != NULL && octo_plan_write(&plan, file, sim_build_text());
+    result->saved = file != NULL && fclose(file) == 0 && wrote;
+    if (!result->saved)
+        (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
+                       strerror(errno));
+    octo_plan_free(&plan);
+}
+
+static void failure_take(const struct verifier *verifier, const struct sim_try *try,
+                         uint32_t number, bool known)
+{
+    struct verification *const result = verifier->result;
+    const enum verify_answer given = known                      ? VERIFY_KNOWN
+                                     : try->ending == TRY_FAILS ? VERIFY_STILL_FAILS
+                                                                : VERIFY_FAILS_DIFFERENTLY;
+
+    result->failure = *try;
+    if (number == 0)
+        answer(result, given, "in the plan's own run");
+    else if (number < PLAN_TRY_WIDE)
+        answer(result, given, "in try %u", number);
+    else
+        answer(result, given, "in a try with a wide shift");
+    if (!known)
+        failure_save(verifier, number);
+}
+
+/* Returns false if the try has given the answer. */
+static bool try_make(struct verifier *verifier, uint32_t number)
+{
+    const struct verify_request *const request = verifier->request;
+    const bool ordinary = number > 0 && number < PLAN_TRY_WIDE;
+    struct sim_try try;
+
+    if (!sim_try_run(&verifier->plan, request->machine, number, &try)) {
+        answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
+        return false;
+    }
+    const struct sim_known_run run = {plan_scenario_name(), try.faults};
+    const bool known = request->known != NULL && try.signature[0] != '\0' &&
+                       sim_known_lists(request->known, try.signature, &run);
+    verifier->result->tries += ordinary;
+    verifier->result->survived += ordinary && try.ending == TRY_SURVIVES;
+    if (try.ending == TRY_FAILS || (try.ending == TRY_FAILS_DIFFERENTLY && !known)) {
+        failure_take(verifier, &try, number, known);
+        return false;
+    }
+    if (known)
+        (void)snprintf(try.why, sizeof try.why, "a known failure ended the run: %s", try.signature);
+    if (ordinary && verifier->missed[0] == '\0')
+        memcpy(verifier->missed, try.why, sizeof try.why);
+    return true;
+}
+
+static bool wants_try(const struct verifier *verifier)
+{
+    const struct verification *const result = verifier->result;
+
+    if (verifier->request->tries != 0)
+        return result->tries < verifier->request->tries;
+    if (result->needed == 0)
+        return result->tries < UNRATED_TRIES;
+    return result->survived < result->needed &&
+           result->tries < result->needed * (result->survived > 0 ? PATIENCE : 1);
+}
+
+static const char *unrated_text(const struct octo_plan *plan)
+{
+    if (plan->expect[0] == '\0')
+        return "the plan records no failure";
+    if (plan_rate_of(plan) != NULL)
+        return "the plan failed in none of its tries before either";
+    return plan_rate_is_outdated(plan)
+               ? "the plan was edited after its rate was measured; run 'octo-min PLAN' with the "
+                 "programs that fail"
+               : "the plan has no rate; 'octo-min PLAN' adds one, with the programs that fail";
+}
+
+static void conclude(const struct verifier *verifier)
+{
+    struct verification *const result = verifier->result;
+
+    if (result->survived == 0)
+        answer(result, VERIFY_CANNOT_TELL, "%s; none of %u tries counted", verifier->missed,
+               result->tries);
+    else if (result->needed == 0)
+        answer(result, VERIFY_CANNOT_TELL, "survived %u of %u tries, but %s", result->survived,
+               result->tries, unrated_text(&verifier->plan));
+    else if (result->survived < result->needed)
+        answer(result, VERIFY_CANNOT_TELL, "%s%s%u of %u tries counted, and %u have to",
+               verifier->missed, verifier->missed[0] != '\0' ? "; " : "", result->survived,
+               result->tries, result->needed);
+    else
+        answer(result, VERIFY_FIXED, "failed %u of %u before, and survived %u of %u now%s",
+               result->failed_before, result->tries_before, result->survived, result->tries,
+               result->survived < result->tries ? "; the others did not count" : "");
+}
+
+static void tries_make(struct verifier *verifier)
+{
+    struct verification *const result = verifier->result;
+    const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
+
+    if (rate != NULL) {
+        result->failed_before = rate->failed;
+        result->tries_before = rate->tries;
+        result->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
+    }
+    bool open = try_make(verifier, 0);
+    while (open && wants_try(verifier))
+        open = try_make(verifier, result->tries + 1);
+    for (uint32_t i = 0; open && i < PLAN_WIDE_TRIES && plan_has_times(&verifier->plan); i++)
+        open = try_make(verifier, PLAN_TRY_WIDE + i);
+    if (open)
+        conclude(verifier);
+}
+
+/* The databases of earlier releases name an exit without its message. */
+static bool expects(const struct octo_plan *plan, const char *signature)
+{
+    const size_t size = strlen(signature);
+
+    return sim_signatures_equal(plan->expect, signature) ||
+           (strncmp(signature, "crash: ", 7) == 0 && strncmp(plan->expect, signature, size) == 0 &&
+            (strncmp(plan->expect + size, " after ", 7) == 0 ||
+             strcmp(plan->expect + size, " without a message") == 0));
+}
+
+static void child_verify(const struct verify_request *request, struct verification *result)
+{
+    struct verifier verifier = {.request = request, .result = result};
+    struct octo_plan *const plan = &verifier.plan;
+    char error[OCTO_PLAN_ERROR_BYTES];
+
+    const bool loaded = octo_plan_load(plan, request->path, error);
+    if (request->signature != NULL && !expects(plan, request->signature)) {
+        result->answer = VERIFY_SKIPPED;
+    } else if (loaded && programs_of(&plan->options) == NULL) {
+        answer(result, VERIFY_INVALID,
+               "--verify is for plans of programs; test others with --replay and --strict");
+    } else if (!loaded || !plan_unbundle(plan, request->path, error) ||
+               !octo_plan_fits(plan, request->machine, error)) {
+        answer(result, VERIFY_INVALID, "%s", error);
+    } else {
+        const char *const note = plan_folder_note(plan);
+        (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
+        tries_make(&verifier);
+    }
+    octo_plan_free(plan);
+}
+
+void sim_plan_verify(const struct verify_request *request, struct verification *result)
+{
+    struct verification *const shared = sim_shared_map(sizeof *shared);
+
+    if (shared != NULL)
+        answer(shared, VERIFY_NO_VERDICT, "a try ended the simulator's process");
+    const pid_t child = shared != NULL ? sim_child_fork() : -1;
+    if (child == 0) {
+        (void)signal(SIGINT, SIG_DFL);
+        (void)signal(SIGTERM, SIG_DFL);
+        sim_child_silence();
+        child_verify(request, shared);
+        _exit(0);
+    }
+    *result = (struct verification){.saved = false};
+    if (child < 0) {
+        answer(result, VERIFY_NO_VERDICT, "%s", strerror(errno));
+    } else {
+        (void)sim_child_wait(child);
+        *result = *shared;
+    }
+    sim_shared_unmap(shared, sizeof *shared);
+}

@@ -1,0 +1,144 @@
+/* The command --verify: its plans, its report and its exit status. */
+#include "common/json/json.h"
+#include "sim/main/run/plan_folder.h"
+#include "sim/main/run/verify.h"
+
+#include <errno.h>
+#include <limits.h>
+
+/* A folder of plans does not include files with this ending. */
+#define SAVED_ENDING ".failed"
+
+static const struct {
+    const char *text, *key;
+    enum sim_exit status;
+} answers[VERIFY_ANSWERS] = {
+    [VERIFY_SKIPPED] = {"skipped", "skipped", SIM_EXIT_OK},
+    [VERIFY_FIXED] = {"fixed", "fixed", SIM_EXIT_OK},
+    [VERIFY_KNOWN] = {"known", "known", SIM_EXIT_OK},
+    [VERIFY_CANNOT_TELL] = {"cannot tell", "cannot_tell", SIM_EXIT_UNDECIDED},
+    [VERIFY_INVALID] = {"invalid", "invalid", SIM_EXIT_USAGE},
+    [VERIFY_NO_VERDICT] = {"no verdict", "no_verdict", SIM_EXIT_HARNESS},
+    [VERIFY_FAILS_DIFFERENTLY] = {"fails differently", "fails_differently", SIM_EXIT_BROKEN},
+    [VERIFY_STILL_FAILS] = {"still fails", "still_fails", SIM_EXIT_BROKEN},
+};
+
+const char *verify_answer_text(enum verify_answer answer)
+{
+    return answers[answer].text;
+}
+
+static void json_print(FILE *out, const struct verify_request *request,
+                       const struct verification *result)
+{
+    struct octo_json object = octo_json_to(out);
+    const bool failed = result->failure.signature[0] != '\0';
+
+    octo_json_text(&object, "plan", request->path);
+    octo_json_text(&object, "answer", answers[result->answer].key);
+    octo_json_text(&object, "why", failed ? result->failure.why : result->summary);
+    octo_json_text(&object, "signature", failed ? result->failure.signature : NULL);
+    octo_json_text(&object, "saved", result->saved ? request->saves : NULL);
+    octo_json_number(&object, "failed_before", result->failed_before);
+    octo_json_number(&object, "tries_before", result->tries_before);
+    octo_json_number(&object, "tries", result->tries);
+    octo_json_number(&object, "survived", result->survived);
+    octo_json_number(&object, "needed", result->needed);
+    octo_json_line(&object);
+}
+
+static void text_print(const struct sim_program *program, const struct verify_request *request,
+                       const struct verification *result)
+{
+    struct sim_program single = *program;
+    char text[PATH_MAX + sizeof result->summary + 32];
+
+    (void)snprintf(text, sizeof text, "%.*s: %s: %s", PATH_MAX, request->path,
+                   answers[result->answer].text, result->summary);
+    sim_line_print(program->out, "", text);
+    if (result->failure.signature[0] == '\0')
+        return;
+    sim_line_print(program->out, "  failure", result->failure.signature);
+    sim_line_print(program->out, "  why", result->failure.why);
+    if (!result->saved)
+        return;
+    single.arguments.replay = request->saves;
+    sim_replay_text(&single, &single.arguments.options, text);
+    sim_line_print(program->out, "  replay", text);
+}
+
+static enum verify_answer plan_verify(const struct sim_program *program,
+                                      const struct sim_known *known, const char *path)
+{
+    const struct sim_arguments *const arguments = &program->arguments;
+    char beside[PATH_MAX + sizeof SAVED_ENDING];
+    const struct verify_request request = {.machine = program->machine,
+                                           .path = path,
+                                           .saves = arguments->record != NULL ? arguments->record
+                                                                              : beside,
+                                           .known = known,
+                                           .tries = arguments->tries};
+    struct verification result;
+
+    (void)snprintf(beside, sizeof beside, "%.*s" SAVED_ENDING, PATH_MAX, path);
+    sim_plan_verify(&request, &result);
+    if (result.note[0] != '\0')
+        sim_complain(program, "note: %s: %s", path, result.note);
+    if (arguments->json)
+        json_print(program->out, &request, &result);
+    else if (!arguments->quiet || answers[result.answer].status != SIM_EXIT_OK)
+        text_print(program, &request, &result);
+    return result.answer;
+}
+
+static void counts_print(const struct sim_program *program, const size_t counts[VERIFY_ANSWERS],
+                         size_t plans)
+{
+    struct octo_json object = octo_json_to(program->out);
+
+    if (program->arguments.json) {
+        octo_json_bool(&object, "summary", true);
+        octo_json_number(&object, "plans", plans);
+        for (size_t answer = VERIFY_FIXED; answer < VERIFY_ANSWERS; answer++)
+            octo_json_number(&object, answers[answer].key, counts[answer]);
+        octo_json_line(&object);
+    } else if (!program->arguments.quiet) {
+        fprintf(program->out, "%zu plan%s: %zu fixed", plans, plans == 1 ? "" : "s",
+                counts[VERIFY_FIXED]);
+        for (size_t answer = VERIFY_FIXED + 1; answer < VERIFY_ANSWERS; answer++) {
+            if (counts[answer] != 0)
+                fprintf(program->out, ", %zu %s", counts[answer], answers[answer].text);
+        }
+        fputc('\n', program->out);
+    }
+}
+
+enum sim_exit sim_verify(const struct sim_program *program)
+{
+    static struct sim_known known;
+    const struct sim_arguments *const arguments = &program->arguments;
+    char error[SIM_KNOWN_ERROR_BYTES];
+    size_t counts[VERIFY_ANSWERS] = {0};
+    enum verify_answer worst = VERIFY_FIXED;
+    struct sim_plans plans;
+
+    if (arguments->known != NULL && !sim_known_read(&known, arguments->known, error)) {
+        sim_complain(program, "%s", error);
+        return SIM_EXIT_USAGE;
+    }
+    if (!sim_is_folder(arguments->verify))
+        return answers[plan_verify(program, &known, arguments->verify)].status;
+    if (!sim_plans_find(&plans, arguments->verify)) {
+        sim_complain(program, "cannot read all of '%s': %s", arguments->verify, strerror(errno));
+        sim_plans_free(&plans);
+        return SIM_EXIT_USAGE;
+    }
+    for (size_t i = 0; i < plans.count; i++) {
+        const enum verify_answer answer = plan_verify(program, &known, plans.paths[i]);
+        counts[answer]++;
+        worst = answer > worst ? answer : worst;
+    }
+    counts_print(program, counts, plans.count);
+    sim_plans_free(&plans);
+    return answers[worst].status;
+}

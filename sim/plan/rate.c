@@ -1,0 +1,190 @@
+/* The headers that record how often a plan fails:
+ *
+ *     rate 19/20 succeeded=2 plan=5d41402abc4b2a76
+ *     cites 1 begun on-time delivered written
+ *
+ * The released struct octo_plan has no space for them, so they are kept with the plan's programs,
+ * which its copies share. The digest says for which of those they hold. It also keeps a plan from
+ * proving a fix after a user has deleted the fault that it needs. */
+#include "sim/plan/parse.h"
+#include "sim/plan/tries.h"
+#include "sim/scenario/programs.h"
+
+#define HEADER_BYTES 160u
+#define MISSES       1000u
+
+static const char *const course_words[] = {"begun", "on-time", "delivered", "written"};
+#define COURSE_WORDS (sizeof course_words / sizeof course_words[0])
+_Static_assert(OP_REPEATED == (1u << COURSE_WORDS) - 1, "each bit has a word");
+
+/* Users have stored this, so it covers texts, whose form is stable. A file has the operations after
+ * the other lines. */
+static uint64_t digest_of(const struct octo_plan *plan)
+{
+    char text[PLAN_TEXT_LINE_BYTES];
+    struct plan_text out = {text, sizeof text, 0};
+    uint64_t digests[2] = {0, 0};
+
+    plan_put(&out, "%" PRIu64 " %u %s %" PRIu64 " %s", plan->options.seed, plan->options.node_count,
+             plan_base_text(plan->base), plan->base == OCTO_BASE_CALM ? plan->quiet_ns : 0,
+             plan->expect);
+    for (uint32_t i = 0; i < vary_of(&plan->options)->count; i++)
+        plan_put(&out, " %s", vary_setting(&plan->options, i));
+    digests[0] = octo_hash(text, out.used, 0);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        uint64_t *const digest = &digests[line->key.purpose == OCTO_PLAN_OP];
+        if (line->key.purpose == OCTO_DECIDE_BRANCH && line->key.detail != PLAN_BRANCH_ALL)
+            continue;
+        out.used = 0;
+        plan_line_put(&out, plan, line);
+        *digest = octo_hash(text, out.used, *digest);
+    }
+    return octo_mix(digests[0]) ^ digests[1];
+}
+
+static struct plan_rate *rate_kept(const struct octo_plan *plan)
+{
+    return programs_of(&plan->options) != NULL ? programs_of(&plan->options)->rate : NULL;
+}
+
+static bool rate_keep(const struct octo_plan *plan, const struct plan_rate *rate)
+{
+    struct programs *const programs = programs_of(&plan->options);
+
+    if (programs->rate == NULL)
+        programs->rate = malloc(sizeof *rate);
+    if (programs->rate != NULL)
+        *programs->rate = *rate;
+    return programs->rate != NULL;
+}
+
+bool plan_rate_is_outdated(const struct octo_plan *plan)
+{
+    const struct plan_rate *const rate = rate_kept(plan);
+
+    return rate != NULL && rate->digest != digest_of(plan);
+}
+
+const struct plan_rate *plan_rate_of(const struct octo_plan *plan)
+{
+    return plan_rate_is_outdated(plan) ? NULL : rate_kept(plan);
+}
+
+bool plan_rate_set(const struct octo_plan *plan, const struct plan_rate *rate)
+{
+    struct plan_rate own = *rate;
+
+    own.digest = digest_of(plan);
+    return rate_keep(plan, &own);
+}
+
+uint32_t plan_rate_needs(const struct plan_rate *rate)
+{
+    const uint64_t one = 1ull << 48, halves = 2 * (uint64_t)rate->tries;
+    uint32_t count = 0;
+
+    octo_assert(rate->failed > 0);
+    octo_assert(rate->failed <= rate->tries);
+    octo_assert(rate->tries <= PLAN_RATE_TRIES_MAX);
+    for (uint64_t miss = one; miss * MISSES >= one; count++)
+        miss = (miss * (halves - rate->failed) + halves - 1) / halves;
+    return count;
+}
+
+/* ---- Text ------------------------------------------------------------------------------------ */
+
+void plan_rate_write(const struct octo_plan *plan, FILE *file)
+{
+    const struct plan_rate *const rate = plan_rate_of(plan);
+
+    if (rate == NULL)
+        return;
+    fprintf(file, "rate %u/%u", rate->failed, rate->tries);
+    if (rate->succeeded != 0)
+        fprintf(file, " succeeded=%u", rate->succeeded);
+    if (rate->assertion != 0)
+        fprintf(file, " assertion=%016" PRIx64, rate->assertion);
+    fprintf(file, " plan=%016" PRIx64 "\n", rate->digest);
+    for (uint32_t i = 0; i < rate->cited_count; i++) {
+        fprintf(file, "cites %u", rate->cited[i].operation + 1);
+        for (uint32_t bit = 0; bit < COURSE_WORDS; bit++) {
+            if ((rate->cited[i].course >> bit & 1) != 0)
+                fprintf(file, " %s", course_words[bit]);
+        }
+        fputc('\n', file);
+    }
+}
+
+/* Reads the next word, up to one of `stops`. */
+static bool count_read(char **rest, const char *stops, uint32_t most, uint32_t *count)
+{
+    uint64_t value = 0;
+    const bool read = *rest != NULL && plan_number(strsep(rest, stops), 10, most, &value);
+
+    *count = (uint32_t)value;
+    return read;
+}
+
+static bool hash_read(char **rest, uint64_t *hash)
+{
+    return *rest != NULL && plan_number(strsep(rest, " "), 16, UINT64_MAX, hash);
+}
+
+static bool rate_read(char *rest, const struct octo_plan *plan)
+{
+    struct plan_rate rate = {.failed = 0};
+    bool read = count_read(&rest, "/", PLAN_RATE_TRIES_MAX, &rate.failed) &&
+                count_read(&rest, " ", PLAN_RATE_TRIES_MAX, &rate.tries);
+
+    while (read && rest != NULL) {
+        const char *const name = strsep(&rest, "=");
+        if (strcmp(name, "succeeded") == 0)
+            read = count_read(&rest, " ", UINT32_MAX, &rate.succeeded);
+        else if (strcmp(name, "assertion") == 0)
+            read = hash_read(&rest, &rate.assertion);
+        else
+            read = strcmp(name, "plan") == 0 && hash_read(&rest, &rate.digest);
+    }
+    return read && rate.tries > 0 && rate.failed <= rate.tries && rate_keep(plan, &rate);
+}
+
+static bool cited_read(char *rest, struct plan_rate *rate)
+{
+    uint32_t number, course = 0;
+
+    if (rate == NULL || rate->cited_count == PLAN_CITED_MAX ||
+        !count_read(&rest, " ", PLAN_OPERATIONS_MAX, &number) || number == 0)
+        return false;
+    while (rest != NULL) {
+        const char *const word = strsep(&rest, " ");
+        uint32_t bit = 0;
+        while (bit < COURSE_WORDS && strcmp(word, course_words[bit]) != 0)
+            bit++;
+        if (bit == COURSE_WORDS)
+            return false;
+        course |= 1u << bit;
+    }
+    rate->cited[rate->cited_count++] = (struct plan_cited){number - 1, (uint8_t)course};
+    return true;
+}
+
+int plan_rate_header(const char *text, const struct octo_plan *plan,
+                     char error[OCTO_PLAN_ERROR_BYTES])
+{
+    const bool is_rate = strncmp(text, "rate ", 5) == 0;
+    char words[HEADER_BYTES];
+
+    if (!is_rate && strncmp(text, "cites ", 6) != 0)
+        return 0;
+    const char *const value = strchr(text, ' ') + 1;
+    if ((size_t)snprintf(words, sizeof words, "%s", value) < sizeof words &&
+        (is_rate ? rate_read(words, plan) : cited_read(words, rate_kept(plan))))
+        return 1;
+    (void)plan_refuse(error, value,
+                      is_rate ? "rate wants FAILED/TRIES, with 1 to 1000 tries, and then "
+                                "succeeded=, assertion= or plan="
+                              : "cites follows 'rate' at most 32 times, and wants the number of an "
+                                "operation and then begun, on-time, delivered or written");
+    return -1;
+}

@@ -1,0 +1,104 @@
+/* A try delays the first timed line, and stretches or shrinks all time after it by one factor. So
+ * the faults and operations that overlapped still do. */
+#include "sim/plan/tries.h"
+
+#include "sim/plan/values.h"
+
+#define DELAY_MOST_NS (20 * OCTO_MS)
+#define DELAY_SHARE   50u /* In a short run, the delay is at most this part of the faults' time. */
+#define WHOLE         1000u
+#define STRETCH_MOST  20u /* in thousandths, either way */
+
+struct shift {
+    octo_time_ns delay_ns;
+    uint64_t permille;
+};
+
+/* These stand for programs that have become slower or faster. */
+static const struct shift wide[PLAN_WIDE_TRIES] = {
+    {150 * OCTO_MS, WHOLE},   {500 * OCTO_MS, WHOLE}, {OCTO_SECOND, 3 * WHOLE / 2},
+    {2 * OCTO_SECOND, WHOLE}, {0, 3 * WHOLE},         {0, WHOLE / 2},
+};
+
+static const enum plan_value lengths[] = {VALUE_AFTER, VALUE_DOWN, VALUE_OTHER_DOWN, VALUE_FOR};
+
+static struct shift shift_of(const struct octo_plan *plan, uint32_t number)
+{
+    const uint64_t bits = octo_mix(number);
+    const octo_time_ns most = octo_min_u64(DELAY_MOST_NS, plan->quiet_ns / DELAY_SHARE);
+
+    if (number >= PLAN_TRY_WIDE)
+        return wide[(number - PLAN_TRY_WIDE) % PLAN_WIDE_TRIES];
+    return (struct shift){octo_range(bits, most / 1000 + 1) * 1000,
+                          WHOLE - STRETCH_MOST + octo_range(octo_mix(bits), 2 * STRETCH_MOST + 1)};
+}
+
+static octo_time_ns length_shift(struct shift shift, octo_time_ns ns)
+{
+    return ns / WHOLE * shift.permille + (ns % WHOLE * shift.permille + WHOLE - 1) / WHOLE;
+}
+
+static octo_time_ns time_shift(struct shift shift, octo_time_ns first, octo_time_ns at)
+{
+    if (at < first || at > PLAN_TIME_MAX)
+        return at;
+    return octo_min_u64(first + shift.delay_ns + length_shift(shift, at - first), PLAN_TIME_MAX);
+}
+
+static void line_shift(struct octo_plan_line *line, struct shift shift, octo_time_ns first)
+{
+    if (line->timed)
+        line->at_ns = time_shift(shift, first, line->at_ns);
+    if (plan_line_has(line, VALUE_FROM) && line->key.purpose != OCTO_DECIDE_BRANCH)
+        plan_line_set(line, VALUE_FROM,
+                      time_shift(shift, first, plan_line_value(line, VALUE_FROM)));
+    if (line->key.purpose == OCTO_DECIDE_STEP) { /* These only describe the recorded run. */
+        plan_line_unset(line, VALUE_NODES);
+        plan_line_unset(line, VALUE_FOR);
+    }
+    for (size_t i = 0; i < sizeof lengths / sizeof lengths[0]; i++) {
+        if (!plan_line_has(line, lengths[i]))
+            continue;
+        const octo_time_ns length = length_shift(shift, plan_line_value(line, lengths[i]));
+        plan_line_set(line, lengths[i], octo_min_u64(length, PLAN_DURATION_MAX));
+    }
+}
+
+static octo_time_ns first_time(const struct octo_plan *plan)
+{
+    octo_time_ns first = OCTO_NEVER;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan->lines[i].timed)
+            first = octo_min_u64(first, plan->lines[i].at_ns);
+    }
+    return first;
+}
+
+bool plan_has_times(const struct octo_plan *plan)
+{
+    return first_time(plan) != OCTO_NEVER;
+}
+
+bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t number)
+{
+    const struct shift shift = shift_of(plan, number);
+    const octo_time_ns first = first_time(plan);
+
+    if (!octo_plan_copy(try, plan))
+        return false;
+    if (number == 0)
+        return true;
+    /* The minimizer and --near use the values just above the plan's. */
+    try->luck = octo_mix(octo_mix(plan->luck) + number) >> 32;
+    try->quiet_ns = time_shift(shift, first, plan->quiet_ns);
+    try->stage_ns = time_shift(shift, first, plan->stage_ns);
+    try->count = 0;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_line_is_branch(&plan->lines[i], PLAN_BRANCH_NO_RETURN))
+            continue;
+        try->lines[try->count] = plan->lines[i];
+        line_shift(&try->lines[try->count++], shift, first);
+    }
+    return true;
+}
