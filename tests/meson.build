@@ -364,6 +364,10 @@ test('programs-loops', python, args: [runner, files('programs/test_loops.py'), m
   depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-bundles', python, args: [runner, files('programs/test_bundles.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
+test('programs-images', python, args: [runner, files('programs/test_images.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-containers', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-damage', python, args: [runner, files('programs/test_damage.py'), meson.project_build_root(),
   'Steps', 'Random'], depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-suite', python, args: [runner, files('programs/test_suite.py'), meson.project_build_root()],

@@ -119,7 +119,7 @@ static bool folder_matters(const struct programs *programs)
 {
     for (octo_node_id id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
         const char *const root = programs_root(programs, id);
-        if (root != NULL && root[0] != '/')
+        if ((root != NULL && root[0] != '/') || programs_service(programs, id)->image != NULL)
             return true;
     }
     return plan_folder_is_named(programs);
@@ -149,6 +149,18 @@ static void folder_choose(struct programs *programs, const char *name)
     place->note = note[0] != '\0' && folder_matters(programs) ? strdup(note) : NULL;
 }
 
+static bool has_relative_bind(const struct programs *programs)
+{
+    for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++) {
+        const struct service *const service = programs_service(programs, id);
+        for (uint32_t i = 0; i < service->volume_count; i++) {
+            if (service->volumes[i].kind == VOLUME_BIND && service->volumes[i].source[0] != '/')
+                return true;
+        }
+    }
+    return false;
+}
+
 bool plan_folder_is_named(const struct programs *programs)
 {
     uint32_t at = 0;
@@ -157,7 +169,7 @@ bool plan_folder_is_named(const struct programs *programs)
         if (strstr(text, "OCTO_FILES") != NULL || strstr(text, "/octo/files") != NULL)
             return true;
     }
-    return false;
+    return has_relative_bind(programs);
 }
 
 void plan_programs_locate(const struct octo_plan *plan, const char *folder, bool embedded)

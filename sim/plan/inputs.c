@@ -174,15 +174,17 @@ const char *plan_programs_lost(const struct octo_plan *plan)
     static char error[OCTO_SCENARIO_ERROR_BYTES];
     const struct programs *const programs = programs_of(&plan->options);
 
-    if (programs == NULL || programs->bundle != NULL)
+    if (programs == NULL)
         return NULL;
-    if (programs->folder == NULL && plan_folder_is_named(programs))
+    if (programs->bundle == NULL && programs->folder == NULL && plan_folder_is_named(programs))
         return "the programs need the folder of their scenario: put the plan there, or correct "
                "its line 'folder'";
-    for (octo_node_id id = 0; id <= plan->options.node_count; id++) {
+    for (octo_node_id id = 0; programs->bundle == NULL && id <= plan->options.node_count; id++) {
         const char *const root = programs_root(programs, id);
         if (root != NULL && !programs_root_exists(programs, root, error))
             return error;
     }
-    return NULL;
+    const struct programs_support *const support = programs_support();
+    return support->containers_check == NULL || support->containers_check(programs, error) ? NULL
+                                                                                           : error;
 }

@@ -274,7 +274,8 @@ void programs_use(void)
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
     static const struct programs_support support = {
         tracer_unsupported, &plain,          &led,     inputs_digest,   tracer_processor,
-        setup_prepare,      service_observe, evidence, &bundle_support, inputs_fact_digest};
+        setup_prepare,      service_observe, evidence, &bundle_support, inputs_fact_digest,
+        containers_check};
 
     programs_support_use(&support);
 }

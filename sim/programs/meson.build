@@ -15,6 +15,9 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/aio.c', 'linux/inotify.c',
     'linux/file_events.c', 'linux/open.c', 'linux/paths.c',
     'linux/splice.c', 'linux/ipc.c', 'linux/pidfds.c', 'linux/semaphores.c', 'linux/xattrs.c',
+    'linux/accounts.c', 'linux/container.c', 'linux/credentials.c', 'linux/disk_power.c', 'linux/overlay.c',
+    'inputs/containers.c', 'inputs/images/cache.c', 'inputs/images/config.c', 'inputs/images/image.c',
+    'inputs/images/layer.c', 'inputs/images/manifest.c', 'inputs/images/store.c', 'inputs/images/tree.c',
     'linux/kill.c', 'linux/ptys.c', 'linux/waits.c',
     'inputs/bundle.c', 'inputs/host.c', 'inputs/inputs.c', 'inputs/outputs.c', 'inputs/pack.c', 'inputs/private_files.c',
     'linux/processor.c', 'tracer/decode.c', 'tracer/frames.c', 'tracer/patches.c',
@@ -40,11 +43,15 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])
   # Only --stacks uses it, for source lines.
   libdw = dependency('libdw').partial_dependency(link_args: true, links: true)
+  # The shared libarchive loads a dozen libraries for other formats than tar, gzip and zstd.
+  archive = cc.find_library('archive', has_headers: 'archive.h', static: true, required: false)
+  archive = archive.found() ? [archive, dependency('libzstd'), dependency('zlib')] : dependency('libarchive')
 else
+  archive = []
   libdw = []
   programs_sources = files('unsupported.c')
 endif
 programs_lib = static_library('octo-programs', programs_sources, include_directories: root,
-  dependencies: [dependency('jansson'), lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
+  dependencies: [dependency('jansson'), archive, lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
 programs_engine = declare_dependency(link_with: programs_lib,
   dependencies: [history, sim, libdw, cc.find_library('rt', required: false)])

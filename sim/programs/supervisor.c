@@ -16,9 +16,9 @@
 static const struct image_config *image_of(const struct octo_world *world, octo_node_id id)
 {
     static const struct image_config none;
-    const struct image_config *const config = NULL;
+    const struct image_config *const config =
+        inputs_image_config(run_of(world)->programs, id, node_of(world, id)->upgraded);
 
-    (void)world, (void)id;
     return config != NULL ? config : &none;
 }
 

@@ -475,5 +475,7 @@ bool programs_fit(const struct octo_sim_options *options, char error[OCTO_SCENAR
     else if ((why = registered->unsupported()) != NULL)
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "programs cannot be simulated here: %s",
                        why);
-    return why == NULL;
+    /* The images of a plan are read after its last header. */
+    return why == NULL && (origin != NULL || registered->containers_check == NULL ||
+                           registered->containers_check(programs_of(options), error));
 }

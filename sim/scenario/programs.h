@@ -340,6 +340,9 @@ struct programs_support {
     const struct bundle_support *bundles;
     /* This returns the digest that a fact would have now. */
     uint64_t (*fact_digest)(const struct input_fact *fact);
+    /* This reads all images, and says why if it returns false. It may be NULL. */
+    bool (*containers_check)(const struct programs *programs,
+                             char error[OCTO_SCENARIO_ERROR_BYTES]);
 };
 
 void programs_support_use(const struct programs_support *support);

@@ -113,8 +113,8 @@ class Bundles(Packed):
         for data in [*flipped, whole[:1], whole[:30], whole[:len(whole) // 2], whole[:-1], whole + b"\0"]:
             self.bundle.write_bytes(data)
             self.assertRegex(self.replay(status=2).stderr, "damaged|neither a plan nor a bundle|no text")
-        self.bundle.write_bytes(whole[:12] + b"\2" + whole[13:])
-        self.assertIn("has format 2", self.replay(status=2).stderr)
+        self.bundle.write_bytes(whole[:12] + b"\3" + whole[13:])
+        self.assertIn("has format 3", self.replay(status=2).stderr)
 
     def test_the_format_of_the_manual_and_what_differs(self):
         def text(value):

@@ -167,6 +167,19 @@ void simfs_put(struct fs_content *content, enum fs_side side, uint64_t offset, c
     }
 }
 
+bool simfs_preload(struct block_pool *pool, struct fs_content *content, const void *data,
+                   uint64_t size)
+{
+    const uint64_t at = content->size[FS_DURABLE];
+    size_t cost = 0;
+
+    if (!simfs_prepare(pool, content, at, at + size, &cost))
+        return false;
+    simfs_put(content, FS_CACHED, at, data, size);
+    simfs_put(content, FS_DURABLE, at, data, size);
+    return true;
+}
+
 void simfs_get(const struct fs_content *content, uint64_t offset, void *buffer, uint64_t size)
 {
     for (uint64_t at = offset, end; at < offset + size; at = end) {

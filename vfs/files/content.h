@@ -58,6 +58,11 @@ void simfs_clear(struct fs_content *content, enum fs_side side, uint64_t from, u
 void simfs_resize(struct fs_content *content, enum fs_side side, uint64_t size);
 void simfs_grow(struct fs_content *content, enum fs_side side, uint64_t size);
 
+/* simfs_preload appends durable bytes to a file without unsynced changes. It returns false if the
+ * pool is exhausted. */
+bool simfs_preload(struct block_pool *pool, struct fs_content *content, const void *data,
+                   uint64_t size) OCTO_MUST_USE;
+
 /* simfs_readable returns where the first unreadable sector in from .. to - 1 begins, but at least
  * `from`. If there is none, it returns `to`. */
 uint64_t simfs_readable(const struct fs_content *content, uint64_t from, uint64_t to);

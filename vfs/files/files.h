@@ -284,6 +284,10 @@ struct fs_inode *simfs_find(const struct fs_inode *directory, const char *name);
 int simfs_name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
                       const struct fs_name *from, const struct fs_name *to);
 
+/* simfs_graft gives an inode a name as if it had always had it: that is durable, and no change. Any
+ * other inode loses the name. It returns 0 or -ENOMEM. */
+int simfs_graft(struct fs *fs, const struct fs_name *name, struct fs_inode *inode);
+
 /* simfs_path_text writes the path of a name for the trace, or that of the directory if the name is
  * NULL. A long one loses its beginning. */
 const char *simfs_path_text(const struct fs_inode *directory, const char *name,

@@ -253,6 +253,19 @@ int simfs_name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
     return 0;
 }
 
+int simfs_graft(struct fs *fs, const struct fs_name *name, struct fs_inode *inode)
+{
+    struct fs_entry *const entry = entry_of(fs, name);
+
+    if (entry == NULL)
+        return -ENOMEM;
+    simfs_entry_set(fs, entry, FS_CACHED, inode);
+    if (!fs->in_memory)
+        simfs_entry_set(fs, entry, FS_DURABLE, inode);
+    memcpy(inode->path, entry->path, sizeof inode->path);
+    return 0;
+}
+
 /* ---- The whole tree -------------------------------------------------------------------------- */
 
 const char *simfs_path_text(const struct fs_inode *directory, const char *name,

@@ -8,6 +8,7 @@ void release_change(struct octo_world *world, octo_node_id id, bool upgrades, oc
     struct programs_run *const run = run_of(world);
 
     node_of(world, id)->upgraded = upgrades;
+    linux_upgrade(run->model, id, upgrades);
     cluster_count(world, upgrades ? PROGRAMS_UPGRADE : PROGRAMS_ROLLBACK);
     output_trace(world, id, "release", "is %s to release %d", upgrades ? "upgraded" : "rolled back",
                  1 + upgrades);

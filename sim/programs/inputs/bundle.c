@@ -29,6 +29,7 @@ struct stream {
     size_t capacity, at, size; /* of `packed` */
     size_t wanted;             /* bytes that the frame needs next; 0: it has ended */
     uint64_t unpacked;
+    uint32_t version;
     char *error;
 };
 
@@ -166,10 +167,18 @@ static bool is_possible(const struct bundle *bundle, const struct bundle_entry *
     if (type == S_IFREG)
         return entry->result < (int32_t)bundle->content_count;
     if (type == S_IFDIR)
-        return entry->result <= 0;
+        return entry->result <= 0 && entry->identity.other_names == 0;
     if (type == S_IFLNK)
         return entry->target != NULL && entry->size > 0 && entry->size == strlen(entry->target);
-    return entry->mode == 0;
+    return entry->mode == 0 || type == S_IFIFO;
+}
+
+static void identity_pass(struct stream *stream, struct input_identity *identity)
+{
+    identity->owner = (uint32_t)number_pass(stream, identity->owner, 4);
+    identity->group = (uint32_t)number_pass(stream, identity->group, 4);
+    identity->other_names = (uint32_t)number_pass(stream, identity->other_names, 4);
+    identity->number = (uint32_t)number_pass(stream, identity->number, 4);
 }
 
 static void entry_pass(struct stream *stream, const struct bundle *bundle,
@@ -181,6 +190,10 @@ static void entry_pass(struct stream *stream, const struct bundle *bundle,
     entry->modified_ns = number_pass(stream, entry->modified_ns, 8);
     entry->result = (int32_t)number_pass(stream, (uint32_t)entry->result, 4);
     entry->listed = number_pass(stream, entry->listed, 1) != 0;
+    if (stream->version >= 2)
+        identity_pass(stream, &entry->identity);
+    else
+        check(stream, !S_ISFIFO(entry->mode), "an entry describes no file");
     if (S_ISLNK(entry->mode))
         text_pass(stream, &entry->target, PATH_MAX - 1);
     if (!is_good(stream))
@@ -268,18 +281,20 @@ static void head_pass(struct stream *stream, size_t capacity)
     stream->packed = malloc(stream->capacity = capacity);
     octo_assert(stream->packed != NULL && ready >= 0);
     (void)crypto_generichash_init(&stream->checksum, NULL, 0, CHECKSUM_BYTES);
-    head[MAGIC_BYTES] = BUNDLE_VERSION;
+    head[MAGIC_BYTES] = (uint8_t)stream->version;
     raw_pass(stream, head, sizeof head);
     if (memcmp(head, BUNDLE_MAGIC, MAGIC_BYTES) != 0)
         fail(stream, "it is neither a plan nor a bundle");
     uint32_t version = 0;
     for (size_t i = 0; i < 4; i++)
         version |= (uint32_t)head[MAGIC_BYTES + i] << 8 * i;
-    if (version != BUNDLE_VERSION && is_good(stream))
-        (void)snprintf(stream->error, BUNDLE_ERROR_BYTES,
-                       "the bundle has format %u, and this Octo reads only format %u: it is from a "
-                       "later release, or damaged",
-                       version, BUNDLE_VERSION);
+    stream->version = version;
+    if ((version == 0 || version > BUNDLE_VERSION) && is_good(stream))
+        (void)snprintf(
+            stream->error, BUNDLE_ERROR_BYTES,
+            "the bundle has format %u, and this Octo reads only formats 1 to %u: it is from a "
+            "later release, or damaged",
+            version, BUNDLE_VERSION);
 }
 
 static void checksum_pass(struct stream *stream)
@@ -317,11 +332,22 @@ struct bundle *bundle_read(FILE *file, char error[BUNDLE_ERROR_BYTES])
     return NULL;
 }
 
+static uint32_t version_needed(const struct bundle *bundle)
+{
+    for (uint32_t i = 0; i < bundle->entry_count; i++) {
+        const struct input_identity *const identity = &bundle->entries[i].identity;
+        if ((identity->owner | identity->group | identity->other_names) != 0 ||
+            S_ISFIFO(bundle->entries[i].mode))
+            return 2;
+    }
+    return 1;
+}
+
 bool bundle_write(const struct bundle *bundle, FILE *file, char error[BUNDLE_ERROR_BYTES])
 {
     const LZ4F_preferences_t preferences = {.frameInfo.blockSizeID = LZ4F_max1MB,
                                             .compressionLevel = LEVEL};
-    struct stream stream = {.file = file, .error = error};
+    struct stream stream = {.file = file, .version = version_needed(bundle), .error = error};
     struct bundle copy = *bundle;
     const size_t made = LZ4F_createCompressionContext(&stream.packer, LZ4F_VERSION);
 

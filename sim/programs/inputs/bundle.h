@@ -6,7 +6,7 @@
 #include "sim/programs/inputs/inputs.h"
 #include "sim/scenario/bundles.h"
 
-#define BUNDLE_VERSION      1u
+#define BUNDLE_VERSION      2u           /* One that needs nothing of it is written in format 1. */
 #define BUNDLE_BYTES_MAX    (4ull << 30) /* unpacked */
 #define BUNDLE_ENTRIES_MAX  (1u << 20)
 #define BUNDLE_CONTENTS_MAX 65536u
@@ -18,6 +18,7 @@ struct bundle_entry {
     char *target;  /* of a symbolic link, or NULL */
     uint32_t mode; /* 0: it does not exist */
     uint64_t size, modified_ns;
+    struct input_identity identity;
     bool listed; /* A listing of its directory has it. */
     /* This is the result of opening a file or listing a directory: the number of the content or 0,
      * a negative errno, or BUNDLE_UNASKED. */

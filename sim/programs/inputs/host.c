@@ -31,20 +31,35 @@ static const char *below(const char *path, const char *folder)
                : NULL;
 }
 
-static bool is_users(const char *key)
+static bool is_users(const struct programs *programs, const char *key)
 {
-    return below(key, INPUTS_FILES) != NULL || below(key, INPUTS_TOOLS) != NULL;
+    const char *rest;
+
+    return below(key, INPUTS_FILES) != NULL || below(key, INPUTS_TOOLS) != NULL ||
+           bind_split(programs, key, &rest) != NULL;
 }
 
 const char *host_split(const struct programs *programs, const char *key, const char **root)
 {
-    *root = is_users(key) ? NULL : programs_root(programs, 0);
+    *root = is_users(programs, key) ? NULL : programs_root(programs, 0);
     if (strncmp(key, INPUTS_ROOT, strlen(INPUTS_ROOT)) != 0)
         return key;
     char *rest;
     const unsigned long node = strtoul(key + strlen(INPUTS_ROOT), &rest, 10);
     *root = node <= OCTO_SIM_NODES_MAX ? programs_root(programs, (uint32_t)node) : NULL;
     return *root != NULL ? rest : key;
+}
+
+/* The source of a bind mount may be a link itself. */
+static char *bind_path(const struct programs *programs, const char *source, const char *rest)
+{
+    char *const top = programs_root_path(programs, source);
+    char *const real = top != NULL ? realpath(top, NULL) : NULL;
+    char *const path = real != NULL ? joined(real, "", rest) : NULL;
+
+    free(real);
+    free(top);
+    return path;
 }
 
 char *host_path(const struct programs *programs, const char *key)
@@ -55,6 +70,8 @@ char *host_path(const struct programs *programs, const char *key)
         return joined(storage_own_folder(), "", rest);
     if ((rest = below(key, INPUTS_FILES)) != NULL)
         return programs->folder != NULL ? joined(programs->folder, "", rest) : NULL;
+    if ((root = bind_split(programs, key, &rest)) != NULL)
+        return bind_path(programs, root, rest);
     rest = host_split(programs, key, &root);
     char *const top = root != NULL ? programs_root_path(programs, root) : strdup("");
     char *const path = top != NULL ? joined(top, *rest == '\0' ? "/" : "", rest) : NULL;
@@ -79,17 +96,20 @@ static bool is_in_root(const struct programs *programs, const char *path)
     return within;
 }
 
-/* In a folder of the user's, a link that would lead elsewhere for programs is followed here. */
-static bool path_examine(const struct programs *programs, const char *path, bool users,
+/* In a folder of the user's, a link that would lead elsewhere for programs is followed here. One
+ * in a bind mount leads where it would in the container. */
+static bool path_examine(const struct programs *programs, const char *path, const char *key,
                          struct input_facts *out)
 {
+    const bool users = is_users(programs, key);
+    const char *rest;
     struct storage_facts facts;
 
     out->target[0] = '\0';
     if (storage_examine(path, false, &facts) != 0 ||
         (S_ISLNK(facts.mode) && storage_link(path, out->target, sizeof out->target) <= 0))
         return false;
-    if (users && S_ISLNK(facts.mode) &&
+    if (users && S_ISLNK(facts.mode) && bind_split(programs, key, &rest) == NULL &&
         (out->target[0] != '/' || strstr(out->target, "/tmp/") != NULL) &&
         !is_in_root(programs, path)) {
         out->target[0] = '\0';
@@ -97,6 +117,7 @@ static bool path_examine(const struct programs *programs, const char *path, bool
             return false;
     }
     const uint32_t usual = (facts.mode & S_IFMT) | ((facts.mode & 0111) != 0 ? 0755 : 0644);
+    out->identity = (struct input_identity){0};
     out->mode = users ? usual : facts.mode & ~(uint32_t)(S_ISUID | S_ISGID);
     out->size = S_ISREG(facts.mode) ? facts.size : strlen(out->target);
     /* Python compares this time with that in its cache. */
@@ -106,12 +127,10 @@ static bool path_examine(const struct programs *programs, const char *path, bool
 
 int host_examine(const struct programs *programs, const char *key, struct input_facts *facts)
 {
-    const bool users = is_users(key);
-
-    if (users && strcmp(strrchr(key, '/') + 1, PYTHON_CACHE) == 0)
+    if (is_users(programs, key) && strcmp(strrchr(key, '/') + 1, PYTHON_CACHE) == 0)
         return -ENOENT;
     char *const path = host_path(programs, key);
-    const bool exists = path != NULL && path_examine(programs, path, users, facts);
+    const bool exists = path != NULL && path_examine(programs, path, key, facts);
     free(path);
     return exists ? 0 : -ENOENT;
 }
@@ -138,7 +157,7 @@ int host_list(const struct programs *programs, const char *key, input_visitor *v
     char *const path = host_path(programs, key);
     int error = 0;
 
-    if (path != NULL && is_users(key))
+    if (path != NULL && is_users(programs, key))
         error = storage_list(path, name_filter, &(struct filter){path, visit, context});
     else if (path != NULL)
         error = storage_list(path, visit, context);

@@ -15,8 +15,10 @@ static int listing_result(const struct bundle *bundle, const char *key)
 }
 
 /* A directory that has been listed has no further names. */
-static int packed_examine(const struct bundle *bundle, const char *key, struct input_facts *facts)
+static int packed_examine(const struct programs *programs, const char *key,
+                          struct input_facts *facts)
 {
+    const struct bundle *const bundle = programs->bundle;
     const struct bundle_entry *const entry = bundle_find(bundle, key);
     const char *const slash = strrchr(key, '/');
 
@@ -28,6 +30,7 @@ static int packed_examine(const struct bundle *bundle, const char *key, struct i
         return listed ? -ENOENT : INPUTS_UNKNOWN;
     }
     facts->mode = entry->mode;
+    facts->identity = entry->identity;
     facts->size = entry->size;
     facts->modified_ns = entry->modified_ns;
     (void)snprintf(facts->target, sizeof facts->target, "%s",
@@ -35,9 +38,10 @@ static int packed_examine(const struct bundle *bundle, const char *key, struct i
     return entry->mode != 0 ? 0 : -ENOENT;
 }
 
-static int packed_list(const struct bundle *bundle, const char *key, input_visitor *visit,
+static int packed_list(const struct programs *programs, const char *key, input_visitor *visit,
                        void *context)
 {
+    const struct bundle *const bundle = programs->bundle;
     const int result = listing_result(bundle, key);
     char *prefix;
     const int size = asprintf(&prefix, "%s/", key);
@@ -54,8 +58,9 @@ static int packed_list(const struct bundle *bundle, const char *key, input_visit
     return result;
 }
 
-static int packed_open(const struct bundle *bundle, const char *key)
+static int packed_open(const struct programs *programs, const char *key)
 {
+    const struct bundle *const bundle = programs->bundle;
     const struct bundle_entry *const entry = bundle_find(bundle, key);
 
     if (entry == NULL || !S_ISREG(entry->mode))
@@ -65,10 +70,26 @@ static int packed_open(const struct bundle *bundle, const char *key)
 
 /* ---- Questions ------------------------------------------------------------------------------- */
 
+struct source {
+    int (*examine)(const struct programs *, const char *key, struct input_facts *facts);
+    int (*list)(const struct programs *, const char *key, input_visitor *visit, void *context);
+    int (*open)(const struct programs *, const char *key);
+};
+
+static struct source source_of(const struct programs *programs, const char *key)
+{
+    const char *rest;
+
+    if (programs->bundle != NULL)
+        return (struct source){packed_examine, packed_list, packed_open};
+    if (image_split(programs, key, &rest) != NULL)
+        return (struct source){image_examine, image_list, image_file_open};
+    return (struct source){host_examine, host_list, host_open};
+}
+
 int inputs_examine(const struct programs *programs, const char *key, struct input_facts *facts)
 {
-    const int result = programs->bundle != NULL ? packed_examine(programs->bundle, key, facts)
-                                                : host_examine(programs, key, facts);
+    const int result = source_of(programs, key).examine(programs, key, facts);
 
     if (result != INPUTS_UNKNOWN)
         pack_examined(key, result == 0 ? facts : NULL);
@@ -93,9 +114,7 @@ int inputs_list(const struct programs *programs, const char *key, input_visitor 
                 void *context)
 {
     struct relay relay = {key, visit, context};
-    const int result = programs->bundle != NULL
-                           ? packed_list(programs->bundle, key, name_relay, &relay)
-                           : host_list(programs, key, name_relay, &relay);
+    const int result = source_of(programs, key).list(programs, key, name_relay, &relay);
 
     if (result != INPUTS_UNKNOWN)
         pack_listed(key, result);
@@ -104,8 +123,7 @@ int inputs_list(const struct programs *programs, const char *key, input_visitor 
 
 int inputs_open(const struct programs *programs, const char *key)
 {
-    const int result =
-        programs->bundle != NULL ? packed_open(programs->bundle, key) : host_open(programs, key);
+    const int result = source_of(programs, key).open(programs, key);
 
     if (result != INPUTS_UNKNOWN)
         pack_opened(key, result);

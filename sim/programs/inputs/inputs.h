@@ -1,10 +1,11 @@
 /* The inputs of a run are the read-only files that programs see. Every look-up, listing and opening
  * of one passes through here. The answers come from the host's files, from a folder that `root`
- * names, or from a bundle, and they can be logged to make a bundle.
+ * names, from an image, or from a bundle, and they can be logged to make a bundle.
  *
  * An input has a key, which does not depend on the host. It is the path at which programs see it,
  * without symbolic links, and "" for the root. In the tree of a role's `root`, it begins with
- * INPUTS_ROOT and the number of the first node that has this root.
+ * INPUTS_ROOT and the number of the first node that has this root. The keys in an image or a bind
+ * mount begin with that of its top, which has the name of a role.
  *
  * A negative result is a negative errno, or INPUTS_UNKNOWN if a bundle lacks the answer. */
 #ifndef OCTO_SIM_PROGRAMS_INPUTS_INPUTS_H
@@ -20,12 +21,22 @@
 #define INPUTS_ROOT_BYTES  32u
 #define INPUTS_SHOWN_BYTES 2048u
 #define INPUTS_UNKNOWN     INT32_MIN
+#define INPUTS_DAMAGED     (INT32_MIN + 1) /* The cache of images has lost the file. */
+#define INPUTS_TOP_BYTES   128u
+#define INPUTS_CONFIG      ".json" /* After the top of an image, this is its configuration. */
 
 struct programs;
 
+/* These are 0 outside of images. */
+struct input_identity {
+    uint32_t owner, group;
+    uint32_t other_names, number; /* If it has hard links, they have the same number. */
+};
+
 /* Files of the two folders of the user's have the same modes and times on every host. */
 struct input_facts {
-    uint32_t mode; /* of a regular file, a directory or a symbolic link */
+    uint32_t mode; /* of a regular file, a directory or a symbolic link; in images also a FIFO */
+    struct input_identity identity;
     uint64_t size, modified_ns;
     char target[4096]; /* of a link; otherwise "" */
 };
@@ -42,6 +53,12 @@ int inputs_open(const struct programs *programs, const char *key);
 
 /* inputs_root writes the key of the root of a node, or of all other computers if `node` is 0. */
 void inputs_root(const struct programs *programs, uint32_t node, char key[INPUTS_ROOT_BYTES]);
+/* These write the key of the top of a node's image, or return false if it has none; and that of a
+ * bind mount, by its index among the node's volumes. */
+bool inputs_image(const struct programs *programs, uint32_t node, bool upgraded,
+                  char key[INPUTS_TOP_BYTES]);
+void inputs_bind(const struct programs *programs, uint32_t node, uint32_t volume,
+                 char key[INPUTS_TOP_BYTES]);
 /* inputs_shown writes the names in "/tmp" that programs see, each between slashes. */
 void inputs_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES]);
 /* inputs_digest hashes a file, or the names in a directory. False: it cannot be read. */

@@ -22,6 +22,7 @@ struct record {
     int32_t result;
     uint32_t mode, bytes; /* of the whole record, which is a multiple of 8 */
     uint64_t size, modified_ns;
+    struct input_identity identity;
     uint64_t stamp; /* This changes with an open file. */
     char key[];
 };
@@ -76,6 +77,7 @@ void pack_examined(const char *key, const struct input_facts *facts)
     else
         record_add(&(struct record){.kind = RECORD_EXAMINED,
                                     .mode = facts->mode,
+                                    .identity = facts->identity,
                                     .size = facts->size,
                                     .modified_ns = facts->modified_ns},
                    key, NULL, facts->target);
@@ -162,6 +164,7 @@ static bool record_merge(struct packing *packing, struct bundle_entry *entry,
     case RECORD_EXAMINED:
         entry->mode = record->mode;
         entry->size = record->size;
+        entry->identity = record->identity;
         entry->modified_ns = record->modified_ns;
         if (S_ISLNK(record->mode))
             entry->target = text_copy(record->key + strlen(record->key) + 1);

@@ -18,10 +18,12 @@ static bool is_of_system(const char *path)
     return false;
 }
 
-/* Returns where an input has come from. Its key stands for that if it was in a bundle already. */
-static char *origin_of(const struct programs *programs, const struct bundle_entry *entry)
+/* Returns where an input has come from. Its key stands for that in an image or a bundle. */
+static char *origin_of(const struct programs *programs, const struct bundle_entry *entry,
+                       bool in_image)
 {
-    char *const path = programs->bundle == NULL ? host_path(programs, entry->path) : NULL;
+    char *const path =
+        programs->bundle == NULL && !in_image ? host_path(programs, entry->path) : NULL;
     char *const real = path != NULL && entry->result >= 0 ? realpath(path, NULL) : NULL;
     char *const origin = strdup(real != NULL ? real : path != NULL ? path : entry->path);
 
@@ -45,10 +47,12 @@ struct tally {
 static void entry_print(const struct programs *programs, const struct bundle_entry *entry,
                         struct tally *tally, FILE *out)
 {
-    const char *root;
-    const char *const within = host_split(programs, entry->path, &root);
-    char *const origin = origin_of(programs, entry);
+    const char *within;
+    const char *root = image_split(programs, entry->path, &within);
+    char *const origin = origin_of(programs, entry, root != NULL);
 
+    if (root == NULL)
+        within = host_split(programs, entry->path, &root);
     if (root != NULL && is_of_system(within)) {
         tally->of_roots += S_ISREG(entry->mode) && entry->result >= 0;
     } else if (root != NULL || !is_of_system(origin)) {
@@ -79,7 +83,7 @@ void private_files_print(const struct programs *programs, const struct bundle *b
             entry_print(programs, &bundle->entries[i], &tally, out);
     }
     if (tally.of_roots > 0)
-        fprintf(out, "  %10u files  from those folders of a 'root'\n", tally.of_roots);
+        fprintf(out, "  %10u files  from those folders of a 'root' or an image\n", tally.of_roots);
     if (tally.examined > 0)
         fprintf(out, "  %10u names  with their sizes and modes, but no content\n", tally.examined);
     if (tally.listed + tally.of_roots + tally.examined == 0)

@@ -19,6 +19,21 @@ void host_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES])
 char *host_path(const struct programs *programs, const char *key);
 const char *host_split(const struct programs *programs, const char *key, const char **root);
 
+/* ---- containers.c ---- */
+
+/* These return the image, or the source of the bind mount, that a key is in, and set *rest to the
+ * key's part within that. NULL: it is in none. */
+const char *image_split(const struct programs *programs, const char *key, const char **rest);
+const char *bind_split(const struct programs *programs, const char *key, const char **rest);
+
+/* These are the functions of inputs.h for a key in an image. */
+int image_examine(const struct programs *programs, const char *key, struct input_facts *facts);
+int image_list(const struct programs *programs, const char *key, input_visitor *visit,
+               void *context);
+int image_file_open(const struct programs *programs, const char *key);
+
+bool containers_check(const struct programs *programs, char error[OCTO_SCENARIO_ERROR_BYTES]);
+
 /* ---- outputs.c ---- */
 
 /* file_is_output says whether Octo has written a file or folder of the host, or is writing it. */

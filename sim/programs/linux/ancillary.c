@@ -44,7 +44,8 @@ static int credentials_check(const struct thread *thread, const uint8_t *data, s
     if (size != sizeof given)
         return -EINVAL;
     memcpy(&given, data, sizeof given);
-    if (given.pid != thread->process->id || given.uid != TRACER_USER || given.gid != TRACER_USER)
+    if (given.pid != thread->process->id || !ids_have(&thread->user.uid, given.uid) ||
+        !ids_have(&thread->user.gid, given.gid))
         return -EPERM;
     return 0;
 }
@@ -253,11 +254,9 @@ int ancillary_give(const struct endpoint *socket, const struct transfer *transfe
         time_give(socket, envelope->wall_ns, &answer);
     if (socket->protocol == &udp_protocol && envelope->interface != 0)
         udp_give(socket, envelope, &answer);
-    if (!endpoint_is_inet(socket) && socket->options[OPTION_SO_PASSCRED] != 0) {
-        const uint32_t user = envelope->process != 0 ? TRACER_USER : 0; /* 0 is the kernel. */
-        answer_add(&answer, SOL_SOCKET, SCM_CREDENTIALS,
-                   &(struct ucred){envelope->process, user, user}, sizeof(struct ucred));
-    }
+    if (!endpoint_is_inet(socket) && socket->options[OPTION_SO_PASSCRED] != 0)
+        answer_add(&answer, SOL_SOCKET, SCM_CREDENTIALS, &envelope->sender,
+                   sizeof envelope->sender);
     if (transfer->rights != NULL)
         rights_give(transfer, &answer);
     message->msg_flags |= answer.truncated ? MSG_CTRUNC : 0;

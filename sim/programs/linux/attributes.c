@@ -39,7 +39,9 @@ static nlink_t links_count(const struct inode *inode)
         return 1;
     if (!S_ISDIR(inode->mode))
         return inode_links(inode);
-    return directory_is_removed(inode) ? 0 : 2 + inode->node->subdirectories;
+    if (directory_is_removed(inode))
+        return 0;
+    return inode->input != NULL ? 1 : 2 + inode->node->subdirectories;
 }
 
 static dev_t device_number(const struct file_kind *kind)
@@ -55,11 +57,15 @@ static dev_t device_number(const struct file_kind *kind)
     return makedev(1, kind == &zero_kind ? 5 : 9);
 }
 
-static void place_status(const struct place *place, struct stat *status)
+static void place_status(const struct thread *thread, const struct place *place,
+                         struct stat *status)
 {
     const struct timespec start = timespec_of(WALL_START_NS);
-    const struct inode nameless = {
-        .owner = TRACER_USER, .accessed = start, .modified = start, .changed = start};
+    const struct inode nameless = {.owner = thread->user.uid.files,
+                                   .group = thread->user.gid.files,
+                                   .accessed = start,
+                                   .modified = start,
+                                   .changed = start};
     const struct inode *const inode = place->inode != NULL ? place->inode : &nameless;
     const struct file_kind *const kind = place->inode != NULL ? inode->device : place->file->kind;
 
@@ -68,7 +74,8 @@ static void place_status(const struct place *place, struct stat *status)
     status->st_mode = place->inode != NULL ? inode->mode : kind->type | 0600;
     status->st_ino = place->inode != NULL ? inode->number : place->file->number;
     status->st_nlink = links_count(inode);
-    status->st_uid = status->st_gid = inode->owner;
+    status->st_uid = inode->owner;
+    status->st_gid = inode->group;
     if (S_ISCHR(status->st_mode))
         status->st_rdev = inode->device_number != 0 ? inode->device_number : device_number(kind);
     status->st_size = (off_t)(S_ISDIR(inode->mode) ? PAGE_BYTES : inode->size);
@@ -83,7 +90,7 @@ static int status_write(struct thread *thread, const struct place *place, guest_
 {
     struct stat status;
 
-    place_status(place, &status);
+    place_status(thread, place, &status);
     return guest_write(thread, buffer, &status, sizeof status);
 }
 
@@ -123,7 +130,7 @@ int64_t call_statx(struct thread *thread, int base, guest_ptr path, uint32_t fla
     const int error = path_existing(thread, base, path, resolve_how(flags), &place);
     if (error != 0)
         return error;
-    place_status(&place, &status);
+    place_status(thread, &place, &status);
     const struct statx extended = {.stx_mask = STATX_BASIC_STATS,
                                    .stx_blksize = PAGE_BYTES,
                                    .stx_nlink = (uint32_t)status.st_nlink,
@@ -154,9 +161,11 @@ int64_t call_faccessat2(struct thread *thread, int base, guest_ptr path, uint32_
         return error;
     if (place.inode == NULL)
         return (wanted & X_OK) != 0 ? -EACCES : 0;
-    if ((wanted & W_OK) != 0 && !place.inode->writable && place.inode->device == NULL)
+    if ((wanted & W_OK) != 0 && inode_is_read_only(place.inode))
         return -EROFS;
-    return inode_permits(place.inode, wanted) ? 0 : -EACCES;
+    const struct credentials user =
+        (flags & AT_EACCESS) != 0 ? thread->user : credentials_real(&thread->user);
+    return inode_permits(&user, place.inode, wanted) ? 0 : -EACCES;
 }
 
 /* ---- File systems ---------------------------------------------------------------------------- */
@@ -177,7 +186,7 @@ static int file_system_write(struct thread *thread, const struct place *place, g
     const bool full = top != NULL && top->disk != NULL && disk_is_full(thread->computer);
     const uint64_t used = DISK_BLOCKS / 16 + (top != NULL ? top->stored / PAGE_BYTES : 0);
     const uint32_t device = inode_device(place->inode);
-    const bool read_only = device == DEVICE_ROOT;
+    const bool read_only = top != NULL ? top->read_only : device == DEVICE_ROOT;
     const uint64_t blocks = device < DEVICE_PROC ? DISK_BLOCKS : 0;
     const uint64_t unused = full || blocks == 0 ? 0 : blocks - used;
     const struct statfs facts = {.f_type = file_system_type(thread->computer, place),
@@ -216,26 +225,33 @@ int64_t call_fstatfs(struct thread *thread, int descriptor, guest_ptr buffer)
 
 /* Returns 0, or the negative errno of a change that only the owner may make. A pipe or a socket has
  * no inode, and forgets such changes. */
-static int owner_check(const struct inode *inode)
+static int owner_check(const struct thread *thread, const struct inode *inode)
 {
     if (inode == NULL)
         return 0;
     if (inode->proc.entry != NULL)
         return -EPERM;
-    if (!inode->writable && inode->device == NULL)
+    if (inode_is_read_only(inode))
         return -EROFS;
-    return inode->owner == TRACER_USER ? 0 : -EPERM;
+    return user_owns(&thread->user, inode) ? 0 : -EPERM;
+}
+
+static void mode_change(struct thread *thread, struct inode *inode, uint32_t mode)
+{
+    inode->mode = (inode->mode & S_IFMT) | (mode & 07777);
+    inode->changed = timespec_of(computer_wall(thread->computer));
+    notify_use(thread->computer, inode, IN_ATTRIB);
 }
 
 static int mode_set(struct thread *thread, struct inode *inode, uint32_t mode)
 {
-    const int error = owner_check(inode);
+    const int error = owner_check(thread, inode);
 
     if (error != 0 || inode == NULL)
         return error;
-    inode->mode = (inode->mode & S_IFMT) | (mode & 07777);
-    inode->changed = timespec_of(computer_wall(thread->computer));
-    notify_use(thread->computer, inode, IN_ATTRIB);
+    if (!user_is_in(&thread->user, inode->group) && !user_can(&thread->user, CAP_FSETID))
+        mode &= ~(uint32_t)S_ISGID;
+    mode_change(thread, inode, mode);
     return 0;
 }
 
@@ -259,21 +275,30 @@ int64_t call_fchmod(struct thread *thread, int descriptor, uint32_t mode)
     return error != 0 ? error : mode_set(thread, place.inode, mode);
 }
 
-/* There is one user with one group, so this can only take away the privileges of a program. */
+/* Without the capability, an owner can only choose among its own groups. */
+static bool may_give(const struct credentials *own, const struct inode *inode, uint32_t user,
+                     uint32_t group)
+{
+    if (user_can(own, CAP_CHOWN))
+        return true;
+    return (inode == NULL || inode->owner == own->uid.files) &&
+           (user == NO_ID || user == own->uid.files) &&
+           (group == NO_ID || user_is_in(own, group) || (inode != NULL && group == inode->group));
+}
+
 static int owner_set(struct thread *thread, struct inode *inode, int user, int group)
 {
-    const int error = owner_check(inode);
-
-    if (error == -EPERM && user == -1 && group == -1)
-        return 0;
-    if (error != 0)
-        return error;
-    if ((user != -1 && user != TRACER_USER) || (group != -1 && group != TRACER_USER))
-        return -EPERM;
+    if (inode != NULL && owner_check(thread, inode) == -EROFS)
+        return -EROFS;
+    if ((inode != NULL && inode->proc.entry != NULL) ||
+        !may_give(&thread->user, inode, (uint32_t)user, (uint32_t)group))
+        return user == -1 && group == -1 ? 0 : -EPERM;
     if (inode == NULL)
         return 0;
-    return mode_set(thread, inode,
-                    S_ISDIR(inode->mode) ? inode->mode : mode_unprivileged(inode->mode));
+    inode->owner = user != -1 ? (uint32_t)user : inode->owner;
+    inode->group = group != -1 ? (uint32_t)group : inode->group;
+    mode_change(thread, inode, S_ISDIR(inode->mode) ? inode->mode : mode_unprivileged(inode->mode));
+    return 0;
 }
 
 int64_t call_fchownat(struct thread *thread, int base, guest_ptr path, int user, int group,
@@ -343,9 +368,9 @@ static int times_set(struct thread *thread, int base, guest_ptr path, uint32_t f
         return error;
     if (!time_is_valid(times[0]) || !time_is_valid(times[1]))
         return -EINVAL;
-    error = owner_check(place.inode);
+    error = owner_check(thread, place.inode);
     if (error == -EPERM && times[0].tv_nsec == UTIME_NOW && times[1].tv_nsec == UTIME_NOW)
-        error = inode_permits(place.inode, W_OK) ? 0 : -EACCES;
+        error = inode_permits(&thread->user, place.inode, W_OK) ? 0 : -EACCES;
     if (error != 0 || place.inode == NULL || !place.inode->writable)
         return error;
     place.inode->changed = timespec_of(computer_wall(thread->computer));

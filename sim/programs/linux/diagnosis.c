@@ -24,7 +24,7 @@ bool binding_describe(const struct binding *binding, struct binding_facts *facts
             binding->type == SOCK_STREAM ? socket->received.size : endpoint_charge(socket);
         facts->unread = listens ? socket->backlog_count : (uint32_t)unread;
         facts->unsent = listens ? socket->backlog_max : (uint32_t)connection_unsent(socket);
-        facts->user = TRACER_USER;
+        facts->user = socket->maker.uid;
         facts->number = socket->file.number;
     }
     return binding->type != SOCK_STREAM || facts->state != TCP_CLOSE;

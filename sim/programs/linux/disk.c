@@ -8,38 +8,12 @@
  * its start. */
 #include "sim/faults/claim.h"
 #include "sim/files/volume.h"
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/disk.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/world/disk.h"
 
 #define SLOW_TIMES 20u
 #define PERIODS    3u /* in the age at which a change is written back */
-
-struct disk {
-    struct fs_volume volume;
-    struct computer *computer;
-    uint64_t failed_syncs;
-    octo_time_ns period_began; /* No unseen store is older. */
-    bool rotten;               /* Some sector may be unreadable. */
-};
-
-void disk_create(struct computer *computer)
-{
-    struct linux_model *const model = computer->model;
-    struct inode *const top = computer->mounts[MOUNT_WORK];
-
-    if (computer->node == 0 || model->settings.pool == NULL)
-        return;
-    struct disk *const disk = model_alloc(model, sizeof *disk);
-    simfs_volume_init(&disk->volume, &model->world->hosts[computer->node], model->settings.pool,
-                      model->settings.file_system);
-    disk->volume.guide = model->settings.disk_guide;
-    octo_assert(top->node == NULL);
-    disk->computer = computer;
-    disk->volume.fs.root.holder = &top->node;
-    top->node = &disk->volume.fs.root;
-    top->disk = computer->disk = disk;
-}
 
 struct fs *disk_fs(struct disk *disk)
 {
@@ -73,14 +47,6 @@ int disk_exhausted(const struct disk *disk)
 static int64_t limits_check(const struct disk *disk, int64_t result)
 {
     return result == -ENOMEM || disk->volume.fs.written_back != 0 ? disk_exhausted(disk) : result;
-}
-
-/* No thread of the computer runs again, so none sees the result of its call. */
-static void power_cut(struct computer *computer, const struct fs_crash *crash)
-{
-    computer->powerless = true;
-    computer->model->settings.observer->power_fails(computer->model->world, computer->node,
-                                                    crash->down);
 }
 
 /* Returns true if the power fails at an operation, or has failed. *result is then -ESHUTDOWN, or
@@ -223,17 +189,17 @@ static void stores_take(struct inode *inode, uint64_t horizon)
     disk_store(inode);
 }
 
-void disk_advance(struct disk *disk)
+void disk_advance(struct computer *computer)
 {
-    if (disk == NULL)
-        return;
-    const octo_time_ns now = disk->volume.world->now;
-    const uint64_t period = disk->volume.fs.rules.write_back_seconds * OCTO_SECOND / PERIODS;
-    if (period != 0 && now >= disk->period_began + period) {
-        inodes_visit(disk, stores_take, 0);
-        disk->period_began = now;
+    FOR_DISKS (disk, computer) {
+        const octo_time_ns now = disk->volume.world->now;
+        const uint64_t period = disk->volume.fs.rules.write_back_seconds * OCTO_SECOND / PERIODS;
+        if (period != 0 && now >= disk->period_began + period) {
+            inodes_visit(disk, stores_take, 0);
+            disk->period_began = now;
+        }
+        simfs_advance(&disk->volume.fs, now);
     }
-    simfs_advance(&disk->volume.fs, now);
 }
 
 /* Fills the page cache from the file system. */
@@ -243,6 +209,8 @@ static void contents_load(struct inode *inode)
     const struct fs_page *page;
     uint64_t bytes = 0;
 
+    if (inode->uncopied)
+        return;
     inode->size = content->size[FS_CACHED];
     if (inode->handle == NO_HANDLE && inode->size == 0)
         return;
@@ -394,23 +362,37 @@ void linux_sync(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
 
-    if (computer->disk != NULL) {
-        inodes_visit(computer->disk, stores_take, 0);
-        inodes_visit(computer->disk, changes_sync, UINT64_MAX);
-        octo_assert(computer->disk->volume.fs.oldest == NULL);
+    FOR_DISKS (disk, computer) {
+        inodes_visit(disk, stores_take, 0);
+        inodes_visit(disk, changes_sync, UINT64_MAX);
+        octo_assert(disk->volume.fs.oldest == NULL);
     }
     computer->spared = false;
+}
+
+/* The sequences of a computer's disks skip ahead, so that one horizon serves for all. */
+static uint64_t horizon_take(struct computer *computer)
+{
+    uint64_t horizon = 0;
+
+    FOR_DISKS (disk, computer)
+        horizon = octo_max_u64(horizon, disk->volume.fs.sequence);
+    FOR_DISKS (disk, computer)
+        disk->volume.fs.sequence = horizon;
+    return horizon;
 }
 
 int disk_sync_begin(struct computer *computer, const struct sync *sync, uint64_t *horizon)
 {
     if (computer->disk == NULL)
         return 0;
-    if (sync->inode == NULL)
-        inodes_visit(computer->disk, stores_take, 0);
+    FOR_DISKS (disk, computer) {
+        if (sync->inode == NULL)
+            inodes_visit(disk, stores_take, 0);
+    }
     const int error = file_sync(
         sync->inode != NULL ? sync : &(struct sync){.inode = computer->mounts[MOUNT_WORK]}, 0);
-    *horizon = computer->disk->volume.fs.sequence;
+    *horizon = horizon_take(computer);
     return error;
 }
 
@@ -420,10 +402,11 @@ int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t h
         return 0;
     if (sync->inode != NULL)
         return file_sync(sync, horizon);
-    inodes_visit(computer->disk, changes_sync, horizon);
-    if (sync->file == NULL || sync->file->disk_errors_seen == computer->disk->failed_syncs)
+    FOR_DISKS (disk, computer)
+        inodes_visit(disk, changes_sync, horizon);
+    if (sync->file == NULL || sync->file->disk_errors_seen == sync->file->inode->disk->failed_syncs)
         return 0;
-    sync->file->disk_errors_seen = computer->disk->failed_syncs;
+    sync->file->disk_errors_seen = sync->file->inode->disk->failed_syncs;
     return -EIO;
 }
 
@@ -503,29 +486,6 @@ uint64_t disk_readable(const struct inode *inode, uint64_t at, uint64_t size)
 
 /* ---- Power losses ---------------------------------------------------------------------------- */
 
-static bool has_maps(const struct disk *disk)
-{
-    const struct fs_inode *node = &disk->volume.fs.root;
-
-    while (node != NULL && !inode_of(node)->mapped)
-        node = node->next;
-    return node != NULL;
-}
-
-void disk_acknowledge(const struct file *file)
-{
-    struct computer *const computer = file->computer;
-    const bool promises = file->kind == &terminal_kind && computer->model->settings.keeps_output;
-    struct fs_crash crash;
-
-    if (computer->disk == NULL || computer->powerless ||
-        (!promises && file->kind->type != S_IFSOCK))
-        return;
-    const bool maps = promises && has_maps(computer->disk);
-    if (simfs_acknowledge(&computer->disk->volume, promises ? FS_PROMISE : FS_REPLY, maps, &crash))
-        power_cut(computer, &crash);
-}
-
 static void cache_refill(struct inode *inode, uint64_t horizon)
 {
     (void)horizon;
@@ -533,26 +493,11 @@ static void cache_refill(struct inode *inode, uint64_t horizon)
         contents_load(inode);
 }
 
-void linux_power_off(struct linux_model *model, uint32_t number)
+void disk_lose(struct disk *disk)
 {
-    struct computer *const computer = model->computers[number];
-    struct disk *const disk = computer->disk;
-
-    octo_assert(computer->processes == NULL && disk != NULL);
     inodes_visit(disk, stores_take, 0);
     simfs_files_lose(&disk->volume);
     simfs_repair(&disk->volume.fs);
-    for (enum mount mount = MOUNT_TMP; mount <= MOUNT_SHM; mount++)
-        directory_empty(model, computer->mounts[mount]);
-    inodes_release(model);
+    inodes_release(disk->computer->model);
     inodes_visit(disk, cache_refill, 0);
-    segments_drop(computer);
-    semaphores_drop(computer);
-    computer_halt(computer);
-    computer->powerless = false;
-}
-
-bool linux_disk_failed(const struct linux_model *model, uint32_t computer)
-{
-    return model->computers[computer]->disk_failed;
 }

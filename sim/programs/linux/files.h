@@ -12,7 +12,9 @@
 #include <sys/un.h>
 
 #define POSITION_CURRENT UINT64_MAX
-#define TRANSFER_MAX     0x7ffff000u /* bytes in one call */
+#define STORED_BYTES_MAX (4ull << 30) /* in all files of a run */
+#define LINKS_MAX        40u          /* symbolic ones, in one path */
+#define TRANSFER_MAX     0x7ffff000u  /* bytes in one call */
 
 union socket_address {
     sa_family_t family;
@@ -35,13 +37,19 @@ struct rights {
 
 /* This travels with the bytes of a socket. A send has in it what its control messages give. */
 struct envelope {
-    uint64_t host;    /* of the destination; for a send, the source that it asks for, or 0 */
-    uint64_t wall_ns; /* of the arrival, or 0 */
-    int process;      /* that has written to a Unix socket */
+    uint64_t host;       /* of the destination; for a send, the source that it asks for, or 0 */
+    uint64_t wall_ns;    /* of the arrival, or 0 */
+    struct ucred sender; /* that has written to a Unix socket; zeros for the kernel */
     uint16_t port;
     uint8_t interface, ttl, tos;
     bool has_ttl, has_tos;
 };
+
+static inline struct ucred thread_identity(const struct thread *thread)
+{
+    return (struct ucred){thread->process->id, thread->user.uid.effective,
+                          thread->user.gid.effective};
+}
 
 /* One read or write. */
 struct transfer {
@@ -262,7 +270,7 @@ struct proc_name {
 struct inode {
     struct fs_inode *node; /* NULL: it has no name, and no power loss can give it one */
     struct inode *next;    /* of all */
-    uint32_t mode, owner;
+    uint32_t mode, owner, group;
     uint64_t number, size;
     struct timespec accessed, modified, changed;
     bool writable;    /* It belongs to a computer's own directories. */
@@ -282,6 +290,13 @@ struct inode {
     bool users;  /* It is in a folder of the user's, not of the system. */
     bool hidden; /* Listings leave it out: the inputs do not list it, or it is a number in /proc. */
     bool reported; /* to the observer */
+
+    /* These are for containers; see container.h. */
+    bool uncopied;             /* It is writable, but its contents are still those of the input. */
+    bool read_only;            /* This top is mounted so on the computer that runs. */
+    uint32_t mounts;           /* So many are on it. */
+    uint32_t ungrafted_links;  /* The inputs have so many more names for it. */
+    struct inode *next_linked; /* The list of such files begins at their top. */
 
     int handle; /* of its contents */
     /* It takes at most so many bytes of the host's memory. The root of a mount has the sum. */
@@ -304,7 +319,18 @@ static inline struct inode *inode_of(const struct fs_inode *node)
 
 static inline uint32_t inode_links(const struct inode *inode)
 {
-    return inode->node != NULL ? inode->node->links[FS_CACHED] : 0;
+    return inode->node != NULL ? inode->node->links[FS_CACHED] + inode->ungrafted_links : 0;
+}
+
+/* This changes when a file is copied up. */
+static inline uint64_t contents_identity(const struct inode *inode)
+{
+    return inode->number | (uint64_t)inode->uncopied << 62;
+}
+
+static inline bool inode_is_read_only(const struct inode *inode)
+{
+    return inode->writable ? inode->top->read_only : inode->device == NULL;
 }
 
 static inline bool directory_is_removed(const struct inode *directory)
@@ -337,8 +363,13 @@ struct place {
 };
 
 struct inode *inode_create(struct linux_model *model, uint32_t mode);
-/* inode_own makes an inode of a computer, for the writable directory `beside`. */
+/* inode_own makes an inode of a computer, for the writable directory `beside`. That of inode_new
+ * belongs to the user of a thread. That of inode_beside is root's, and lacks a number. */
 struct inode *inode_own(struct computer *computer, const struct inode *beside, uint32_t mode);
+struct inode *inode_new(const struct thread *thread, const struct inode *beside, uint32_t mode);
+struct inode *inode_beside(struct linux_model *model, const struct inode *beside, uint32_t mode);
+/* inode_fs returns the file system of an inode's names. One in memory has space for one more. */
+struct fs *inode_fs(struct linux_model *model, const struct inode *inode);
 /* inode_attach gives an inode its node, which it loses again unless it gets a name or is opened. It
  * returns 0, or a negative errno if the run is undecided. */
 int inode_attach(struct linux_model *model, struct inode *inode);
@@ -346,7 +377,7 @@ int inode_attach(struct linux_model *model, struct inode *inode);
 void inode_touch(struct computer *computer, struct inode *inode);
 void inode_accessed(struct computer *computer, struct inode *inode);
 /* inode_permits says whether the mode allows all of R_OK, W_OK and X_OK that are wanted. */
-bool inode_permits(const struct inode *inode, uint32_t wanted);
+bool inode_permits(const struct credentials *user, const struct inode *inode, uint32_t wanted);
 void inode_stored_set(struct linux_model *model, struct inode *inode, uint64_t bytes);
 /* inodes_release frees the contents of all files that are neither open nor have a name. */
 void inodes_release(struct linux_model *model);
@@ -382,6 +413,30 @@ void directory_add(struct linux_model *model, struct inode *directory, const cha
 void directory_remove(struct linux_model *model, struct inode *directory, const char *name);
 void directory_empty(struct linux_model *model, struct inode *directory);
 
+/* These are as in inputs/inputs.h, but a lack of the answer makes the run undecided. input_examine
+ * returns whether the key exists. input_number returns the inode number for a name. */
+bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts);
+int input_open(struct linux_model *model, const char *key);
+uint64_t input_number(const struct inode *directory, const void *name, size_t size);
+
+/* ---- container.c, overlay.c ---- */
+
+/* container_create makes a computer one. container_home returns the home of its user. */
+void container_create(struct computer *computer);
+const char *container_home(const struct computer *computer);
+
+/* The following take any computer. container_start precedes its command, and returns false if the
+ * run is undecided. container_admit gives a first process its user and its directory.
+ * container_enter precedes each run of a thread: shared volumes then have this computer's paths. */
+bool container_start(struct computer *computer);
+void container_admit(struct process *process);
+void container_enter(struct computer *computer);
+/* mount_cross returns what a computer has mounted on an inode, or else that, which may be NULL. */
+struct inode *mount_cross(const struct computer *computer, struct inode *inode);
+bool computer_mounts(const struct computer *computer, const struct inode *top);
+/* inode_copy_up precedes any change of an open file's contents. It returns 0 or CALL_SETTLED. */
+int64_t inode_copy_up(const struct thread *thread, struct inode *inode);
+
 /* ---- paths.c ---- */
 
 enum {
@@ -413,7 +468,7 @@ int path_existing(const struct thread *thread, int base, guest_ptr address, int 
 
 /* directory_changeable returns 0, or the negative errno of an attempt to add or remove a name.
  * open_check does so for one to open a file that exists. */
-int directory_changeable(const struct inode *directory);
+int directory_changeable(const struct thread *thread, const struct inode *directory);
 int open_check(const struct thread *thread, const struct inode *inode, int flags);
 /* place_create gives a new inode the name of a place. `target` is NULL but for a symbolic link. It
  * returns 0 or a negative errno. */
@@ -475,6 +530,9 @@ bool regular_is_aligned(const struct file *file, const struct transfer *transfer
 
 /* disk_create puts an empty disk under the working directory of a node, if the run has disks. */
 void disk_create(struct computer *computer);
+/* disk_share lets a node use the disk under `base` until it loses power. The first node makes it.
+ */
+void disk_share(struct computer *computer, struct inode *base);
 struct fs *disk_fs(struct disk *disk);
 /* disk_exhausted makes the run undecided for lack of memory, and returns -EIO. */
 int disk_exhausted(const struct disk *disk);
@@ -490,8 +548,8 @@ int disk_name(struct inode *inode, enum octo_fs_op op, const struct fs_name *fro
 int64_t disk_change(struct inode *inode, struct octo_fs_request request);
 /* disk_store turns the stores through shared maps into unsynced writes. */
 void disk_store(struct inode *inode);
-/* disk_advance writes back what is old enough, before a thread runs. The disk may be NULL. */
-void disk_advance(struct disk *disk);
+/* disk_advance writes back what is old enough, before a thread runs. */
+void disk_advance(struct computer *computer);
 /* disk_evict drops the pages that a sync has failed to write from the cache of an open file. */
 void disk_evict(struct inode *inode);
 /* disk_readable returns how many of `size` bytes at `at` precede the first unreadable sector. */

@@ -182,11 +182,63 @@ static int entry_save(const char *folder, const struct fs_entry *entry)
     return error;
 }
 
+struct saving {
+    struct computer *computer;
+    char path[2 * PATH_BYTES];
+    size_t made; /* The directory with this much of the path exists. */
+};
+
+static int parents_save(struct saving *saving)
+{
+    int error = 0;
+
+    for (char *slash;
+         error == 0 && (slash = strchr(saving->path + saving->made + 1, '/')) != NULL;) {
+        *slash = '\0';
+        error = -storage_save(saving->path, S_IFDIR | 0755, NO_HANDLE, NULL);
+        *slash = '/';
+        saving->made = (size_t)(slash - saving->path);
+    }
+    return error;
+}
+
+/* Saves the files and links below a directory that a container has made or written on its disks. */
+static int changes_save(struct saving *saving, const struct inode *directory)
+{
+    const size_t used = strlen(saving->path), left = sizeof saving->path - used;
+    int error = 0;
+
+    for (const struct fs_entry *entry = directory->node->first; entry != NULL && error == 0;
+         entry = entry->next) {
+        if (entry->inodes[FS_CACHED] == NULL || inode_of(entry->inodes[FS_CACHED])->hidden)
+            continue;
+        const struct inode *const inode =
+            mount_cross(saving->computer, inode_of(entry->inodes[FS_CACHED]));
+        const bool changed =
+            S_ISREG(inode->mode) ? !inode->uncopied : S_ISLNK(inode->mode) && inode->input == NULL;
+        if ((size_t)snprintf(saving->path + used, left, "/%s", entry->name) >= left)
+            return ENAMETOOLONG;
+        saving->made = octo_min_u64(saving->made, used);
+        if (S_ISDIR(inode->mode))
+            error = changes_save(saving, inode);
+        else if (changed && inode->writable && inode->mount == MOUNT_WORK &&
+                 (error = parents_save(saving)) == 0)
+            error = -storage_save(saving->path, inode->mode, inode->handle, inode->target);
+    }
+    return error;
+}
+
 int linux_save(const struct linux_model *model, uint32_t computer, const char *path)
 {
     const struct inode *const top = model->computers[computer]->mounts[MOUNT_WORK];
     int error = -storage_save(path, top->mode, NO_HANDLE, NULL);
 
+    if (error == 0 && model->computers[computer]->container != NULL) {
+        struct saving saving = {.computer = model->computers[computer]};
+        saving.made =
+            (size_t)snprintf(saving.path, sizeof saving.path, "%.*s", (int)PATH_BYTES, path);
+        return changes_save(&saving, saving.computer->root);
+    }
     for (const struct fs_entry *entry = NULL;
          error == 0 && (entry = simfs_walk(top->node, entry)) != NULL;)
         error = entry_save(path, entry);

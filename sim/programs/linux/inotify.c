@@ -178,7 +178,7 @@ int64_t call_inotify_add_watch(struct thread *thread, int descriptor, guest_ptr 
         return model_refuse(thread, EACCES, "inotify for a pipe or a socket");
     if ((mask & IN_ONLYDIR) != 0 && !S_ISDIR(place.inode->mode))
         return -ENOTDIR;
-    if (!inode_permits(place.inode, R_OK))
+    if (!inode_permits(&thread->user, place.inode, R_OK))
         return -EACCES;
     struct path_watch **const link = watch_find(notifier, place.inode);
     if (*link == NULL) {

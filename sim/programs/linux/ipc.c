@@ -18,10 +18,12 @@ int ipc_get_check(const struct ipc_perm *found, key_t key, uint32_t flags)
     return ipc_permits(found, (flags | flags << 3 | flags << 6) & S_IRWXU) ? 0 : -EACCES;
 }
 
-void ipc_rights_init(struct ipc_perm *rights, key_t key, uint32_t flags)
+void ipc_rights_init(const struct thread *thread, struct ipc_perm *rights, key_t key,
+                     uint32_t flags)
 {
     rights->__key = key;
-    rights->uid = rights->cuid = rights->gid = rights->cgid = TRACER_USER;
+    rights->uid = rights->cuid = thread->user.uid.effective;
+    rights->gid = rights->cgid = thread->user.gid.effective;
     rights->mode = flags & 0777;
 }
 

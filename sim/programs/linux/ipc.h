@@ -10,7 +10,8 @@
  * object with the key. If it is NULL, a result of 0 means that one is to be made, with
  * ipc_rights_init. */
 int ipc_get_check(const struct ipc_perm *found, key_t key, uint32_t flags);
-void ipc_rights_init(struct ipc_perm *rights, key_t key, uint32_t flags);
+void ipc_rights_init(const struct thread *thread, struct ipc_perm *rights, key_t key,
+                     uint32_t flags);
 /* ipc_permits takes the owner's permission bits, such as S_IRUSR. */
 bool ipc_permits(const struct ipc_perm *rights, uint32_t wanted);
 /* ipc_rights_set performs IPC_SET, and returns 0 or -EFAULT. */

@@ -79,7 +79,7 @@ static void system_variables_set(struct computer *computer, struct variables *va
 
     variable_set(variables, "PATH=" SEARCHED);
     if (computer_service(computer)->container) {
-        variable_set(variables, "HOME=%s", "/");
+        variable_set(variables, "HOME=%s", container_home(computer));
         variable_set(variables, "HOSTNAME=%s", computer->name);
     } else {
         for (size_t i = 0; i < sizeof plain / sizeof plain[0]; i++)
@@ -167,7 +167,8 @@ static void command_run(struct linux_model *model, uint32_t number, char *const 
     memset(computer->datagrams, 0, sizeof computer->datagrams);
     if (computer_service(computer)->container && !computer_service(computer)->init)
         computer->next_id = INIT_ID;
-    first_start(computer, number, argv, piped || computer_service(computer)->tty);
+    if (container_start(computer))
+        first_start(computer, number, argv, piped || computer_service(computer)->tty);
 }
 
 void linux_start(struct linux_model *model, uint32_t number, const char *command)

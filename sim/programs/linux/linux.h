@@ -174,6 +174,9 @@ bool linux_may_deliver(const struct linux_model *model, uint32_t computer, octo_
 /* linux_wipe empties the working directory of a computer that has no processes. Its disk then gets
  * no errors until linux_sync. */
 void linux_wipe(struct linux_model *model, uint32_t computer);
+/* linux_upgrade selects the image for a node's next start. A change gives a container a new root.
+ */
+void linux_upgrade(struct linux_model *model, uint32_t node, bool upgraded);
 /* These copy a node's working directory to or from a handle of tracer/storage.h, at offset `at`.
  * Loading follows linux_wipe. They return false if the host lacks resources. */
 bool linux_image_save(struct linux_model *model, uint32_t node, int handle, uint64_t at);
@@ -223,7 +226,8 @@ bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, si
 void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size_t size);
 /* linux_dump describes the processes, threads and descriptors of a computer. */
 void linux_dump(const struct linux_model *model, uint32_t computer, const struct octo_watch *watch);
-/* linux_save copies the working directory of a computer to a new directory of the host.
+/* linux_save copies the working directory of a computer to a new directory of the host, and of a
+ * container all files that it has written.
  * linux_save_cores writes PREFIX.PROGRAM.PID.core for each process. They return 0 or an errno. */
 int linux_save(const struct linux_model *model, uint32_t computer, const char *path);
 int linux_save_cores(const struct linux_model *model, uint32_t computer, const char *prefix);

@@ -19,7 +19,7 @@ int64_t executable_open(struct thread *thread, struct inode *inode)
         return -ENOENT;
     if (S_ISLNK(inode->mode))
         return -ELOOP;
-    if (!S_ISREG(inode->mode) || !inode_permits(inode, X_OK))
+    if (!S_ISREG(inode->mode) || !inode_permits(&thread->user, inode, X_OK))
         return -EACCES;
     if (inode->writers > 0 && inode_links(inode) > 0) /* A memfd has no name. */
         return -ETXTBSY;
@@ -221,6 +221,7 @@ bool executable_load(struct thread *thread, const struct executable *executable,
     struct address_space *const space = thread->process->space;
     struct placement own, other = {.bias = 0};
 
+    credentials_exec(thread, program->inode);
     if (!stack_protect(thread, program) || !file_map(thread, program, dynamic, &own) ||
         (dynamic && !file_map(thread, interpreter, false, &other)))
         return false;
@@ -230,13 +231,15 @@ bool executable_load(struct thread *thread, const struct executable *executable,
                                               : own.span.end + own.bias;
     const uint64_t entry = program->header.e_entry + own.bias;
     const bool old = programs_rules_are_old(&model_of(thread)->world->options);
-    const struct program_start start = {.first = dynamic ? interpreter->header.e_entry + other.bias
-                                                         : entry,
-                                        .entry = entry,
-                                        .headers = headers_address(program) + own.bias,
-                                        .header_count = program->header.e_phnum,
-                                        .interpreter = other.bias,
-                                        .path = old ? OLD_PATH : path};
+    const struct program_start start = {
+        .first = dynamic ? interpreter->header.e_entry + other.bias : entry,
+        .entry = entry,
+        .headers = headers_address(program) + own.bias,
+        .header_count = program->header.e_phnum,
+        .interpreter = other.bias,
+        .users = {thread->user.uid.real, thread->user.uid.effective},
+        .groups = {thread->user.gid.real, thread->user.gid.effective},
+        .path = old ? OLD_PATH : path};
     if (start.first >= ADDRESS_END || !tracer_enter(thread->tracee, &start, &space->layout))
         return false;
     stack_fit(thread, true);

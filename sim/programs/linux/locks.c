@@ -44,7 +44,7 @@ static void lock_add(struct linux_model *model, struct lock **link, struct lock 
     *link = memcpy(model_alloc(model, sizeof lock), &lock, sizeof lock);
 }
 
-/* Clients share a directory, so any computer may wait. */
+/* Clients share a directory, and containers a volume, so any computer may wait. */
 static void waiters_wake(const struct file *file)
 {
     const struct linux_model *const model = file->computer->model;
@@ -53,7 +53,7 @@ static void waiters_wake(const struct file *file)
     for (uint32_t i = 0; i < LINUX_COMPUTERS; i++) {
         struct computer *const computer = model->computers[i];
         if (computer == file->computer ||
-            (computer != NULL && top != NULL && computer->mounts[top->mount] == top))
+            (computer != NULL && top != NULL && computer_mounts(computer, top)))
             computer_wake(computer, NULL);
     }
 }

@@ -131,7 +131,8 @@ int64_t memory_map(struct thread *thread, struct map added, struct span wanted, 
     const int64_t result = tracer_map(
         thread->tracee,
         (const uint64_t[]){added.start, size, added.protection, real, 0, added.offset},
-        inode != NULL ? &(struct mapped_file){inode->handle, inode->number, added.stores} : NULL);
+        inode != NULL ? &(struct mapped_file){inode->handle, contents_identity(inode), added.stores}
+                      : NULL);
     if (result < 0)
         return host_result(thread, result);
     octo_assert(result == address);

@@ -7,6 +7,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_MODEL_H
 #define OCTO_SIM_PROGRAMS_LINUX_MODEL_H
 
+#include "sim/programs/linux/credentials.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/programs/tracer/tracer.h"
 
@@ -124,8 +125,9 @@ struct computer {
     struct timer *timers;
     octo_time_ns timers_due; /* the virtual time of their item */
     struct inode *mounts[MOUNTS];
-    struct disk *disk; /* under MOUNT_WORK, or NULL */
-    bool spared;       /* Its disk gets no errors, and its operations are not traced. */
+    struct container *container; /* NULL: it is none */
+    struct disk *disk;           /* under MOUNT_WORK, or NULL */
+    bool spared;                 /* Its disk gets no errors, and its operations are not traced. */
     bool powerless, disk_failed;
     struct segment *segments; /* of System V shared memory */
     struct semaphore_set *semaphores;
@@ -214,6 +216,7 @@ struct process {
     uint32_t owner; /* the computer whose command it belongs to; see linux_start_guest */
     bool first, stopped, reaps_orphans, leads_session, execed;
     struct process_options options;
+    struct credentials user; /* of the thread that has last changed its own */
     char name[NAME_BYTES];
     struct inode *program, *directory;
     uint32_t umask;
@@ -268,6 +271,7 @@ struct thread {
     uint64_t idle_polls;     /* its latest calls in a row that found nothing and did not wait */
     uint64_t cpu_ns;
     struct thread_options options;
+    struct credentials user;
 
     octo_time_ns wake, queued; /* virtual: when it runs next, and the time of its item */
     uint64_t token;            /* of that item */
@@ -321,6 +325,8 @@ struct linux_model {
     struct inode *inodes;
     struct inode *root; /* the one that root_create is making; see computer->root */
     uint64_t own_inodes, stored_bytes;
+    struct shared_volume *shared_volumes;
+    struct disk *shared_disks;
     uint64_t file_numbers; /* the latest of struct file */
     uint64_t memory_hash;
     struct loops *loops; /* NULL: no thread has computed for too long */

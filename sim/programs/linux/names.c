@@ -4,40 +4,50 @@
 
 #include <unistd.h>
 
-int directory_changeable(const struct inode *directory)
+int directory_changeable(const struct thread *thread, const struct inode *directory)
 {
-    if (!directory->writable)
+    if (inode_is_read_only(directory))
         return -EROFS;
     if (directory_is_removed(directory))
         return -ENOENT;
-    return inode_permits(directory, W_OK | X_OK) ? 0 : -EACCES;
+    return inode_permits(&thread->user, directory, W_OK | X_OK) ? 0 : -EACCES;
 }
 
 /* Returns 0, or the negative errno of an attempt to give something the name of a place. */
-static int addition_check(const struct place *place, bool directory)
+static int addition_check(const struct thread *thread, const struct place *place, bool directory)
 {
     if (place->inode != NULL || place->file != NULL)
         return -EEXIST;
     if (place->slash && !directory)
         return -ENOENT;
-    return directory_changeable(place->directory);
+    return directory_changeable(thread, place->directory);
 }
 
 /* Returns 0, or the negative errno of an attempt to remove a name that is expected to be that of a
  * directory, or not. */
-static int removal_check(const struct place *place, bool directory)
+static int removal_check(const struct thread *thread, const struct place *place, bool directory)
 {
-    const int error = directory_changeable(place->directory);
+    const int error = directory_changeable(thread, place->directory);
 
     if (error != 0)
         return error;
-    if ((place->directory->mode & S_ISVTX) != 0 && place->directory->owner != TRACER_USER &&
-        place->inode->owner != TRACER_USER)
+    if ((place->directory->mode & S_ISVTX) != 0 && !user_owns(&thread->user, place->directory) &&
+        !user_owns(&thread->user, place->inode))
         return -EPERM;
-    octo_assert(place->inode->top == place->directory->top);
     if (directory != S_ISDIR(place->inode->mode))
         return directory ? -ENOTDIR : -EISDIR;
-    return 0;
+    if (place->inode->top != place->directory->top || place->inode->mounts > 0)
+        return -EBUSY;
+    /* Otherwise the input would come back. */
+    return place->inode->input != NULL ? directory_complete(model_of(thread), place->directory) : 0;
+}
+
+/* Returns 0 for a file or an empty directory, and otherwise a negative errno. */
+static int emptiness_check(const struct thread *thread, struct inode *inode)
+{
+    const int error = S_ISDIR(inode->mode) ? directory_complete(model_of(thread), inode) : 0;
+
+    return inode->node->children > 0 ? -ENOTEMPTY : error;
 }
 
 /* This is name_change with its effect on the times. */
@@ -70,7 +80,7 @@ static int names_change(struct thread *thread, enum octo_fs_op op, struct inode 
 
 int place_create(struct thread *thread, struct place *place, uint32_t mode, const char *target)
 {
-    int error = addition_check(place, S_ISDIR(mode));
+    int error = addition_check(thread, place, S_ISDIR(mode));
 
     octo_assert(S_ISLNK(mode) == (target != NULL));
     if (error != 0)
@@ -78,8 +88,8 @@ int place_create(struct thread *thread, struct place *place, uint32_t mode, cons
     const struct file_event event = {.kind = EVENT_CREATE, .place = place};
     if (!file_event_begin(thread, &event))
         return -EINTR;
-    struct inode *const inode = inode_own(thread->computer, place->directory,
-                                          S_ISLNK(mode) ? mode : mode & ~thread->process->umask);
+    struct inode *const inode =
+        inode_new(thread, place->directory, S_ISLNK(mode) ? mode : mode & ~thread->process->umask);
     if (S_ISDIR(mode))
         inode->mode |= place->directory->mode & S_ISGID;
     if (target != NULL) {
@@ -113,6 +123,8 @@ int64_t call_mknodat(struct thread *thread, int base, guest_ptr path, uint32_t m
 {
     const uint32_t type = (mode & S_IFMT) != 0 ? mode & S_IFMT : S_IFREG;
 
+    if ((type == S_IFCHR || type == S_IFBLK) && user_can(&thread->user, CAP_MKNOD))
+        return model_refuse(thread, EPERM, "mknod of a device");
     if (type == S_IFCHR || type == S_IFBLK || type == S_IFDIR)
         return -EPERM;
     if (type != S_IFREG && type != S_IFIFO && type != S_IFSOCK)
@@ -142,7 +154,7 @@ int64_t call_linkat(struct thread *thread, int old_base, guest_ptr old_path, int
     int error = path_existing(thread, old_base, old_path, how, &from);
     if (error == 0)
         error = path_read(thread, new_base, new_path, RESOLVE_NAME, &to);
-    if (error != 0 || (error = addition_check(&to, false)) != 0)
+    if (error != 0 || (error = addition_check(thread, &to, false)) != 0)
         return error;
     if (from.inode == NULL || from.inode->top != to.directory->top)
         return -EXDEV;
@@ -177,10 +189,9 @@ int64_t call_unlinkat(struct thread *thread, int base, guest_ptr path, uint32_t 
         return -ENOENT;
     if (place.slash && !directory)
         return S_ISDIR(place.inode->mode) ? -EISDIR : -ENOTDIR;
-    if ((error = removal_check(&place, directory)) != 0)
+    if ((error = removal_check(thread, &place, directory)) != 0 ||
+        (error = emptiness_check(thread, place.inode)) != 0)
         return error;
-    if (place.inode->node->children > 0)
-        return -ENOTEMPTY;
     return names_change(thread, directory ? OCTO_FS_RMDIR : OCTO_FS_UNLINK, place.inode, &place,
                         NULL);
 }
@@ -201,7 +212,7 @@ static int rename_paths_check(const struct place *from, const struct place *to, 
         return -EBUSY;
     if (name_is_dots(to->name))
         return replaces ? -EBUSY : -EEXIST;
-    if (!from->directory->writable)
+    if (inode_is_read_only(from->directory))
         return -EROFS;
     if (from->inode == NULL)
         return -ENOENT;
@@ -214,19 +225,21 @@ static int rename_paths_check(const struct place *from, const struct place *to, 
     return to->inode != NULL && contains(to->inode, from->directory) ? -ENOTEMPTY : 0;
 }
 
-static int rename_check(const struct place *from, const struct place *to)
+static int rename_check(const struct thread *thread, const struct place *from,
+                        const struct place *to)
 {
     const bool directory = S_ISDIR(from->inode->mode);
-    int error = removal_check(from, directory);
+    int error = removal_check(thread, from, directory);
 
     if (error == 0)
-        error =
-            to->inode != NULL ? removal_check(to, directory) : directory_changeable(to->directory);
+        error = to->inode != NULL ? removal_check(thread, to, directory)
+                                  : directory_changeable(thread, to->directory);
     if (error != 0)
         return error;
-    if (directory && from->directory != to->directory && !inode_permits(from->inode, W_OK))
+    if (directory && from->directory != to->directory &&
+        !inode_permits(&thread->user, from->inode, W_OK))
         return -EACCES; /* Its ".." would change. */
-    return to->inode != NULL && to->inode->node->children > 0 ? -ENOTEMPTY : 0;
+    return to->inode != NULL ? emptiness_check(thread, to->inode) : 0;
 }
 
 int64_t call_renameat2(struct thread *thread, int old_base, guest_ptr old_path, int new_base,
@@ -245,7 +258,7 @@ int64_t call_renameat2(struct thread *thread, int old_base, guest_ptr old_path, 
         error = rename_paths_check(&from, &to, flags == 0);
     if (error != 0 || from.inode == to.inode)
         return error;
-    error = rename_check(&from, &to);
+    error = rename_check(thread, &from, &to);
     return error != 0 ? error : names_change(thread, OCTO_FS_RENAME, from.inode, &from, &to);
 }
 
@@ -302,7 +315,7 @@ static int directory_enter(struct thread *thread, struct inode *inode)
 {
     if (inode == NULL || !S_ISDIR(inode->mode))
         return -ENOTDIR;
-    if (!inode_permits(inode, X_OK))
+    if (!inode_permits(&thread->user, inode, X_OK))
         return -EACCES;
     thread->process->directory = inode;
     return 0;

@@ -33,7 +33,7 @@ static uint32_t port_of(struct endpoint *socket)
     uint32_t port;
 
     memcpy(&port, socket->local.as.bytes + PORT_AT, sizeof port);
-    port = port != 0 ? port : (uint32_t)socket->process;
+    port = port != 0 ? port : (uint32_t)socket->maker.pid;
     memcpy(socket->local.as.bytes + PORT_AT, &port, sizeof port);
     return port;
 }

@@ -48,11 +48,11 @@ int open_check(const struct thread *thread, const struct inode *inode, int flags
         return -ELOOP;
     if (S_ISDIR(inode->mode) && (writes || (flags & O_CREAT) != 0))
         return -EISDIR;
-    if (writes && !inode->writable && inode->device == NULL)
+    if (writes && inode_is_read_only(inode) && !S_ISFIFO(inode->mode))
         return -EROFS;
-    if (!inode_permits(inode, wanted))
+    if (!inode_permits(&thread->user, inode, wanted))
         return -EACCES;
-    if ((flags & O_NOATIME) != 0 && inode->owner != TRACER_USER)
+    if ((flags & O_NOATIME) != 0 && !user_owns(&thread->user, inode))
         return -EPERM;
     if (S_ISSOCK(inode->mode))
         return -ENXIO;
@@ -83,6 +83,8 @@ static int64_t descriptor_open(struct thread *thread, struct inode *inode, int f
         error = inode_resize(thread, inode, 0);
     if (error == 0 && holds_contents(kind, inode))
         error = inode_open(thread, inode);
+    if (error == 0 && kind == &regular_kind && (flags & O_ACCMODE) != O_RDONLY)
+        error = inode_copy_up(thread, inode);
     if (error != 0)
         return error;
     struct file *const file = file_create(thread->computer, kind, sizeof *file, flags);
@@ -103,11 +105,10 @@ static int64_t nameless_open(struct thread *thread, struct inode *directory, int
 
     if (directory == NULL || !S_ISDIR(directory->mode))
         return -ENOTDIR;
-    int error = directory_changeable(directory);
+    int error = directory_changeable(thread, directory);
     if (error != 0)
         return error;
-    struct inode *const inode =
-        inode_own(thread->computer, directory, mode & ~thread->process->umask);
+    struct inode *const inode = inode_new(thread, directory, mode & ~thread->process->umask);
     inode->linkable = (flags & O_EXCL) == 0;
     if (inode->disk != NULL) {
         if ((error = inode_attach(model_of(thread), inode)) != 0)
@@ -190,6 +191,6 @@ int64_t call_memfd_create(struct thread *thread, guest_ptr name, uint32_t flags)
     const int error = guest_string(thread, name, text, sizeof text);
     if (error != 0)
         return error == -ENAMETOOLONG ? -EINVAL : error;
-    return descriptor_open(thread, inode_own(computer, computer->mounts[MOUNT_SHM], S_IFREG | 0777),
+    return descriptor_open(thread, inode_new(thread, computer->mounts[MOUNT_SHM], S_IFREG | 0777),
                            O_RDWR | LARGE_FILE | ((flags & MFD_CLOEXEC) != 0 ? O_CLOEXEC : 0));
 }

@@ -246,8 +246,6 @@ static int timeout_get(uint64_t ns, union value *value)
 /* These return the size of the value, or a negative errno. */
 static int socket_level_get(struct endpoint *socket, int name, union value *value)
 {
-    const uint32_t peer = socket->peer_process != 0 ? TRACER_USER : UINT32_MAX;
-
     switch (name) {
     case SO_ERROR:
         value->number = -endpoint_error(socket);
@@ -278,7 +276,8 @@ static int socket_level_get(struct endpoint *socket, int name, union value *valu
         value->linger = socket->linger;
         return sizeof value->linger;
     case SO_PEERCRED:
-        value->peer = (struct ucred){socket->peer_process, peer, peer};
+        value->peer =
+            socket->peer_maker.pid != 0 ? socket->peer_maker : (struct ucred){0, NO_ID, NO_ID};
         return sizeof value->peer;
     default:
         octo_assert(name == SO_SNDLOWAT);

@@ -3,8 +3,6 @@
 
 #include <unistd.h>
 
-#define LINKS_MAX 40u
-
 /* A computer's own /tmp hides the host's, but for some names. A listing does not have those. */
 static struct inode *shown_find(const struct computer *computer, const char *name)
 {
@@ -17,12 +15,12 @@ static struct inode *shown_find(const struct computer *computer, const char *nam
                : NULL;
 }
 
-/* The model has names of its own among the inputs. */
+/* The model has names of its own among the inputs. Those of overlays are noted as they come. */
 static void input_note(const struct thread *thread, const struct place *place)
 {
     const struct inode *const inode = place->inode;
 
-    if (place->directory->input == NULL ||
+    if (place->directory->input == NULL || place->directory->writable ||
         (inode != NULL && (inode->input == NULL || inode->mount_point)))
         return;
     inputs_note_name(model_of(thread)->settings.inputs, place->directory->input, place->name,
@@ -46,18 +44,18 @@ static void place_look(const struct thread *thread, struct place *place, bool fo
         if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
             place->inode = shown_find(thread->computer, place->name);
     }
-    if (place->inode != NULL && place->inode->mount_point)
-        place->inode = thread->computer->mounts[place->inode->mount];
+    place->inode = mount_cross(thread->computer, place->inode);
 }
 
 /* Moves a place on to the next name of a path, but does not look that up. */
-static int place_enter(struct place *place, const char *name, size_t size)
+static int place_enter(const struct thread *thread, struct place *place, const char *name,
+                       size_t size)
 {
     if (place->inode == NULL && place->file == NULL)
         return -ENOENT;
     if (place->inode == NULL || !S_ISDIR(place->inode->mode))
         return -ENOTDIR;
-    if (!inode_permits(place->inode, X_OK))
+    if (!inode_permits(&thread->user, place->inode, X_OK))
         return -EACCES;
     if (size >= sizeof place->name)
         return -ENAMETOOLONG;
@@ -83,7 +81,7 @@ static int walk(struct walk *state, struct inode *start, const char *path, int h
     for (path += strspn(path, "/"); *path != '\0';) {
         const size_t size = strcspn(path, "/");
         const bool slash = path[size] == '/';
-        int error = place_enter(place, path, size);
+        int error = place_enter(state->thread, place, path, size);
         if (error != 0)
             return error;
         path += size + strspn(path + size, "/");

@@ -105,10 +105,15 @@ int64_t call_prctl(struct thread *thread, uint32_t option, uint64_t value)
         return guest_write(thread, value, &(int){PR_TSC_ENABLE}, sizeof(int));
     case PR_GET_TIMING:
         return PR_TIMING_STATISTICAL;
-    case PR_CAPBSET_READ: /* The bounding set is empty. */
-        return value <= CAPABILITY_LAST ? 0 : -EINVAL;
+    case PR_CAPBSET_READ:
+        return value <= CAPABILITY_LAST ? (int64_t)thread->user.bounding >> value & 1 : -EINVAL;
     case PR_GET_SECUREBITS:
-        return 0;
+        return thread->user.secure_bits;
+    case PR_CAPBSET_DROP:
+    case PR_SET_SECUREBITS:
+    case PR_CAP_AMBIENT:
+        return thread->computer->container != NULL ? capabilities_control(thread, option, value)
+                                                   : stored_option(thread, option, value);
     default:
         return stored_option(thread, option, value);
     }

@@ -146,7 +146,6 @@ static struct inode *inode_add(struct linux_model *model, struct inode *director
     struct inode *const inode = inode_create(model, mode_of(proc.entry));
 
     inode->proc = proc;
-    inode->owner = proc.process > INIT_ID ? TRACER_USER : 0;
     inode->device = S_ISREG(inode->mode) ? &proc_kind : NULL;
     if (proc.entry->kind == PROC_LINK)
         inode->target = model_string(model, proc.entry->text);
@@ -240,6 +239,10 @@ static struct inode *name_find(struct computer *computer, struct inode *director
     if (inode == NULL && below.entry != NULL) {
         inode = inode_add(computer->model, directory, name, below);
         inode->hidden = proc_number(name) >= 0;
+    }
+    if (inode != NULL && inode->proc.process != 0) {
+        inode->owner = view->process->user.uid.effective;
+        inode->group = view->process->user.gid.effective;
     }
     return inode;
 }

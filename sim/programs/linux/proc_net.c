@@ -109,7 +109,7 @@ static void netlink_describe(struct proc_view *view)
             PRINT(view,
                   NO_POINTER " %-3d %-10d 00000000 %-8zu 0        0     2        0        %" PRIu64
                              "\n",
-                  socket->netlink_family, socket->process, endpoint_charge(socket),
+                  socket->netlink_family, socket->maker.pid, endpoint_charge(socket),
                   socket->file.number);
     }
 }

@@ -147,17 +147,21 @@ static void status_describe(struct proc_view *view)
     static const char *const core_lists[ALL_CORES + 1] = {"", "0", "1", "0-1"};
     const struct process *const process = view->process;
     const struct thread *const thread = thread_of(view);
-    const uint32_t user = process->id == INIT_ID ? 0 : TRACER_USER;
+    const struct credentials *const user = view->thread != NULL ? &thread->user : &process->user;
 
     PRINT(view, "Name:\t");
     for (const char *at = name_of(view); *at != '\0'; at++)
         PRINT(view, "%s%c", *at == '\n' || *at == '\\' ? "\\" : "", *at == '\n' ? 'n' : *at);
     PRINT(view, "\nUmask:\t%04o\nState:\t%s\nTgid:\t%d\nNgid:\t0\nPid:\t%d\nPPid:\t%d\n",
           process->umask, state_of(view), process->id, id_of(view), parent_of(process));
-    PRINT(view, "TracerPid:\t0\nUid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\n", user, user, user,
-          user, user, user, user, user);
-    PRINT(view, "FDSize:\t%u\nGroups:\t \nNStgid:\t%d\nNSpid:\t%d\nNSpgid:\t%d\nNSsid:\t%d\n",
-          process->descriptor_count, process->id, id_of(view), process->group, process->session);
+    PRINT(view, "TracerPid:\t0\nUid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\n", user->uid.real,
+          user->uid.effective, user->uid.saved, user->uid.files, user->gid.real,
+          user->gid.effective, user->gid.saved, user->gid.files);
+    PRINT(view, "FDSize:\t%u\nGroups:\t", process->descriptor_count);
+    for (uint32_t i = 0; i < user->group_count; i++)
+        PRINT(view, "%s%u", i > 0 ? " " : "", user->groups[i]);
+    PRINT(view, " \nNStgid:\t%d\nNSpid:\t%d\nNSpgid:\t%d\nNSsid:\t%d\n", process->id, id_of(view),
+          process->group, process->session);
     if (process->space != NULL)
         status_memory_print(view);
     PRINT(view, "Threads:\t%u\nSigQ:\t%u/%" PRIu64 "\n", threads_count(process),
@@ -166,8 +170,8 @@ static void status_describe(struct proc_view *view)
           pending_set(thread->pending), pending_set(process->pending), thread->mask);
     PRINT(view, "SigIgn:\t%016" PRIx64 "\nSigCgt:\t%016" PRIx64 "\n", actions_set(process, true),
           actions_set(process, false));
-    PRINT(view, "CapInh:\t%016d\nCapPrm:\t%016d\nCapEff:\t%016d\nCapBnd:\t%016d\nCapAmb:\t%016d\n",
-          0, 0, 0, 0, 0);
+    PRINT(view, "CapInh:\t%016x\nCapPrm:\t%016x\nCapEff:\t%016x\nCapBnd:\t%016x\nCapAmb:\t%016x\n",
+          user->inheritable, user->permitted, user->effective, user->bounding, user->ambient);
     PRINT(view, "NoNewPrivs:\t%d\nSeccomp:\t0\n", process->options.no_new_privileges);
     PRINT(view, "Cpus_allowed:\t%" PRIx64 "\nCpus_allowed_list:\t%s\n", thread->options.cores,
           core_lists[thread->options.cores]);

@@ -90,7 +90,7 @@ static void locks_describe(struct proc_view *view)
 
     for (const struct inode *inode = computer->model->inodes; inode != NULL; inode = inode->next) {
         for (const struct lock *lock = inode->locks; lock != NULL; lock = lock->next) {
-            if (inode->writable ? inode->top == computer->mounts[inode->mount]
+            if (inode->writable ? computer_mounts(computer, inode->top)
                                 : lock->computer == computer)
                 lock_print(view, ++count, inode, lock);
         }

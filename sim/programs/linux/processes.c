@@ -54,6 +54,7 @@ static struct thread *thread_add(struct process *process, struct tracee *tracee,
     thread->process = process;
     thread->computer = process->computer;
     thread->tracee = tracee;
+    thread->user = process->user;
     thread->id = id;
     thread->slot = free_slot(model);
     thread->wake = thread->queued = OCTO_NEVER;
@@ -96,7 +97,7 @@ struct thread *process_first(struct computer *computer, uint32_t owner, struct t
     process->first = true;
     process->owner = owner;
     process->options.dumpable = true;
-    process->directory = computer->mounts[MOUNT_WORK];
+    container_admit(process);
     process->umask = 022;
     process->reaps_orphans = process->id == INIT_ID;
     limits_init(process);
@@ -170,11 +171,13 @@ static struct thread *child_add(struct thread *thread, struct tracee *tracee, ui
     if (forks)
         space_inherit(process, thread->process, (flags & CLONE_VM) != 0);
     child->mask = thread->mask;
+    child->user = thread->user;
     child->options = thread->options;
     child->options.policy &= ~SCHED_RESET_ON_FORK;
     memcpy(child->name, thread->name, sizeof child->name);
     if (forks) {
         process->parent_thread = thread;
+        process->user = thread->user;
         process->exit_signal = (flags & CSIGNAL) <= SIGNALS ? (int)(flags & CSIGNAL) : 0;
     }
     return child;
@@ -357,6 +360,7 @@ siginfo_t child_info(const struct process *child, int signal)
     const int status = child->status;
     siginfo_t info = signal_info(signal, CLD_EXITED, child->id);
 
+    info.si_uid = child->user.uid.real;
     info.si_status = WEXITSTATUS(status);
     if (WIFCONTINUED(status)) {
         info.si_code = CLD_CONTINUED;

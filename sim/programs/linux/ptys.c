@@ -339,7 +339,6 @@ static struct inode *name_make(struct linux_model *model, struct inode *folder, 
     if (name != NULL)
         return name;
     name = inode_create(model, S_IFCHR | 0620);
-    name->owner = TRACER_USER;
     name->device = &slave_kind;
     name->device_number = makedev(SLAVE_MAJOR, number);
     directory_add(model, folder, text, name);
@@ -359,6 +358,8 @@ static int master_open(struct thread *thread, struct inode *inode, int flags)
         return -ENOSPC;
     struct pty *const pty = model_alloc(model, sizeof *pty);
     pty->name = name_make(model, directory_find(model, inode_parent(inode), "pts"), number);
+    pty->name->owner = thread->user.uid.files;
+    pty->name->group = thread->user.gid.files;
     pty->has_master = pty->locked = true;
     pty->settings = (struct termios2){.c_ispeed = 38400,
                                       .c_ospeed = 38400,

@@ -4,14 +4,14 @@
 
 #include <unistd.h>
 
-#define FILE_BYTES_MAX   (1ull << 44)
-#define STORED_BYTES_MAX (4ull << 30) /* in all files of a run */
+#define FILE_BYTES_MAX (1ull << 44)
 
-static void contents_changed(struct computer *computer, struct inode *inode)
+static void contents_changed(const struct thread *thread, struct inode *inode)
 {
-    inode->mode = mode_unprivileged(inode->mode);
-    inode_touch(computer, inode);
-    notify_use(computer, inode, IN_MODIFY);
+    if (!user_can(&thread->user, CAP_FSETID))
+        inode->mode = mode_unprivileged(inode->mode);
+    inode_touch(thread->computer, inode);
+    notify_use(thread->computer, inode, IN_MODIFY);
 }
 
 static int limit_exceeded(struct thread *thread)
@@ -31,15 +31,15 @@ static int size_check(struct thread *thread, const struct inode *inode, uint64_t
 }
 
 /* The inode is open. */
-static int contents_resize(struct computer *computer, struct inode *inode, uint64_t size)
+static int contents_resize(const struct thread *thread, struct inode *inode, uint64_t size)
 {
     const int error = storage_resize(inode->handle, size);
 
     if (error != 0)
         return error;
     inode->size = size;
-    inode_stored_set(computer->model, inode, octo_min_u64(inode->stored, size));
-    contents_changed(computer, inode);
+    inode_stored_set(model_of(thread), inode, octo_min_u64(inode->stored, size));
+    contents_changed(thread, inode);
     return 0;
 }
 
@@ -60,11 +60,12 @@ int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size)
     octo_assert(S_ISREG(inode->mode) && inode->writable);
     if (error != 0 || (error = inode_open(thread, inode)) != 0)
         return error;
-    if (size != inode->size)
+    error = inode_copy_up(thread, inode);
+    if (size != inode->size && error == 0)
         error = change_make(thread, inode,
                             (struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .offset = size});
     if (error == 0)
-        error = contents_resize(thread->computer, inode, size);
+        error = contents_resize(thread, inode, size);
     inode_close(model_of(thread), inode);
     return error;
 }
@@ -77,7 +78,7 @@ int inode_punch(struct thread *thread, struct inode *inode, uint64_t offset, uin
 
     if (error != 0)
         return error;
-    contents_changed(thread->computer, inode);
+    contents_changed(thread, inode);
     return storage_clear(inode->handle, offset, size);
 }
 
@@ -159,7 +160,7 @@ static int64_t regular_write(struct file *file, struct transfer *transfer)
         return model_undecided(thread,
                                "exceeds the limit of %llu GiB in all files, or the host's memory",
                                STORED_BYTES_MAX >> 30);
-    contents_changed(file->computer, inode);
+    contents_changed(thread, inode);
     sdk_file_write(file, transfer);
     const int error = write_sync(file, transfer, at);
     if (error == 0 && transfer->position == POSITION_CURRENT)
@@ -287,7 +288,7 @@ int64_t call_fallocate(struct thread *thread, int descriptor, uint32_t mode, int
     if (error == 0 && (mode & FALLOC_FL_PUNCH_HOLE) == 0)
         error = (int)change_make(thread, file->inode, allocation);
     if (error == 0 && !keeps_size && end > file->inode->size)
-        error = contents_resize(thread->computer, file->inode, end);
+        error = contents_resize(thread, file->inode, end);
     return error;
 }
 
@@ -363,7 +364,7 @@ int64_t call_syncfs(struct thread *thread, int descriptor)
 
     if (file == NULL || file->kind == &path_kind)
         return -EBADF;
-    if (file->inode == NULL || file->inode->top != thread->computer->mounts[MOUNT_WORK])
+    if (file->inode == NULL || !file->inode->writable || file->inode->mount != MOUNT_WORK)
         return 0;
     return sync_wait(thread, &(struct sync){.file = file}, 1);
 }

@@ -99,7 +99,8 @@ static struct thread *selected(struct thread *caller, int which, int who, struct
         if (thread == NULL ||
             (which == PRIO_PROCESS && thread->id == (who != 0 ? who : caller->id)) ||
             (which == PRIO_PGRP && process->group == (who != 0 ? who : caller->process->group)) ||
-            (which == PRIO_USER && (who == 0 || who == TRACER_USER)))
+            (which == PRIO_USER &&
+             thread->user.uid.real == (who != 0 ? (uint32_t)who : caller->user.uid.real)))
             return thread;
     }
 }

@@ -2,6 +2,7 @@
 #include "sim/programs/linux/files.h"
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/scenario/programs.h"
 
 _Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
 
@@ -92,7 +93,7 @@ static void specials_add(struct computer *computer)
         point->mount = (uint8_t)mount;
         computer->mount_points[mount] = point;
     }
-    if (model->root->input[0] == '\0')
+    if (model->root->input != NULL && model->root->input[0] == '\0')
         computer->mount_points[MOUNT_TMP]->input = model_string(model, "/tmp");
     folder_add(model, INPUTS_FILES);
     folder_add(model, INPUTS_TOOLS);
@@ -106,7 +107,7 @@ void root_mount(struct computer *computer)
         struct inode *const top =
             inode_create(model, S_IFDIR | (mount == MOUNT_WORK ? 0700 : 01777));
         top->number = ++model->own_inodes;
-        top->owner = mount == MOUNT_WORK ? TRACER_USER : 0;
+        top->owner = top->group = mount == MOUNT_WORK ? TRACER_USER : 0;
         top->writable = true;
         top->mount = (uint8_t)mount;
         top->top = top;
@@ -168,17 +169,19 @@ bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *nam
     return text_fill(file, text);
 }
 
-/* A computer shares the tree of an earlier one with the same root. */
+/* A computer shares the tree of an earlier one with the same root. A container has one without
+ * inputs, from which it mounts what it needs. */
 static bool root_give(struct computer *computer)
 {
     struct linux_model *const model = computer->model;
+    const bool contained = programs_service(model->settings.inputs, computer->node)->container;
     char key[INPUTS_ROOT_BYTES];
     bool made = true;
 
     inputs_root(model->settings.inputs, computer->node, key);
-    for (uint32_t i = 0; i < computer->number; i++) {
+    for (uint32_t i = 0; !contained && i < computer->number; i++) {
         const struct computer *const other = model->computers[i];
-        if (other != NULL && strcmp(other->root->input, key) == 0) {
+        if (other != NULL && other->container == NULL && strcmp(other->root->input, key) == 0) {
             computer->root = other->root;
             memcpy(computer->mount_points, other->mount_points, sizeof other->mount_points);
             return true;
@@ -186,13 +189,15 @@ static bool root_give(struct computer *computer)
     }
     computer->root = model->root = inode_create(model, S_IFDIR | 0755);
     model->root->above = model->root;
-    model->root->input = model_string(model, key);
+    model->root->input = contained ? NULL : model_string(model, key);
     model->root->number = ++model->own_inodes;
     directory_keep(model, model->root);
     specials_add(computer);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         made = made && text_fill(add(model, texts[i][0], S_IFREG | 0644), texts[i][1]);
     model->root = NULL;
+    if (contained)
+        container_create(computer);
     return made;
 }
 

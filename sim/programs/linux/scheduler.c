@@ -349,7 +349,8 @@ static void thread_run(struct thread *thread)
 
     thread->wake = OCTO_NEVER;
     thread->late_wakes -= thread->late_wakes > 0;
-    disk_advance(thread->computer->disk);
+    container_enter(thread->computer);
+    disk_advance(thread->computer);
     (void)computer_wall(thread->computer); /* This sets the clocks that programs read. */
     thread->computer->clock->budget =
         thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;

@@ -77,7 +77,7 @@ static int64_t segment_add(struct thread *thread, key_t key, size_t size, uint32
     segment->next = computer->segments;
     segment->id = ++computer->last_ipc_id;
     segment->inode = inode;
-    ipc_rights_init(&segment->facts.shm_perm, key, flags);
+    ipc_rights_init(thread, &segment->facts.shm_perm, key, flags);
     segment->facts.shm_segsz = size;
     segment->facts.shm_cpid = thread->process->id;
     segment->facts.shm_ctime = ipc_now(thread);

@@ -244,7 +244,7 @@ int64_t call_semget(struct thread *thread, key_t key, int count, uint32_t flags)
     set = model_alloc(computer->model, sizeof *set + (size_t)count * sizeof set->items[0]);
     set->next = computer->semaphores;
     set->id = ++computer->last_ipc_id;
-    ipc_rights_init(&set->facts.sem_perm, key, flags);
+    ipc_rights_init(thread, &set->facts.sem_perm, key, flags);
     set->facts.sem_nsems = (size_t)count;
     set->facts.sem_ctime = ipc_now(thread);
     computer->semaphores = set;

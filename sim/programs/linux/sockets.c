@@ -115,7 +115,7 @@ struct endpoint *endpoint_queue(struct endpoint *listener)
     socket->state = SOCKET_CONNECTED;
     socket->confirmed = true;
     socket->local = listener->local;
-    socket->process = listener->process;
+    socket->maker = listener->maker;
     socket->linger = listener->linger;
     socket->send_bytes = listener->send_bytes;
     socket->receive_bytes = listener->receive_bytes;
@@ -301,7 +301,7 @@ static struct endpoint *socket_create(const struct thread *thread, int domain, i
     struct endpoint *const socket =
         endpoint_create(thread->computer, domain, bare == SOCK_RAW ? SOCK_DGRAM : bare, type);
 
-    socket->process = thread->process->id;
+    socket->maker = thread_identity(thread);
     return socket;
 }
 
@@ -370,7 +370,7 @@ int64_t call_listen(struct thread *thread, int descriptor, uint32_t backlog)
     if (socket->state == SOCKET_NEW && (error = socket->protocol->listen(socket)) != 0)
         return error;
     socket->state = SOCKET_LISTENING;
-    socket->process = thread->process->id;
+    socket->maker = thread_identity(thread);
     socket->backlog_max = (uint32_t)octo_min_u64(backlog, BACKLOG_MAX);
     computer_wake(thread->computer, NULL);
     return 0;

@@ -59,8 +59,8 @@ struct endpoint {
     int error;
     struct address local, remote;
     bool input_ended, output_ended;
-    bool starved;              /* It is not writable, and has to be told when it is. */
-    int process, peer_process; /* the IDs of those that made it and its peer */
+    bool starved;                   /* It is not writable, and has to be told when it is. */
+    struct ucred maker, peer_maker; /* The process is 0 if there is no peer. */
     struct byte_queue received;
 
     struct linger linger;

@@ -4,14 +4,15 @@
  * Outside of a computer's own directories, the tree shows the inputs, which are read-only. An input
  * gets an inode when a program first looks at its name. Inode numbers, owners, link counts and the
  * times of directories never come from the host. */
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/container.h"
 #include "sim/programs/tracer/storage.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #define HOST_NUMBER (1ull << 40) /* plus a hash of the name */
 #define ARENA_BYTES (64u << 10)
-#define SPARE_BYTES 4096u /* An inode and a change of names take less. */
+#define SPARE_BYTES 8192u /* An inode and a change of names take less. */
 #define DAY_SECONDS 86400
 
 /* This holds the names that are on no disk. */
@@ -54,20 +55,41 @@ struct inode *inode_create(struct linux_model *model, uint32_t mode)
     return model->inodes = inode;
 }
 
-struct inode *inode_own(struct computer *computer, const struct inode *beside, uint32_t mode)
+struct inode *inode_beside(struct linux_model *model, const struct inode *beside, uint32_t mode)
 {
-    struct inode *const inode = inode_create(computer->model, mode);
+    struct inode *const inode = inode_create(model, mode);
 
     octo_assert(beside->writable);
-    inode->number = ++computer->model->own_inodes;
-    inode->owner = TRACER_USER;
     inode->writable = true;
     inode->mount = beside->mount;
     inode->top = beside->top;
     inode->disk = beside->disk;
+    return inode;
+}
+
+struct inode *inode_own(struct computer *computer, const struct inode *beside, uint32_t mode)
+{
+    struct inode *const inode = inode_beside(computer->model, beside, mode);
+
+    inode->number = ++computer->model->own_inodes;
+    inode->owner = inode->group = TRACER_USER;
     inode_touch(computer, inode);
     inode->accessed = inode->modified;
     return inode;
+}
+
+struct inode *inode_new(const struct thread *thread, const struct inode *beside, uint32_t mode)
+{
+    struct inode *const inode = inode_own(thread->computer, beside, mode);
+
+    inode->owner = thread->user.uid.files;
+    inode->group = (beside->mode & S_ISGID) != 0 ? beside->group : thread->user.gid.files;
+    return inode;
+}
+
+struct fs *inode_fs(struct linux_model *model, const struct inode *inode)
+{
+    return inode->disk != NULL ? disk_fs(inode->disk) : memory_fs(model);
 }
 
 int inode_attach(struct linux_model *model, struct inode *inode)
@@ -75,8 +97,7 @@ int inode_attach(struct linux_model *model, struct inode *inode)
     if (inode->node != NULL)
         return 0;
     const enum fs_kind kind = S_ISDIR(inode->mode) ? FS_DIRECTORY : FS_FILE;
-    inode->node =
-        simfs_inode_create(inode->disk != NULL ? disk_fs(inode->disk) : memory_fs(model), kind);
+    inode->node = simfs_inode_create(inode_fs(model, inode), kind);
     if (inode->node == NULL)
         return disk_exhausted(inode->disk);
     inode->node->holder = &inode->node;
@@ -103,7 +124,7 @@ static bool is_later(struct timespec a, struct timespec b)
 
 void inode_accessed(struct computer *computer, struct inode *inode)
 {
-    if (!inode->writable)
+    if (!inode->writable || inode->uncopied)
         return;
     const struct timespec now = timespec_of(computer_wall(computer));
     if (!is_later(inode->accessed, inode->modified) || !is_later(inode->accessed, inode->changed) ||
@@ -112,18 +133,27 @@ void inode_accessed(struct computer *computer, struct inode *inode)
 }
 
 /* The host decides who may read its files, and it is asked when they are opened. */
-bool inode_permits(const struct inode *inode, uint32_t wanted)
+bool inode_permits(const struct credentials *user, const struct inode *inode, uint32_t wanted)
 {
-    if (!inode->writable && inode->proc.entry == NULL)
+    if ((!inode->writable && inode->proc.entry == NULL) || user_can(user, CAP_DAC_OVERRIDE))
         return (wanted & X_OK) == 0 || S_ISDIR(inode->mode) || (inode->mode & 0111) != 0;
-    return (wanted & ~(inode->mode >> (inode->owner == TRACER_USER ? 6 : 0))) == 0;
+    if (inode->owner == user->uid.files)
+        return (wanted & ~(inode->mode >> 6)) == 0;
+    return (wanted & ~(inode->mode >> (user_is_in(user, inode->group) ? 3 : 0))) == 0;
+}
+
+/* Returns the inode whose name an inode has. */
+static const struct inode *uncovered(const struct inode *inode)
+{
+    while (inode->covers != NULL)
+        inode = inode->covers;
+    return inode;
 }
 
 struct inode *inode_parent(const struct inode *inode)
 {
-    if (inode->covers != NULL)
-        inode = inode->covers;
-    return inode->node != NULL && inode->node->entry != NULL
+    inode = uncovered(inode);
+    return inode->above != inode && inode->node != NULL && inode->node->entry != NULL
                ? inode_of(inode->node->entry->directory)
                : inode->above;
 }
@@ -134,7 +164,7 @@ bool inode_path(const struct inode *inode, char path[PATH_BYTES])
 
     path[at] = '\0';
     for (; inode->above != inode; inode = inode_parent(inode)) {
-        const struct fs_inode *const node = (inode->covers != NULL ? inode->covers : inode)->node;
+        const struct fs_inode *const node = uncovered(inode)->node;
         if (node == NULL || node->entry == NULL || strlen(node->entry->name) >= at)
             return false;
         at -= strlen(node->entry->name);
@@ -166,6 +196,31 @@ static int input_lacks(const struct linux_model *model, const char *verb, const 
     return -EIO;
 }
 
+bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts)
+{
+    const int error = inputs_examine(model->settings.inputs, key, facts);
+
+    if (error == INPUTS_UNKNOWN)
+        (void)input_lacks(model, "looks for", key);
+    return error == 0;
+}
+
+int input_open(struct linux_model *model, const char *key)
+{
+    const int handle = inputs_open(model->settings.inputs, key);
+
+    if (handle != INPUTS_DAMAGED)
+        return handle == INPUTS_UNKNOWN ? input_lacks(model, "opens", key) : handle;
+    model->world->engine->checks->undecided(
+        model->world, "the cache of images has lost a file; the next command unpacks it again");
+    return -EIO;
+}
+
+uint64_t input_number(const struct inode *directory, const void *name, size_t size)
+{
+    return HOST_NUMBER | (octo_hash(name, size, directory->number) & (HOST_NUMBER - 1));
+}
+
 /* ---- Contents -------------------------------------------------------------------------------- */
 
 void inode_stored_set(struct linux_model *model, struct inode *inode, uint64_t bytes)
@@ -181,7 +236,7 @@ void inode_stored_set(struct linux_model *model, struct inode *inode, uint64_t b
 static void contents_release(struct linux_model *model, struct inode *inode)
 {
     if (inode->opened > 0 || inode->handle == NO_HANDLE ||
-        (inode->writable && inode_links(inode) > 0))
+        (inode->writable && !inode->uncopied && inode_links(inode) > 0))
         return;
     disk_store(inode); /* The file may come back after a power loss. */
     storage_close(inode->handle);
@@ -191,17 +246,15 @@ static void contents_release(struct linux_model *model, struct inode *inode)
 
 int64_t inode_open(const struct thread *thread, struct inode *inode)
 {
+    const bool own = inode->writable && !inode->uncopied;
     int handle = inode->handle;
 
-    if (handle == NO_HANDLE && inode->writable && inode->size > 0) /* by /proc/self/exe */
+    if (handle == NO_HANDLE && own && inode->size > 0) /* by /proc/self/exe */
         return model_undecided(thread, "opens a program that was removed, which is not simulated");
     if (inode->disk != NULL && inode_attach(model_of(thread), inode) != 0)
         return CALL_SETTLED;
     if (handle == NO_HANDLE)
-        handle = inode->writable ? storage_create()
-                                 : inputs_open(model_of(thread)->settings.inputs, inode->input);
-    if (handle == INPUTS_UNKNOWN)
-        return input_lacks(model_of(thread), "opens", inode->input);
+        handle = own ? storage_create() : input_open(model_of(thread), inode->input);
     if (handle == -EMFILE || handle == -ENFILE || handle == -ENOMEM)
         return model_undecided(
             thread, "needs more files than the host lets the simulator open (ulimit -Hn)");
@@ -304,8 +357,7 @@ void directory_add(struct linux_model *model, struct inode *directory, const cha
 
     (void)name_create(model, inode, &place);
     if (inode->number == 0)
-        inode->number =
-            HOST_NUMBER | (octo_hash(name, strlen(name), directory->number) & (HOST_NUMBER - 1));
+        inode->number = input_number(directory, name, strlen(name));
 }
 
 void directory_remove(struct linux_model *model, struct inode *directory, const char *name)
@@ -332,25 +384,20 @@ void inodes_release(struct linux_model *model)
 
 /* ---- Inputs ---------------------------------------------------------------------------------- */
 
-static struct inode *input_inode(struct linux_model *model, const struct inode *directory,
-                                 char *key)
+static struct inode *input_add(struct linux_model *model, struct inode *directory, const char *key,
+                               const struct input_facts *facts)
 {
-    struct input_facts facts;
-    const int error = inputs_examine(model->settings.inputs, key, &facts);
+    struct inode *const inode = inode_create(model, facts->mode);
 
-    if (error == INPUTS_UNKNOWN)
-        (void)input_lacks(model, "looks for", key);
-    if (error != 0)
-        return NULL;
-    struct inode *const inode = inode_create(model, facts.mode);
-    inode->input = key;
-    inode->target = S_ISLNK(facts.mode) ? model_string(model, facts.target) : NULL;
+    inode->input = model_string(model, key);
+    inode->target = S_ISLNK(facts->mode) ? model_string(model, facts->target) : NULL;
     inode->users = directory->users;
-    inode->owner = directory->users ? TRACER_USER : 0;
-    inode->size = facts.size;
+    inode->owner = inode->group = directory->users ? TRACER_USER : 0;
+    inode->size = facts->size;
     inode->hidden = true;
-    if (S_ISREG(facts.mode) && !directory->users)
-        inode->accessed = inode->modified = inode->changed = timespec_of(facts.modified_ns);
+    if (S_ISREG(facts->mode) && !directory->users)
+        inode->accessed = inode->modified = inode->changed = timespec_of(facts->modified_ns);
+    directory_add(model, directory, strrchr(key, '/') + 1, inode);
     return inode;
 }
 
@@ -358,47 +405,68 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
 {
     struct fs_inode *const node =
         directory->node != NULL ? simfs_find(directory->node, name) : NULL;
+    struct input_facts facts;
 
     if (node != NULL)
         return inode_of(node);
-    if (directory->input == NULL)
+    if (directory->input == NULL || (directory->writable && directory->listed))
         return NULL;
     const size_t size = strlen(directory->input) + strlen(name) + 2;
     char *const key = model_alloc(model, size);
     (void)snprintf(key, size, "%s/%s", directory->input, name);
-    struct inode *const inode = input_inode(model, directory, key);
-    if (inode != NULL)
-        directory_add(model, directory, name, inode);
-    else
-        model_free(model, key);
-    return inode;
+    model_free(model, key);
+    const bool exists = input_examine(model, key, &facts);
+    if (directory->writable)
+        inputs_note_name(
+            model->settings.inputs, directory->input, name,
+            &(struct input_name){exists ? facts.mode : 0, exists ? facts.target : NULL});
+    if (!exists)
+        return NULL;
+    return directory->writable ? overlay_input(model, directory, key, &facts)
+                               : input_add(model, directory, key, &facts);
 }
 
 struct completion {
     struct linux_model *model;
-    struct inode *directory;
+    struct byte_string names; /* an array of pointers */
 };
 
-static void entry_visit(void *context, const char *name)
+static void name_collect(void *context, const char *name)
 {
-    const struct completion *const completion = context;
-    struct inode *const inode = directory_find(completion->model, completion->directory, name);
+    struct completion *const completion = context;
+    const char *const copy = model_string(completion->model, name);
 
-    if (inode != NULL)
-        inode->hidden = false;
+    string_append(completion->model, &completion->names, &copy, sizeof copy);
 }
 
+static int name_compare(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* The faults of a disk depend on the order of its inodes, which must not be that of the host. */
 int directory_complete(struct linux_model *model, struct inode *directory)
 {
-    int error = 0;
+    struct completion completion = {.model = model};
 
-    if (directory->input != NULL && !directory->listed)
-        error = inputs_list(model->settings.inputs, directory->input, entry_visit,
-                            &(struct completion){model, directory});
+    if (directory->input == NULL || directory->listed)
+        return 0;
+    const int error =
+        inputs_list(model->settings.inputs, directory->input, name_collect, &completion);
     if (error == INPUTS_UNKNOWN)
         return input_lacks(model, "lists", directory->input);
-    if (directory->input != NULL && !directory->listed)
-        inputs_note_listing(model->settings.inputs, directory->input);
+    char **const names = (void *)completion.names.bytes;
+    const size_t count = completion.names.size / sizeof *names;
+    if (directory->writable && count > 0)
+        qsort(names, count, sizeof *names, name_compare);
+    for (size_t i = 0; i < count; i++) {
+        struct inode *const inode = directory_find(model, directory, names[i]);
+        if (inode != NULL)
+            inode->hidden = false;
+        model_free(model, names[i]);
+    }
+    model_free(model, names);
+    inputs_note_listing(model->settings.inputs, directory->input);
     directory->listed = error == 0;
     return error;
 }

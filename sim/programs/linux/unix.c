@@ -59,7 +59,8 @@ static int target_find(const struct thread *thread, const struct endpoint *socke
             return error;
         if (place.inode == NULL)
             return -ENOENT;
-        if ((place.inode->mode & S_IWUSR) == 0)
+        if (S_ISSOCK(place.inode->mode) ? !inode_permits(&thread->user, place.inode, W_OK)
+                                        : (place.inode->mode & S_IWUSR) == 0)
             return -EACCES;
     }
     if ((*target = named_find(socket, place.inode, address)) == NULL)
@@ -139,8 +140,8 @@ void unix_join(struct endpoint *a, struct endpoint *b)
 {
     peer_set(a, b);
     peer_set(b, a);
-    a->peer_process = b->process;
-    b->peer_process = a->process;
+    a->peer_maker = b->maker;
+    b->peer_maker = a->maker;
 }
 
 static int64_t unix_connect(struct thread *thread, struct endpoint *socket, struct address *address)
@@ -169,7 +170,7 @@ static int64_t unix_connect(struct thread *thread, struct endpoint *socket, stru
         return endpoint_wait(thread, socket, WAIT_COMPUTER, socket->file.send_timeout_ns, -EAGAIN);
     if (socket->state != SOCKET_NEW)
         return socket->state == SOCKET_CONNECTED ? -EISCONN : -EINVAL;
-    socket->process = thread->process->id;
+    socket->maker = thread_identity(thread);
     unix_join(socket, endpoint_queue(target));
     return 0;
 }
@@ -293,7 +294,7 @@ static int64_t unix_write(struct endpoint *socket, struct transfer *transfer)
                             ? octo_min_u64(transfer->size, socket->send_bytes / 2)
                             : transfer->size;
     struct chunk *const chunk = chunk_create(model_of(transfer->thread), transfer->bytes, size);
-    chunk->envelope.process = transfer->thread->process->id;
+    chunk->envelope.sender = thread_identity(transfer->thread);
     chunk->rights = transfer->rights;
     transfer->rights = NULL;
     message_deliver(target, chunk, socket->local.size > PATH_AT ? &socket->local : NULL);

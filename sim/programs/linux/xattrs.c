@@ -67,7 +67,7 @@ static int name_read(const struct thread *thread, const struct inode *inode, gue
 
     if (error != 0 || name[0] == '\0')
         return error == -EFAULT ? error : -ERANGE;
-    if (writes && inode != NULL && !inode->writable && inode->device == NULL)
+    if (writes && inode != NULL && inode_is_read_only(inode))
         return -EROFS;
     if (!has_prefix(name, "user.") && !has_prefix(name, "trusted.") &&
         !has_prefix(name, "security."))
@@ -75,9 +75,9 @@ static int name_read(const struct thread *thread, const struct inode *inode, gue
     if (!has_prefix(name, "user.") || inode == NULL ||
         (!S_ISREG(inode->mode) && !S_ISDIR(inode->mode)))
         return writes ? -EPERM : -ENODATA;
-    if (writes && (inode->mode & S_ISVTX) != 0 && inode->owner != TRACER_USER)
+    if (writes && (inode->mode & S_ISVTX) != 0 && !user_owns(&thread->user, inode))
         return -EPERM;
-    if (!inode_permits(inode, writes ? W_OK : R_OK))
+    if (!inode_permits(&thread->user, inode, writes ? W_OK : R_OK))
         return -EACCES;
     return strcmp(name, "user.") == 0 ? -EINVAL : 0;
 }

@@ -127,6 +127,7 @@ struct first_stack {
 static void vector_fill(struct traced_process *process, const struct first_stack *stack,
                         const struct program_start *start)
 {
+    const bool secure = start->users[0] != start->users[1] || start->groups[0] != start->groups[1];
     /* clang-format off */
     const uint64_t vector[][2] = {
         {AT_SYSINFO_EHDR, AREA_ADDRESS},     {AT_MINSIGSTKSZ, SIGNAL_STACK_BYTES},
@@ -134,9 +135,9 @@ static void vector_fill(struct traced_process *process, const struct first_stack
         {AT_CLKTCK, TICKS_PER_SECOND},       {AT_PHDR, start->headers},
         {AT_PHENT, sizeof(Elf64_Phdr)},      {AT_PHNUM, start->header_count},
         {AT_BASE, start->interpreter},       {AT_FLAGS, 0},
-        {AT_ENTRY, start->entry},            {AT_UID, TRACER_USER},
-        {AT_EUID, TRACER_USER},              {AT_GID, TRACER_USER},
-        {AT_EGID, TRACER_USER},              {AT_SECURE, 0},
+        {AT_ENTRY, start->entry},            {AT_UID, start->users[0]},
+        {AT_EUID, start->users[1]},          {AT_GID, start->groups[0]},
+        {AT_EGID, start->groups[1]},         {AT_SECURE, secure},
         {AT_RANDOM, stack->random},          {AT_HWCAP2, 0},
         {AT_EXECFN, stack->name},            {AT_PLATFORM, stack->platform},
         {AT_NULL, 0}};

@@ -21,7 +21,7 @@
 #define TRACER_STACK_END    0x7ffffffff000ull
 #define TRACER_AREA         0x7ffff8000000ull /* the vDSO and the clocks, below the stack */
 #define TRACER_AREA_BYTES   0x100000u
-#define TRACER_USER         1000u /* Programs see this user and group ID. */
+#define TRACER_USER         1000u /* the user and group ID outside of containers */
 #define TRACER_READING_NS   20u   /* Each reading of a clock advances it by this much. */
 
 struct tracer;
@@ -218,7 +218,8 @@ struct program_start {
     uint64_t first; /* instruction, which is the interpreter's if there is one */
     uint64_t entry, headers, interpreter; /* AT_ENTRY, AT_PHDR and AT_BASE */
     uint32_t header_count;
-    const char *path; /* for AT_EXECFN */
+    uint32_t users[2], groups[2]; /* the real and the effective ID */
+    const char *path;             /* for AT_EXECFN */
 };
 
 /* These are addresses on the first stack of a program. */

@@ -1,0 +1,67 @@
+/* The files of a node that is a container (docs/images.md). Private to sim/programs/linux/.
+ *
+ * Its root, its volumes and its bind mounts are *overlays*: writable trees that begin as inputs. A
+ * name is grafted from the inputs when a program first looks at it, as if it had always been on the
+ * disk. A file's contents are copied there before their first change. A directory gets all of its
+ * inputs before it loses one, and then no more, so nothing has to record a removal.
+ *
+ * On a disk, the top of each tree is a hidden entry of the disk's root, with the path of its mount
+ * as its name. No look-up can reach that, and traces show the paths that programs use. A volume of
+ * several nodes has a disk of its own. */
+#ifndef OCTO_SIM_PROGRAMS_LINUX_CONTAINER_H
+#define OCTO_SIM_PROGRAMS_LINUX_CONTAINER_H
+
+#include "sim/programs/inputs/image_config.h"
+#include "sim/programs/linux/files.h"
+#include "sim/scenario/service.h"
+
+#define CONTAINER_MOUNTS_MAX (SERVICE_VOLUMES_MAX + IMAGE_VOLUMES_MAX + 20)
+
+struct container_mount {
+    struct inode *point, *top;
+    bool read_only;
+};
+
+struct container {
+    const struct service *service;
+    struct inode *system;    /* the tree of root.c, which has its /dev, /proc, /sys and /octo */
+    struct inode *transient; /* a directory of the tops that last until its next start */
+    bool upgraded;           /* Its next start has the second image. */
+    bool root_is_upgraded;
+    struct credentials user; /* of its commands */
+    char *home;
+    struct inode *folder;
+    uint32_t mount_count;
+    struct container_mount mounts[CONTAINER_MOUNTS_MAX];
+};
+
+/* container_fails makes the run undecided, and returns false. */
+__attribute__((format(printf, 2, 3))) bool container_fails(const struct computer *computer,
+                                                           const char *format, ...);
+
+/* ---- overlay.c ---- */
+
+/* overlay_graft gives an inode a durable name in a writable directory. overlay_add does so for a
+ * new and empty one of root's. They return NULL if the run is undecided. */
+struct inode *overlay_graft(struct linux_model *model, struct inode *directory, const char *name,
+                            struct inode *inode);
+struct inode *overlay_add(struct computer *computer, struct inode *directory, const char *name,
+                          uint32_t mode);
+/* overlay_begin lets an empty inode begin as the input with this key. */
+void overlay_begin(struct linux_model *model, struct inode *inode, const char *key,
+                   const struct input_facts *facts);
+/* overlay_input grafts an input, whose key ends with its name. It returns as overlay_graft does. */
+struct inode *overlay_input(struct linux_model *model, struct inode *directory, const char *key,
+                            const struct input_facts *facts);
+/* overlay_resolve finds a path in a container, whatever the modes are. Unless `mode` is 0, it
+ * makes what is missing: directories, and the last name with that mode. NULL: that is impossible.
+ */
+struct inode *overlay_resolve(struct computer *computer, const char *path, uint32_t mode);
+
+/* ---- accounts.c ---- */
+
+/* account_find sets `user` and `home` of a container from USER or USER:GROUP. False: the run is
+ * undecided. */
+bool account_find(struct computer *computer, const char *text);
+
+#endif

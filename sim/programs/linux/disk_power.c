@@ -1,0 +1,116 @@
+/* Which disks a node has, and when they lose power. */
+#include "sim/programs/linux/container.h"
+#include "sim/programs/linux/disk.h"
+
+static struct disk *disk_make(struct computer *computer, struct inode *top)
+{
+    struct linux_model *const model = computer->model;
+    struct disk *const disk = model_alloc(model, sizeof *disk);
+
+    simfs_volume_init(&disk->volume, &model->world->hosts[computer->node], model->settings.pool,
+                      model->settings.file_system);
+    disk->volume.guide = model->settings.disk_guide;
+    octo_assert(top->node == NULL);
+    disk->computer = computer;
+    disk->volume.fs.root.holder = &top->node;
+    top->node = &disk->volume.fs.root;
+    return top->disk = disk;
+}
+
+void disk_create(struct computer *computer)
+{
+    if (computer->node != 0 && computer->model->settings.pool != NULL)
+        computer->disk = disk_make(computer, computer->mounts[MOUNT_WORK]);
+}
+
+void disk_share(struct computer *computer, struct inode *base)
+{
+    if (computer->disk == NULL)
+        return;
+    if (base->disk == NULL) {
+        disk_make(computer, base)->next = computer->model->shared_disks;
+        computer->model->shared_disks = base->disk;
+    }
+    base->disk->nodes |= 1u << computer->node;
+}
+
+struct disk *disk_next(struct computer *computer, const struct disk *disk)
+{
+    struct disk *next = disk == computer->disk ? computer->model->shared_disks : disk->next;
+
+    while (next != NULL && (next->nodes >> computer->node & 1) == 0)
+        next = next->next;
+    if (next != NULL) {
+        next->computer = computer;
+        next->volume.host = computer->disk->volume.host;
+    }
+    return next;
+}
+
+/* ---- Power losses ---------------------------------------------------------------------------- */
+
+void power_cut(struct computer *computer, const struct fs_crash *crash)
+{
+    computer->powerless = true;
+    computer->model->settings.observer->power_fails(computer->model->world, computer->node,
+                                                    crash->down);
+}
+
+static bool has_maps(const struct disk *disk)
+{
+    const struct fs_inode *node = &disk->volume.fs.root;
+
+    while (node != NULL && !inode_of(node)->mapped)
+        node = node->next;
+    return node != NULL;
+}
+
+void disk_acknowledge(const struct file *file)
+{
+    struct computer *const computer = file->computer;
+    const bool promises = file->kind == &terminal_kind && computer->model->settings.keeps_output;
+    struct fs_crash crash;
+
+    if (!promises && file->kind->type != S_IFSOCK)
+        return;
+    FOR_DISKS (disk, computer) {
+        if (!computer->powerless &&
+            simfs_acknowledge(&disk->volume, promises ? FS_PROMISE : FS_REPLY,
+                              promises && has_maps(disk), &crash))
+            power_cut(computer, &crash);
+    }
+}
+
+/* A job that has ended keeps nothing alive. */
+static bool has_power(const struct disk *disk)
+{
+    for (uint32_t rest = disk->nodes; rest != 0; rest &= rest - 1) {
+        const struct computer *const other = disk->computer->model->computers[__builtin_ctz(rest)];
+        if (!other->container->service->job || other->processes != NULL)
+            return true;
+    }
+    return false;
+}
+
+void linux_power_off(struct linux_model *model, uint32_t number)
+{
+    struct computer *const computer = model->computers[number];
+
+    octo_assert(computer->processes == NULL && computer->disk != NULL);
+    for (enum mount mount = MOUNT_TMP; mount <= MOUNT_SHM; mount++)
+        directory_empty(model, computer->mounts[mount]);
+    FOR_DISKS (disk, computer) {
+        disk->nodes &= ~(1u << number);
+        if (!has_power(disk))
+            disk_lose(disk);
+    }
+    segments_drop(computer);
+    semaphores_drop(computer);
+    computer_halt(computer);
+    computer->powerless = false;
+}
+
+bool linux_disk_failed(const struct linux_model *model, uint32_t computer)
+{
+    return model->computers[computer]->disk_failed;
+}
