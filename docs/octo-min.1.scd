@@ -96,7 +96,8 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	Print the figures as one JSON object instead of the report. The plan is
 	written only if *--output* is given. _seed_ is the seed of the plan, _moved_
 	says whether it comes from another run, and _no_return_ns_ is the point of no
-	return, or null if the search stopped before it. _finished_ is false if time ran
+	return, or null if the search stopped before it. If only an interval is known,
+	that is its end, and _no_return_after_ns_ its start. _finished_ is false if time ran
 	out, or the search was interrupted.
 
 *-q*, *--quiet*

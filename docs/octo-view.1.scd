@@ -14,11 +14,14 @@ octo-view - render the trace of a simulated run as an interactive diagram
 HTML page that works offline in any browser. If _TRACE_ is _-_, the trace is read from
 standard input. The page shows:
 
+- the latency of operations by function and outcome, over the faults
 - one lane per node, with the node's role and term
 - each message from sender to receiver, and whether it arrived
 - partitions and other injected faults
 - client operations and commits
 - the event at which a property was violated, and the chain of its causes
+- the logs of all nodes in one order of time, with a search
+- for each event, the command that stops the run there
 
 *octo-sim*(1) and *octo-min*(1) write the same page when given *--html*.
 
@@ -35,7 +38,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	printed. If the trace comes from standard input, the default is standard output.
 
 *--whole*
-	Make the page open with the whole run in view instead of its last second.
+	Make the page open with the whole run in view instead of the operations that
+	the verdict cites, or else its last second.
 
 *--perfetto* _FILE_
 	Write trace events for Perfetto and chrome://tracing instead of the page. Each

@@ -109,7 +109,8 @@ static void watch(struct view *view, uint32_t band)
 static bool partition(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
 {
     struct text list;
-    if (view->partition != VIEW_NONE && band_at(view, view->partition)->to > parts->time)
+    if (!view->of_programs && view->partition != VIEW_NONE &&
+        band_at(view, view->partition)->to > parts->time)
         band_at(view, view->partition)->to = parts->time; /* only one is active at a time */
     const double length = (double)text_detail(parts->detail) / 1000;
     view->partition = band_add(view, kind, 0, parts->time, parts->time + length, line);
@@ -141,6 +142,41 @@ static bool stays(struct view *view, struct text kind, const struct parts *parts
     return true;
 }
 
+void faults_held(struct view *view, const struct parts *parts)
+{
+    uint64_t active = 0;
+
+    (void)text_number(parts->detail, "active", &active);
+    (void)text_number(parts->detail, "step", &view->holds.step);
+    (void)text_number(parts->detail, "nodes", &view->holds.nodes);
+    (void)text_number(parts->detail, "from", &view->holds.from);
+    view->holds.left = view->holds.nodes;
+    view->holds.time = parts->time;
+    for (uint32_t i = 0; i < view->bands.count; i++) {
+        struct band_row *const band = band_at(view, i);
+        if (band->step != 0 && band->to == 0 && (active >> (band->step - 1) % 64 & 1) == 0)
+            band->to = parts->time;
+    }
+}
+
+/* A step has a line for each of its nodes. Their bands last while it is active. */
+static bool held(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
+{
+    const bool of_links = kind.at[0] == 'p';
+    const uint32_t number = band_add(view, kind, of_links ? 0 : parts->node, parts->time, 0, line);
+
+    if (number == VIEW_NONE)
+        return false;
+    struct band_row *const band = band_at(view, number);
+    band->step = (uint8_t)view->holds.step;
+    view->holds.left &= ~(1ull << parts->node);
+    if (of_links)
+        cut(band, (uint32_t)view->holds.nodes, (uint32_t)view->holds.from);
+    if (text_is(kind, "partition-symmetric"))
+        cut(band, (uint32_t)view->holds.from, (uint32_t)view->holds.nodes);
+    return true;
+}
+
 static bool is_one_of(struct text word, const char *const *names)
 {
     for (; *names != NULL; names++) {
@@ -157,6 +193,8 @@ bool faults_affected(struct view *view, const struct parts *parts, uint32_t line
                                           "node-cut-off",    "node-late",       "disk-dead",
                                           "disk-hung",       "disk-crawls",     "disk-stays-full",
                                           "partition-stays", "clock-runs-away", NULL};
+    static const char *const of_steps[] = {"partition-symmetric", "partition-one-way", "disk-full",
+                                           "disk-slow",           "disk-dead",         NULL};
     static const char *const crashes[] = {"power-loss", "kill", "crash-at-io", "power", NULL};
     struct text words = parts->detail;
     const struct text kind = text_word(&words);
@@ -172,6 +210,9 @@ bool faults_affected(struct view *view, const struct parts *parts, uint32_t line
     }
     if (kind.size > 8 && memcmp(kind.at, "message-", 8) == 0)
         return messages_affected(view, parts, line);
+    if (parts->time == view->holds.time && (view->holds.left >> parts->node & 1) != 0 &&
+        is_one_of(kind, of_steps))
+        return held(view, kind, parts, line);
     if (is_one_of(kind, staying))
         return stays(view, kind, parts, line);
     if (kind.size > 10 && memcmp(kind.at, "partition-", 10) == 0)

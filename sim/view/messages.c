@@ -8,6 +8,9 @@
 #include <string.h>
 
 #define SAME_MAX 64u /* most messages with the same text that a search examines */
+#define STALE_US                                                                    \
+    100000.0 /* Of programs, a message that is so much older than its like is lost. \
+              */
 
 const char *view_delivery_text(enum delivery delivery)
 {
@@ -133,6 +136,10 @@ static uint32_t find_by_words(struct view *view, uint8_t from, uint8_t to, struc
     uint32_t row = found;
     for (uint32_t i = 0; i < SAME_MAX && row != VIEW_NONE; i++) {
         const struct message_row *const message = message_at(view, row);
+        const struct message_row *const newer = message_at(view, found);
+        if (view->of_programs && newer->arrived_line == VIEW_NONE &&
+            newer->sent - message->sent > STALE_US)
+            break;
         if (message->delivery == DELIVERY_IN_FLIGHT || message->delivery == DELIVERY_LATE)
             found = message->arrived_line == VIEW_NONE ? row : found;
         row = message->before;

@@ -256,6 +256,8 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
     }
     if (text_is(parts->word, "log"))
         return output_take(view, parts, line);
+    if (text_is(parts->word, "holds"))
+        faults_held(view, parts);
     view->of_programs |= text_is(parts->word, "programs");
     if (view->of_programs && !roles_line(view, parts, line))
         return false;

@@ -170,6 +170,7 @@ struct band_row {
     uint32_t line;
     uint16_t cuts[VIEW_NODES]; /* bit b of cuts[a]: b cannot receive from a */
     uint8_t kind, node;
+    uint8_t step; /* of a scenario of programs, from 1; 0: none holds it */
 };
 
 struct link_row {
@@ -226,6 +227,7 @@ struct mark_row {
 
 struct output_row {
     uint32_t line;
+    uint32_t kind; /* see routine_kind */
     uint8_t level; /* enum log_level */
 };
 
@@ -285,6 +287,10 @@ struct view {
     uint32_t send_line;  /* the first send of the event, as a row of messages */
     uint32_t partition;  /* band of the last partition; VIEW_NONE: none */
     uint32_t cutting[CUTTING_MAX], cutting_count;
+    struct { /* the step whose faults follow, and those of its nodes that have had none */
+        uint64_t step, nodes, from, left;
+        double time;
+    } holds;
     double usual; /* average latency of messages that no fault affects */
     uint64_t verdict_event;
     uint32_t verdict_line;              /* VIEW_NONE: the trace has none */
@@ -310,6 +316,7 @@ bool messages_affected(struct view *view, const struct parts *parts, uint32_t li
 bool messages_end(struct view *view);
 
 bool faults_affected(struct view *view, const struct parts *parts, uint32_t line);
+void faults_held(struct view *view, const struct parts *parts);              /* the line `holds` */
 void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent); /* the link is up */
 bool faults_disk(struct view *view, const struct parts *parts, uint32_t line);
 bool faults_down(struct view *view, uint8_t node, double time);

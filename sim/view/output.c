@@ -1,5 +1,7 @@
 #include "sim/view/output.h"
 
+#include "sim/view/routine.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -42,7 +44,9 @@ bool output_take(struct view *view, const struct parts *parts, uint32_t line)
     if (row == NULL)
         return false;
     output_copy(*parts, text);
-    *row = (struct output_row){line, (uint8_t)level_of(view, text)};
+    *row = (struct output_row){line, .level = (uint8_t)level_of(view, text)};
+    output_brief(*parts, text);
+    row->kind = routine_kind(text);
     if (parts->node == 0 || !view->of_programs || row->level == LEVEL_INFO ||
         row->level == LEVEL_PLAIN)
         return true;

@@ -15,6 +15,8 @@
 #define PANIC_MAX    7u        /* lines of its panic */
 #define PANIC_US     1000000.0 /* A panic begins at most so long before the last line. */
 #define ORDINARY_MAX 6u        /* lines that only their rarity recommends */
+#define NETWORK_MAX  2u        /* lines about connections */
+#define SEQUEL_US    500000.0  /* What a node says so soon after a wrong answer may explain that. */
 #define BURST_US     2000.0    /* Lines that are closer describe one step. */
 
 enum points {
@@ -28,20 +30,23 @@ enum points {
     POINTS_CLIENT = -2,
     POINTS_SUSPECT = 2,   /* A fault has hit its node, or the verdict cites that. */
     POINTS_DURING = 3,    /* Its node works on a cited operation, or is about to be hit. */
+    POINTS_START = 2,     /* It says in which state its node starts again. */
     POINTS_UNRELATED = -5 /* It follows no event of the story. */
 };
 
 struct kind {
-    uint32_t hash, count;
-    int topic; /* points for its words */
+    uint32_t hash;
+    uint32_t count; /* of its lines that follow a fault */
+    int topic;      /* points for its words */
     bool routine;
     uint32_t usual_on; /* the nodes that print it before the first fault, as bits */
 };
 
 struct clue {
     uint32_t line, kind, author;
-    uint32_t period; /* the latest fault or event before it, or VIEW_NONE */
-    int points;      /* for its place */
+    uint32_t period;  /* the latest fault or event before it, or VIEW_NONE */
+    int points;       /* for its place */
+    uint32_t figures; /* a hash of its first numbers; 0: it has none */
     bool warns;
 };
 
@@ -49,7 +54,9 @@ struct clues {
     struct choice *choice;
     struct table kinds, lines;
     struct map by_hash;
-    uint32_t ordinary; /* So many such lines have been told. */
+    uint32_t told[VIEW_STORY_LINES], told_count; /* the other lines of the story */
+    uint32_t fault;                              /* the first fault among them, or VIEW_NONE */
+    uint32_t ordinary, network;                  /* So many such lines have been told. */
 };
 
 /* ---- Words ----------------------------------------------------------------------------------- */
@@ -78,20 +85,36 @@ static int topic_points(const char *text)
     const char *const dash = strstr(text, " - "); /* after the name of a logger */
 
     text = dash != NULL ? dash : text;
+    if (mentions(text, "truncat|corrupt|diverg|"))
+        return POINTS_DATA;
     if (mentions(text, "connect|disconnect|reconnect|socket|dial|eof|interrupt|unreachable|channel|"
-                       "handshake|broken pipe|link|thread|tcp|java.|goodbye|"))
+                       "handshake|broken pipe|link|thread|tcp|goodbye|contact:|"))
         return POINTS_NETWORK;
-    if (mentions(text, "truncat|discard|corrupt|torn|conflict|overwrit|rollback|rolling back|"
-                       "rolled back|rewind|diverg|full resync|full sync|missing|is lost|are "
+    if (mentions(text, "discard|torn|conflict|overwrit|rollback|rolling back|"
+                       "rolled back|rewind|full resync|full sync|missing|is lost|are "
                        "lost|was lost|data loss|stale|"
                        "skipp|duplicate|gap|inconsisten|checksum|repair|replac|"))
         return POINTS_DATA;
     if (strstr(text, " = ") == NULL && /* a setting */
         mentions(text, "leader|leading|primary|master|replica |vote|elect|term |term:|term=|epoch|"
                        "snapshot|restor|recover|replay|commit |committed|applied|member|lease|"
-                       "promot|demot|compact|checkpoint|"))
+                       "promot|demot|compact|checkpoint|"
+                       "index|empty|the log|wal |entries|"))
         return POINTS_STATE;
     return 0;
+}
+
+static uint32_t figures_of(const char *text)
+{
+    uint32_t hash = 0;
+
+    for (uint32_t numbers = 0; *text != '\0' && numbers < 3; text++) {
+        if (!isdigit((unsigned char)*text))
+            continue;
+        hash = 31 * hash + (uint8_t)*text;
+        numbers += !isdigit((unsigned char)text[1]);
+    }
+    return hash;
 }
 
 /* These are the frames of Java, JavaScript, Python, Go, Rust, gdb and the sanitizers. */
@@ -123,7 +146,8 @@ static bool is_machinery(const char *text)
 {
     return begins(text, "stack backtrace:") ||
            (is_frame(text) &&
-            mentions(text, "runtime.|runtime/|panic|goroutine |log.go|logger|zap|rustc/|unwind|"));
+            mentions(text,
+                     "runtime.|runtime/|panic|goroutine |log/log.go|logger|zap|rustc/|unwind|"));
 }
 
 /* Returns false unless the cited author has printed that row of view->outputs. */
@@ -213,30 +237,49 @@ static uint32_t node_bit(const struct clue *clue)
     return clue->author < VIEW_NODES ? 1u << clue->author : 1;
 }
 
-/* `faults` are the lines of those in the story. */
-static int place_points(const struct choice *choice, const struct clue *clue,
-                        const uint32_t *faults, uint32_t fault_count)
+static bool has_answered(const struct choice *choice, uint32_t author)
 {
-    const struct story *const story = choice->story;
-    bool suspect = clue->author == choice->cited, during = false;
+    for (uint32_t i = 0; i < choice->span_count; i++) {
+        if (choice->spans[i].node == author)
+            return true;
+    }
+    return false;
+}
 
-    for (uint32_t i = 0; i < fault_count; i++) {
-        const bool own = story_node(story, faults[i]) == clue->author;
-        suspect |= own;
-        during |= own && clue->line < faults[i] &&
-                  story_time(story, faults[i]) - story_time(story, clue->line) < HIT_US;
+static int place_points(const struct clues *clues, const struct clue *clue)
+{
+    const struct choice *const choice = clues->choice;
+    const struct story *const story = choice->story;
+    bool suspect = clue->author == choice->cited, during = false, starts = false;
+    const bool serves = has_answered(choice, clue->author);
+
+    for (uint32_t i = 0; i < clues->told_count; i++) {
+        const uint32_t line = clues->told[i];
+        if (story_node(story, line) != clue->author)
+            continue;
+        const double later = story_time(story, clue->line) - story_time(story, line);
+        const bool near = later > -HIT_US && later < HIT_US,
+                   fault = choice->parts[line] == PART_FAULT;
+        suspect |= fault;
+        during |= near && (fault ? clue->line < line : choice->parts[line] >= PART_FILE);
+        starts |= near && clue->line > line && view_line_at(story->view, line)->what == WHAT_BOOT;
     }
     for (uint32_t i = 0; i < choice->span_count; i++) {
         const struct span *const span = &choice->spans[i];
-        suspect |= span->node == clue->author;
         during |= span->node == clue->author && span->first < clue->line && clue->line < span->last;
     }
-    const bool related =
-        during || fault_count == 0 || (clue->line > faults[0] && choice->told[clue->period]);
-    return (suspect                      ? POINTS_SUSPECT
-            : clue->author >= VIEW_NODES ? POINTS_CLIENT
-                                         : 0) +
-           (during ? POINTS_DURING : 0) + (related ? 0 : POINTS_UNRELATED);
+    if (clue->line > choice->focus)
+        return serves ? 0 : 4 * POINTS_UNRELATED;
+    const bool related = during || clues->fault == VIEW_NONE ||
+                         (clue->line > clues->fault && choice->told[clue->period]);
+    const int author = suspect || serves            ? POINTS_SUSPECT
+                       : clue->author >= VIEW_NODES ? POINTS_CLIENT
+                                                    : 0;
+    return author +
+           (during   ? POINTS_DURING
+            : starts ? POINTS_START
+                     : 0) +
+           (related ? 0 : POINTS_UNRELATED);
 }
 
 static bool clue_add(struct clues *clues, struct clue clue, const char *text, bool routine)
@@ -256,8 +299,13 @@ static bool clue_add(struct clues *clues, struct clue clue, const char *text, bo
     }
     *row = clue;
     row->kind = *number;
-    kind_of(clues, row)->count++;
+    row->figures = figures_of(text);
+    kind_of(clues, row)->count += !routine;
     kind_of(clues, row)->usual_on |= routine ? node_bit(row) : 0;
+    /* The exception below a warning says what that is about. */
+    if (clues->lines.count > 1 && row[-1].warns && !row->warns && row[-1].author == row->author &&
+        kind_of(clues, row)->topic < 0 && memmem(text, strcspn(text, " "), "Exception", 9) != NULL)
+        kind_of(clues, row - 1)->topic = POINTS_NETWORK;
     return true;
 }
 
@@ -267,15 +315,21 @@ static bool clues_find(struct clues *clues)
     const struct choice *const choice = clues->choice;
     const struct view *const view = choice->story->view;
     const struct output_row *const outputs = view->outputs.rows;
-    uint32_t faults[VIEW_STORY_LINES], fault_count = 0, period = VIEW_NONE, row = 0;
+    const double until = story_time(choice->story, choice->focus) + SEQUEL_US;
+    uint32_t period = VIEW_NONE, row = 0;
     bool harmed = false, in_trace = false;
     char text[OUTPUT_BYTES];
 
-    for (uint32_t line = 0; line <= choice->focus; line++) {
+    clues->fault = VIEW_NONE;
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        if (choice->told[line])
+            clues->told[clues->told_count++] = line;
         if (choice->told[line] && choice->parts[line] == PART_FAULT)
-            faults[fault_count++] = line;
+            clues->fault = line;
     }
-    for (uint32_t line = 0; line <= choice->focus && row < view->outputs.count; line++) {
+    for (uint32_t line = 0; line < choice->story->end && story_time(choice->story, line) <= until &&
+                            row < view->outputs.count;
+         line++) {
         harmed |= choice->parts[line] == PART_FAULT;
         if (choice->parts[line] == PART_FAULT || choice->parts[line] == PART_EVENT)
             period = line;
@@ -289,8 +343,8 @@ static bool clues_find(struct clues *clues)
         const bool cited = clue.author == choice->cited, frame = is_frame(text);
         const bool skipped = frame && (!cited || in_trace || choice->panic != VIEW_NONE);
         in_trace = cited ? frame : in_trace;
-        clue.points = place_points(choice, &clue, faults, fault_count);
-        if (!skipped && !clue_add(clues, clue, text, fault_count > 0 && !harmed))
+        clue.points = place_points(clues, &clue);
+        if (!skipped && !clue_add(clues, clue, text, clues->fault != VIEW_NONE && !harmed))
             return false;
     }
     return true;
@@ -306,17 +360,29 @@ static bool is_ordinary(const struct clues *clues, const struct clue *clue)
 static int points_of(const struct clues *clues, const struct clue *clue)
 {
     const struct kind *const kind = kind_of(clues, clue);
-    const int frequency = (31 - __builtin_clz(kind->count)) / 2; /* a point for a factor of four */
+    const int frequency =
+        (31 - __builtin_clz(kind->count | 1)) / 2; /* a point for a factor of four */
     const bool elsewhere = kind->usual_on != 0 && (kind->usual_on & node_bit(clue)) == 0;
     const int novelty = !kind->routine ? POINTS_UNUSUAL : elsewhere ? POINTS_OTHER_NODE : 0;
 
     if (clues->choice->told[clue->line] || (kind->routine && (clue->warns || kind->topic <= 0)) ||
+        (kind->topic < 0 && clues->network >= NETWORK_MAX) ||
         (is_ordinary(clues, clue) && !clue->warns && clues->ordinary >= ORDINARY_MAX))
         return 0;
     return clue->points + kind->topic + novelty + (clue->warns ? POINTS_WARNING : 0) - frequency;
 }
 
 /* A state is worth telling again for another node, or after another event. */
+static int repetition_points(const struct clues *clues, const struct clue *clue,
+                             const struct clue *told)
+{
+    if (kind_of(clues, clue)->topic <= 0)
+        return 20;
+    if (clue->author != told->author && has_answered(clues->choice, clue->author))
+        return 1;
+    return clue->period != told->period ? 2 : clue->author != told->author ? 5 : 8;
+}
+
 static void similar_demote(struct clues *clues, const struct clue *told)
 {
     const struct story *const story = clues->choice->story;
@@ -326,13 +392,10 @@ static void similar_demote(struct clues *clues, const struct clue *told)
         struct clue *const clue = &lines[i];
         const double apart = story_time(story, clue->line) - story_time(story, told->line);
         if (clue->kind == told->kind)
-            clue->points -= kind_of(clues, clue)->topic <= 0 ? 20
-                            : clue->period != told->period   ? 2
-                            : clue->author != told->author   ? 5
-                                                             : 8;
+            clue->points -= repetition_points(clues, clue, told);
         else if (clue->author == told->author && apart > -BURST_US && apart < BURST_US &&
                  !clue->warns)
-            clue->points--;
+            clue->points -= clue->figures != 0 && clue->figures == told->figures ? 8 : 1;
     }
 }
 
@@ -374,6 +437,7 @@ bool clues_tell(struct choice *choice)
         }
         choice_tell(choice, best->line);
         clues.ordinary += is_ordinary(&clues, best);
+        clues.network += kind->topic < 0;
         similar_demote(&clues, best);
     }
     free(clues.kinds.rows);

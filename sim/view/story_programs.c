@@ -6,13 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES           (VIEW_STORY_LINES - 3u - LEAD_MAX)
-#define ACTION_AUTHORS  100u
-#define EVENTS_MAX      12u
-#define HITS_MAX        3u /* For so many faults, the story tells what they hit. */
-#define PREEMPTIONS_MAX 4u
-#define SMALL_MAX       3u
-#define CLUES_LEAST     4u /* So many lines are reserved for output. */
+#define LINES          (VIEW_STORY_LINES - 3u - LEAD_MAX)
+#define ACTION_AUTHORS 100u
+#define EVENTS_MAX     12u
+#define HITS_MAX       3u        /* For so many faults, the story tells what they hit. */
+#define RARE_MAX       32u       /* A line that is printed more often precedes any fault. */
+#define SLOW_US        2000000.0 /* A slow disk counts as this much further from the failure. */
+#define SMALL_MAX      4u
+#define CLUES_LEAST    4u /* So many lines are reserved for output. */
 
 void choice_tell(struct choice *choice, uint32_t line)
 {
@@ -22,11 +23,41 @@ void choice_tell(struct choice *choice, uint32_t line)
     choice->left--;
 }
 
+/* A client may follow redirects, so the node that answers is the last that sends it data. */
+static void server_find(struct story *story, struct span *span, const char *client)
+{
+    uint32_t asked = 0, heard = 0; /* the nodes that have heard from the client, and then a peer */
+
+    for (uint32_t line = span->first; line < span->last; line++) {
+        struct parts parts = story_read(story, line);
+        const struct text peer = text_word(&parts.detail);
+        if (!text_among(text_word(&parts.detail), "data datagram"))
+            continue;
+        if (parts.what == WHAT_MESSAGE && text_is(peer, client)) {
+            asked |= 1u << parts.node;
+        } else if (parts.what == WHAT_MESSAGE && text_node(peer) != 0) {
+            heard |= asked & 1u << parts.node;
+        } else if (parts.what == WHAT_SEND && text_is(peer, client)) {
+            span->node = parts.node;
+            span->alone = ((asked & ~heard) >> parts.node & 1) != 0 && story->view->node_count > 1;
+        }
+    }
+}
+
 static void span_add(struct choice *choice, struct span span)
 {
+    char client[WORD_BYTES];
+    uint64_t number = 0;
+
     if (span.first == VIEW_NONE || choice->span_count == SPANS_MAX)
         return;
-    span.node = text_node(programs_field(story_read(choice->story, span.first).detail, "node="));
+    const struct text request = story_read(choice->story, span.first).detail;
+    const uint8_t target = text_node(programs_field(request, "node="));
+    (void)text_number(request, "client", &number);
+    (void)snprintf(client, sizeof client, "c%u", (unsigned)number);
+    span.node = target;
+    server_find(choice->story, &span, client);
+    span.moved = target != 0 && span.node != target;
     choice->spans[choice->span_count++] = span;
 }
 
@@ -138,6 +169,29 @@ static double distance_of(const struct choice *choice, uint32_t line)
     return least;
 }
 
+/* Lost data matters for longer than other faults, and a slow disk seldom does. */
+static double distance_weighted(const struct choice *choice, uint32_t line)
+{
+    const double distance = distance_of(choice, line);
+
+    if (choice->parts[line] != PART_FAULT)
+        return distance;
+    struct text detail = story_read(choice->story, line).detail;
+    const struct text name = text_word(&detail);
+    return text_is(name, "disk-slow")               ? distance + SLOW_US
+           : text_among(name, "disk-wipe disk-rot") ? distance / 8
+                                                    : distance;
+}
+
+static uint32_t part_count(const struct choice *choice, enum part part)
+{
+    uint32_t count = 0;
+
+    for (uint32_t line = 0; line <= choice->focus; line++)
+        count += choice->parts[line] == part;
+    return count;
+}
+
 /* Tells the nearest lines of a set of parts, given as bits. */
 static void nearest_tell(struct choice *choice, uint32_t parts, uint32_t most)
 {
@@ -147,7 +201,7 @@ static void nearest_tell(struct choice *choice, uint32_t parts, uint32_t most)
         for (uint32_t line = 0; line <= choice->focus; line++) {
             if ((parts >> choice->parts[line] & 1) == 0 || choice->told[line])
                 continue;
-            const double distance = distance_of(choice, line);
+            const double distance = distance_weighted(choice, line);
             best = distance < least ? line : best;
             least = distance < least ? distance : least;
         }
@@ -172,42 +226,99 @@ static uint32_t recent_find(const struct choice *choice, uint32_t fault, enum pa
     return VIEW_NONE;
 }
 
-/* A fault may follow its trigger after any delay, but before later faults. */
-static uint32_t trigger_find(const struct choice *choice, uint32_t fault)
+/* Returns a line of output, or VIEW_NONE if its kind is common. */
+static uint32_t if_rare(const struct view *view, uint32_t line)
 {
-    for (uint32_t line = fault; line-- > 0 && choice->parts[line] != PART_FAULT;) {
-        if (choice->parts[line] == PART_TRIGGER)
-            return line;
-    }
-    return VIEW_NONE;
+    const struct output_row *const outputs = view->outputs.rows;
+    uint32_t own = 0, count = 0;
+
+    while (own < view->outputs.count && outputs[own].line != line)
+        own++;
+    for (uint32_t row = 0; own < view->outputs.count && row < view->outputs.count; row++)
+        count += outputs[row].kind == outputs[own].kind;
+    return count <= RARE_MAX ? line : VIEW_NONE;
 }
 
-/* Returns the call whose data the power loss at `fault` is the first to lose, or VIEW_NONE. */
-static uint32_t lost_write_find(const struct choice *choice, uint32_t fault)
+/* A fault may follow its trigger after any delay, but before later faults. Those of one instant
+ * share the first trigger. */
+static uint32_t trigger_find(const struct choice *choice, uint32_t fault)
+{
+    uint32_t found = VIEW_NONE;
+
+    for (uint32_t line = fault; line-- > 0;) {
+        if (story_time(choice->story, line) < story_time(choice->story, fault) &&
+            (found != VIEW_NONE || choice->parts[line] == PART_FAULT))
+            break;
+        found = choice->parts[line] == PART_TRIGGER ? line : found;
+    }
+    return found;
+}
+
+/* Writes how the call of a lost change begins: "write db offset=0 ", or "rename a to b". */
+static bool lost_call_read(struct parts parts, char call[SENTENCE_BYTES])
+{
+    uint64_t implied;
+
+    if (parts.what != WHAT_FAULT || text_number(parts.detail, "implied", &implied))
+        return false;
+    (void)text_word(&parts.detail);
+    call[0] = '\0';
+    for (struct text word; (word = text_word(&parts.detail)).size > 0;) {
+        const bool offset = word.size > 7 && memcmp(word.at, "offset=", 7) == 0;
+        if (!offset && memchr(word.at, '=', word.size) != NULL)
+            break;
+        story_add(call, "%s%.*s%s", call[0] != '\0' ? " " : "", (int)word.size, word.at,
+                  offset ? " " : "");
+    }
+    return true;
+}
+
+/* Returns the call of the last change that the power loss at `fault` harms, or VIEW_NONE. */
+static uint32_t lost_call_find(const struct choice *choice, uint32_t fault)
 {
     struct story *const story = choice->story;
     char call[SENTENCE_BYTES] = "";
     uint32_t found = VIEW_NONE;
-    uint64_t implied;
+    bool lost = false;
 
-    for (uint32_t line = fault + 1; line < story->end && call[0] == '\0'; line++) {
-        struct parts parts = story_read(story, line);
-        if (!story_is_file_outcome(parts))
-            return VIEW_NONE;
-        (void)text_word(&parts.detail);
-        const char *const end = memmem(parts.detail.at, parts.detail.size, " length=", 8);
-        if (parts.what == WHAT_FAULT && end != NULL &&
-            !text_number(parts.detail, "implied", &implied))
-            story_add(call, "%.*s", (int)(end - parts.detail.at), parts.detail.at + 1);
-    }
-    for (uint32_t line = 0; line < fault && call[0] != '\0'; line++) {
-        if (choice->parts[line] != PART_FILE || story_node(story, line) != story_node(story, fault))
+    for (uint32_t line = fault + 1;
+         line < story->end && story_is_file_outcome(story_read(story, line)); line++)
+        lost |= lost_call_read(story_read(story, line), call);
+    for (uint32_t line = 0; line < fault && lost; line++) {
+        if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, fault))
             continue;
         const struct text detail = story_read(story, line).detail;
-        if (detail.size > strlen(call) && memcmp(detail.at, call, strlen(call)) == 0)
+        if (detail.size >= strlen(call) && memcmp(detail.at, call, strlen(call)) == 0)
             found = line;
     }
     return found;
+}
+
+/* Returns the next call on the file of a torn write, which shows how its node repairs that. */
+static uint32_t repair_find(const struct choice *choice, uint32_t fault, uint32_t lost)
+{
+    struct story *const story = choice->story;
+    char path[SENTENCE_BYTES] = "";
+    bool torn = false;
+
+    for (uint32_t line = fault + 1;
+         line < story->end && story_is_file_outcome(story_read(story, line)); line++) {
+        struct text detail = story_read(story, line).detail;
+        torn |=
+            text_among(text_word(&detail), "disk-sector-torn disk-sector-garbage disk-size-wrong");
+    }
+    for (uint32_t line = lost; torn && line <= choice->focus;
+         line = line == lost ? fault : line + 1) {
+        if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, fault))
+            continue;
+        struct text detail = story_read(story, line).detail;
+        const struct text call = text_word(&detail), file = text_word(&detail);
+        if (line == lost)
+            story_add(path, "%.*s", (int)file.size, file.at);
+        else if (text_is(file, path) && text_among(call, "write truncate rename unlink"))
+            return line;
+    }
+    return VIEW_NONE;
 }
 
 /* A fault that was aimed says at what. Otherwise a step of a protocol on any node is more telling
@@ -215,20 +326,20 @@ static uint32_t lost_write_find(const struct choice *choice, uint32_t fault)
 static uint32_t hit_tell(struct choice *choice, uint32_t fault)
 {
     const uint8_t node = story_node(choice->story, fault);
-    const uint32_t lost = lost_write_find(choice, fault);
+    const uint32_t lost = lost_call_find(choice, fault);
     const uint32_t trigger = trigger_find(choice, fault);
     uint32_t hit = recent_find(choice, fault, PART_FILE_NAME, 0);
 
-    if (hit == VIEW_NONE)
-        hit = recent_find(choice, fault, PART_OUTPUT, node);
-    if (hit == VIEW_NONE && lost == VIEW_NONE && node != 0)
+    if (hit == VIEW_NONE && lost == VIEW_NONE)
+        hit = if_rare(choice->story->view, recent_find(choice, fault, PART_OUTPUT, node));
+    if (hit == VIEW_NONE && lost == VIEW_NONE && choice->story->steps[fault].kind == STEP_CRASH)
         hit = recent_find(choice, fault, PART_FILE, node);
-    if (hit == VIEW_NONE && lost != VIEW_NONE &&
-        story_time(choice->story, fault) - story_time(choice->story, lost) < HIT_US)
+    if (hit == VIEW_NONE)
         hit = lost;
     choice_tell(choice, trigger);
     choice_tell(choice, lost);
     choice_tell(choice, hit);
+    choice_tell(choice, repair_find(choice, fault, lost));
     return trigger != VIEW_NONE ? trigger : hit;
 }
 
@@ -286,19 +397,26 @@ static void citations_tell(struct choice *choice)
 static bool lines_choose(struct choice *choice)
 {
     const uint32_t events = 1u << PART_FAULT | 1u << PART_EVENT;
+    static const enum part small[] = {PART_STALL, PART_PREEMPTION, PART_SMALL_FAULT};
+    uint32_t noise = 0;
 
     parts_find(choice);
     citations_tell(choice);
     last_words_tell(choice);
     nearest_tell(choice, events, EVENTS_MAX);
     hits_tell(choice);
-    nearest_tell(choice, 1u << PART_STALL, PREEMPTIONS_MAX);
-    nearest_tell(choice, 1u << PART_PREEMPTION, PREEMPTIONS_MAX);
-    nearest_tell(choice, 1u << PART_SMALL_FAULT, choice->left > LINES / 2 ? SMALL_MAX : 1);
+    /* Where these are many, they are the noise of a seed, and get only the lines that are left. */
+    for (size_t i = 0; i < sizeof small / sizeof small[0]; i++) {
+        if (part_count(choice, small[i]) <= 2 * SMALL_MAX || part_count(choice, PART_FAULT) == 0)
+            nearest_tell(choice, 1u << small[i], SMALL_MAX);
+        else
+            noise |= 1u << small[i];
+    }
     choice->left += CLUES_LEAST;
     if (!clues_tell(choice))
         return false;
     nearest_tell(choice, events, choice->left);
+    nearest_tell(choice, noise, SMALL_MAX);
     return true;
 }
 

@@ -31,12 +31,14 @@ struct choice {
     uint8_t *parts; /* enum part of each line */
     bool *told;     /* for each line */
     uint32_t left;  /* sentences */
-    uint32_t focus; /* The story ends with this line. */
+    uint32_t focus; /* the line that shows the failure */
     uint32_t cited; /* the author whose output the verdict cites, or 0 */
-    /* the first and last lines of the operations that it cites, and the nodes that got them */
+    /* the first and last lines of the operations that it cites, and the nodes that answered */
     struct span {
         uint32_t first, last;
         uint8_t node;
+        bool moved; /* The client began on another node. */
+        bool alone; /* The node answered without hearing from another one. */
     } spans[SPANS_MAX];
     uint32_t span_count;
     /* The lead tells these lines. Each may be VIEW_NONE. */

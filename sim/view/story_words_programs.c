@@ -251,11 +251,26 @@ static void activity_write(const struct choice *choice, uint32_t line, char *tex
             continue;
         story_add(text, "%s", last[0] != '\0' ? "," : "");
         step_add(text, step, last);
+        uint64_t offset;
+        if (at == line && text_number(story_read(story, at).detail, "offset", &offset))
+            story_add(text, " at %llu", (unsigned long long)offset);
         memcpy(last, step, sizeof last);
     }
 }
 
 /* ---- The whole ------------------------------------------------------------------------------- */
+
+static void server_write(const struct choice *choice, uint32_t line, char *text)
+{
+    for (uint32_t i = 0; i < choice->span_count; i++) {
+        const struct span *const span = &choice->spans[i];
+        if (span->last == line && (span->moved || span->alone)) {
+            story_add(text, " (n%u answers%s)", span->node,
+                      span->alone ? " without hearing from a peer" : "");
+            return;
+        }
+    }
+}
 
 static void line_write(const struct choice *choice, uint32_t line, char *text)
 {
@@ -272,6 +287,7 @@ static void line_write(const struct choice *choice, uint32_t line, char *text)
                   (int)parts.detail.size, parts.detail.at);
     else
         sentence_write(choice, line, text);
+    server_write(choice, line, text);
     roles_rename(choice->story->view, text, SENTENCE_BYTES);
 }
 

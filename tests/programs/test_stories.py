@@ -37,6 +37,15 @@ class Stories(Case):
         (self.folder / "bad.plan").write_text(plan.replace("\nroutine ", "\nroutine ?"))
         self.assertIn("routine wants", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
 
+    def test_steps_are_told_with_their_triggers_links_and_ends(self):
+        self.scenario(node="sleep 1; echo compacts; sleep 2; echo octo: violated x y; exec sleep 99", check="true", nodes=3,
+                      time="4s", more="steps:\n  - 100ms after n2 prints compacts cut it from n3 for 500ms\n"
+                                      "  - at 1200ms cut n1 from the others\n  - at 2s heal\n")
+        self.run_seed("--trace", "trace")
+        self.assertRegex(self.tool("octo-view", "trace", "--story", "-", status=0).stdout,
+                         r"(?s)the trigger of step 1: n2 prints 'compacts'.* separates n2 from n3 until 16\d\d ms\n"
+                         r".* separates n1 from n2 and n3 until 2000 ms\n")
+
     def test_a_wide_interval_is_not_marked_as_a_point(self):
         """Long after the last event that the search can try, the order of processes decides."""
         self.scenario(node="sleep 0.5; order=$(for n in 1 2 3 4 5; do echo -n $n & done; wait); echo order $order; "

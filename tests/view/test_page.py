@@ -20,6 +20,7 @@ import shapes
 HERE = pathlib.Path(__file__).resolve().parent
 EPISODES = HERE.parent / "golden"
 HISTORIES = HERE.parent / "histories"
+MARKUP = "</script><img/src=x/onerror=document.title=1>"
 VIEW = SIM = CHECK = None
 
 
@@ -104,6 +105,90 @@ class Page(unittest.TestCase):
             self.assertIn(text, picture)
         self.assertEqual(picture.count(">rw<"), 2, "each arrow has its label")
         self.assertTrue(self.sight()[0] < 500e3 < self.sight()[1] < 1300e3, "it opens at the cycle, not at the verdict")
+
+    def open_programs(self):
+        """20 s with 2000 operations and as many log lines. The add of 800 takes 5 ms, is lost, and a read shows that."""
+        rows = [(0, "--", "programs nodes=2 clients=1"), (0, "n1", "boot     incarnation=1"), (0, "n2", "boot     incarnation=1"),
+                (3000, "--", f"fault    partition-symmetric detail={2 * 10**9:x} cut=n1|n2"),
+                (8507, "n2", "fault    kill detail=1"), (8509, "n2", "boot     incarnation=2"),
+                (8608, "n2", f"log      WARN drops {MARKUP}"), (8609, "--", "log      c1 drops (a) call")]
+        for at in range(2000):
+            words = MARKUP if at == 7 else f"read [{at}]" if at % 2 else f"add {at}"
+            outcome, name = {100: "failed", 102: "unknown"}.get(at, "ok"), f"client=1 sequence={at + 1}"
+            rows += [(10 * at, "--", f"request  {name} process=0 node=n1 | {words}"),
+                     (10 * at + (5 if at == 800 else 1), "--", f"  reply  {name} {outcome} process=0 node=n1 | {words}"),
+                     (10 * at + 2, f"n{1 + at % 2}", f"log      INFO tick {at}")]
+        rows += [(20000, "--", rest) for rest in ("cites    client=1 sequence=801 | acknowledges 800",
+                                                  "cites    client=1 sequence=902 | lacks 800", "run      octo-sim --replay p",
+                                                  "verdict  broken consistency event=20000: lost")]
+        trace = pathlib.Path(self.folder.name) / "programs.trace"
+        trace.write_text("".join(f"{time:8} {1000 * time:13}.000 {node} {'-     -' if node == '--' else 'F    0'} {rest}\n"
+                                 for time, node, rest in sorted(rows, key=lambda row: row[0])))
+        self.open(self.make(trace))
+
+    def texts(self, selector):
+        return self.browser.run(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.textContent)")
+
+    def in_plot(self, time, latency):
+        return self.browser.run(f"(({{x, y}}) => [x + page.plot.x({time}), y + page.plot.y({latency})])"
+                                "(page.plot.canvas.getBoundingClientRect())")
+
+    def test_the_plot_leads_to_the_diagram(self):
+        self.open_programs()
+        run = self.browser.run
+        self.assertEqual(self.texts("#series button"),
+                         ["● add ok 998", "● add unknown 1", "● add failed 1", "▲ read ok 999", f"■ {MARKUP} ok 1"])
+        self.assertEqual(run("page.plot.periods.map(({text, from, to}) => [text, from, to])"),
+                         [["n1 | n2", 3e6, 5e6], ["kill", 8507e3, 8509e3]])
+        self.assertTrue(7e6 < self.sight()[0] < 8e6 and 9011e3 < self.sight()[1] < 10e6, "it opens at the cited operations")
+        for label in "✕ c1 add 800 on n1: acknowledges 800", "✕ c1 read [901] on n1: lacks 800":
+            self.assertRegex(run("page.svg()"), f'fill="{run("page.sheet.colors.bad")}"[^>]*>{re.escape(label)}<')
+        self.browser.click(*self.in_plot(15e6, 3000))
+        self.assertTrue(14e6 < self.sight()[0] < 15e6 < self.sight()[1] < 16e6)
+        self.browser.wait("element('log-lines').textContent.includes('tick 1500')")
+        self.browser.click(*self.in_plot(8e6, 5000))
+        self.browser.wait("element('stop')")
+        self.assertEqual(self.texts("#detail h2, #stop"), ["c1 add 800", "octo-sim --replay p --until 8000"])
+        self.browser.mouse("mousePressed", *self.in_plot(2e6, 3000), button="left", buttons=1)
+        self.browser.mouse("mouseMoved", *self.in_plot(6e6, 3000), button="left", buttons=1)
+        self.browser.mouse("mouseReleased", *self.in_plot(6e6, 3000), button="left")
+        self.assertEqual([round(time / 1e5) for time in self.sight()], [20, 60])
+        self.assertIn(100, run("page.plot.points"))
+        run("document.querySelectorAll('#series button')[2].click()")
+        self.assertNotIn(100, run("page.plot.points"))
+
+    def test_the_logs_are_merged_and_searched(self):
+        self.open_programs()
+
+        def choose(name, key, value):
+            self.browser.run(f"element('{name}').{key} = {json.dumps(value)}; element('{name}').dispatchEvent(new Event('input'))")
+            return self.texts("#log-lines span")
+
+        lines = self.texts("#log-lines span")
+        self.assertEqual(lines[lines.index("INFO tick 850"):][:4], ["INFO tick 850", "fault kill", "boot incarnation=2", "INFO tick 851"])
+        self.assertNotIn("INFO tick 950", lines)
+        self.browser.run("element('log-lines').lastChild.firstChild.click()")
+        self.assertIn("INFO tick 950", self.texts("#log-lines span"))
+        self.assertEqual(choose("log-query", "value", "(a -warn"), ["drops (a) call"])
+        self.assertEqual(choose("log-query", "value", "nowhere"), [])
+        self.assertEqual(choose("log-query", "value", "DROPS"), [f"WARN drops {MARKUP}", "drops (a) call"])
+        self.assertEqual(self.texts("#log-lines b, #log-lines mark"), ["n2", "drops", "c1", "drops"])
+        self.assertEqual(choose("log-warnings", "checked", True), [f"WARN drops {MARKUP}"])
+        self.browser.run("document.querySelector('#log-lines a').click()")
+        self.browser.wait("element('stop')")
+        self.browser.run("{ const then = document.querySelector('#detail select'); then.selectedIndex = 2; "
+                         "then.dispatchEvent(new Event('change')); }")
+        self.assertEqual(self.texts("#stop"), ["octo-sim --replay p --until 8608 --gdb n2"])
+        self.assertIn(MARKUP, self.texts("#story")[0])
+        self.assertEqual(self.texts("img"), [], "a program's text stays text")
+        self.assertEqual(choose("log-node", "value", "1"), [])
+
+    def test_the_offered_command_stops_at_its_event(self):
+        trace = self.simulate("--seed", "7", "--nodes", "3", "--ops", "30")
+        self.open(self.make(trace), "#line=400")
+        self.browser.wait("element('stop')")
+        done = subprocess.run([SIM, *self.texts("#stop")[0].split()[1:], "--json"], capture_output=True, check=True)
+        self.assertEqual(json.loads(done.stdout)["events"], int(trace.read_text().splitlines()[400].split()[0]))
 
     def test_episodes(self):
         for name in ("figure-8", "election", "log-repair", "split-vote", "read-deposed-leader"):

@@ -3,12 +3,14 @@
 
 usage: test_stories.py OCTO_VIEW [unittest's arguments]
 
-The traces in tests/view/stories/ are those of minimized plans, each with one bug in the kernel or the server:
+Four traces in tests/view/stories/ are those of minimized plans, each with one bug in the kernel or the server:
 
     joint-election   a candidate ignores the old voters of a joint membership
     old-snapshot     tests/bugs/admin-snapshot-off-by-one.bug
     stale-read       tests/bugs/read-without-quorum.bug
     stuck-snapshot   tests/bugs/rotten-snapshot-resent.bug
+
+The other two are runs of the plans of those names in examples/programs/findings/clusters/, without their messages.
 
 test_plans.py checks stories on traces of the current simulator.
 """
@@ -42,6 +44,13 @@ def written(*rows):
 
 def verdict(event, name, why):
     return event, "--", "--", f"verdict  broken {name} event={event}: {why}"
+
+
+def of_programs(*lines):
+    """A failed run of programs, from lines that begin with their node. They are 1 ms apart, and `cites` comes last."""
+    lines = ["-- programs nodes=2 clients=1", "n1 boot incarnation=1", "n2 boot incarnation=1", *lines]
+    return written(*[(at, line[:2], "--" if line[0] == "-" else "F0", line[3:]) for at, line in enumerate(lines)],
+                   verdict(len(lines) - 1, "crash", "it is wrong"))
 
 
 class Stories(unittest.TestCase):
@@ -172,6 +181,48 @@ class Stories(unittest.TestCase):
         story = self.tell(written(*rows, (5, "n1", "L1", "timer    clock=5"), verdict(5, "convergence", "n1's state is wrong")),
                           "applies entry 4: command 1 of client 6; this is a retry of the command in entry 2", at_fault=None)
         self.assertEqual(story.count("retry"), 1)
+
+    def test_lost_writes_of_real_servers_have_the_lines_that_explain_them(self):
+        self.tell(saved("zookeeper-truncation"),
+                  r"\A  The fault at 4230.000 ms follows: n2 [^\n]*renames it to currentEpoch\n"
+                  r"  Unusual: n3 \| WARN Learner - Truncating log", "c1 succeeds: add 1", "n1 is killed", "n2 is the leader",
+                  r"ms  n3 \| WARN Learner - Truncating log", at_fault="read")
+        self.tell(saved("valkey-waitaof"), "c1 begins on n1: add 1", r"n1 \| [^\n]*Reconfiguring myself as a replica",
+                  r"n1 \| \* Full resync", r"n1 \| \* Failover election won", "c1 succeeds: add 1", at_fault="read")
+
+    def test_a_new_warning_beats_chatter_in_the_usual_formats(self):
+        for form, info, warning in (("{} {}", "INFO", "WARN"), ('{{"level":"{}","ts":1.5,"msg":"{}"}}', "info", "warn"),
+                                    ('level={} msg="{}"', "info", "warning"), ("{}0102 15:04:05.000001 7 a.cc:1] {}", "I", "W"),
+                                    ("7:M 02 Jan 2024 15:04:05.001 {} {}", "*", "#")):
+            with self.subTest(form):
+                chatter = [f"n1 log {form.format(info, 'part ' + 'x' * size)}" for size in range(1, 101)]
+                usual, new = (f"n1 log {form.format(warning, text)}" for text in ("no password is set", "the clock is odd"))
+                story = self.tell(of_programs(usual, *["n2 timer"] * 50, "n1 fault kill detail=1", "n1 boot incarnation=2", usual,
+                                              *chatter[:50], new, *chatter[50:], "n1 cites output"), "the clock is odd", at_fault=None)
+                self.assertNotIn("password", story)
+
+    def test_a_panic_is_told_by_its_head(self):
+        for head, frame in (("panic: no such page", "main.f{}(0x1)"), ("thread 'main' panicked at a.rs:1:2:", "1: store::f{}()"),
+                            ('Exception in thread "main" java.lang.Error: x', "at a.B.f{}(B.java:1)"),
+                            ("ERROR cannot load", "at a.B.f{}(B.java:1)"), ("==1==ERROR: AddressSanitizer: SEGV", "#1 in f{}()")):
+            with self.subTest(head):
+                story = self.tell(of_programs(f"n1 log {head}", *[f"n1 log {frame.format(depth)}" for depth in range(50)],
+                                              "n1 cites output"), re.escape(head), r"f0\(", r"f1\(", at_fault=None)
+                self.assertNotIn("f49", story)
+
+    def test_a_torn_write_is_told_with_what_surrounds_it_and_its_repair(self):
+        self.tell(of_programs("n1 message n2 data size=9", "n1   file write wal/log offset=10 length=9", "n1   send n2 data size=1",
+                              *["n2 timer"] * 50, "n1 fault power-loss detail=1",
+                              "n1 fault disk-sector-torn write wal/log offset=10 length=9", "n1 boot incarnation=2",
+                              "n1   file write wal/log offset=19 length=9", "n1 cites output"),
+                  "n1 hears from n2, writes log at 10, sends to n2\n", "n1 loses power", "n1 writes log at 19\n", at_fault=None)
+
+    def test_an_answer_names_the_node_that_gave_it(self):
+        for between, ending in (([], " without hearing from a peer"), (["n2 message n1 data size=1"], "")):
+            self.tell(of_programs("-- request client=1 sequence=1 process=0 node=n1 | read nil", "n1 message c1 data size=1",
+                                  "n1   send c1 data size=1", "n2 message c1 data size=1", *between, "n2   send c1 data size=1",
+                                  "--   reply client=1 sequence=1 ok process=0 node=n1 | read 1", "-- cites client=1 sequence=1"),
+                      rf"c1 succeeds: read 1 \(n2 answers{ending}\)", at_fault="read")
 
     def test_a_run_without_a_violation_has_no_story(self):
         story = self.tell(written((1, "n1", "L1", "fault    kill detail=1"), (1, "--", "--", "verdict  ok")), at_fault=None)

@@ -54,8 +54,9 @@ function drawCitedAlone(sheet, at) {
     const {x, end, y} = citedBox(sheet, at);
     const node = Number(/^[^|]* node=n(\d+)/.exec(run.detail(run.tables.operation.asked_line[operation]))?.[1] ?? 0);
     const role = text || (operation === run.header.story.operation ? 'no order explains this' : '');
-    const words = `${end < frame.left ? '←' : x > frame.right ? '→' : '✕'} ${shortened(operationText(run, operation), 44)}` +
-        `${node > 0 ? ` on ${nodeText(run, node)}` : ''}${role ? `: ${role}` : ''}`;
+    const label = `${end < frame.left ? '←' : x > frame.right ? '→' : '✕'} ${operationLabel(run, operation, 56)}` +
+        (node > 0 ? ` on ${nodeText(run, node)}` : '');
+    const words = role ? `${label}: ${role}` : label;
     const width = textWidth(words, 10);
     const wanted = frame.right - end > x - frame.left ? end + 5 : x - 5 - width;
     const from = Math.max(frame.left + 2, Math.min(wanted, frame.right - width));
@@ -67,10 +68,14 @@ function drawCitedAlone(sheet, at) {
     }
     frame.shapes.add(THING.operation, operation, from, y - 5, from + width, y + 5);
     drawOperationBar(sheet, operation, false);
-    if (Math.min(end, frame.right) - Math.max(x, frame.left) > width)
+    if (Math.min(end, frame.right) - Math.max(x, frame.left) > width) {
         pen.text(Math.max(x, frame.left) + 4, y, words, colors.card, 10);
-    else
+    } else if (from !== wanted && x - frame.left > textWidth(label, 10) && frame.right - end > textWidth(role, 10)) {
+        pen.text(x - 5, y, label, colors.bad, 10, 'right');
+        pen.text(end + 5, y, role, colors.bad, 10);
+    } else {
         drawWords(sheet, from, y, words, colors.bad);
+    }
 }
 
 /** @param {Sheet} sheet */

@@ -113,7 +113,7 @@ function drawOperationBar(sheet, row, beside) {
 function drawOperationWords(sheet, row, x, end, y, beside) {
     const {frame, pen, colors, slots} = sheet;
     const {operation} = frame.model.run.tables;
-    const text = shortened(operationText(frame.model.run, row), frame.model.run.header.programs ? 40 : Infinity);
+    const text = operationLabel(frame.model.run, row, frame.model.run.header.programs ? 40 : Infinity);
     const width = textWidth(text, 10);
     if (end - x > width + 6) {
         pen.text(x + 3, y, text, operation.read[row] ? colors.ink : colors.card, 10);

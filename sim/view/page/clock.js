@@ -14,8 +14,8 @@ const ROOM = {'disk': 0.25, 'timer': 0.25, '  disk': 0, '  trace': 0, 'other': 0
 const LAST = 40;
 const LAST_ROOM = 6;
 
-// Programs chatter all the time, so the steps of their story get this much for each line of the run.
-const STORY_ROOM = 0.7;
+// Programs chatter all the time, so each step of their story gets up to this much more.
+const STORY_ROOM = 60;
 
 class Clock {
     /** @param {Run} run */
@@ -32,7 +32,7 @@ class Clock {
             const late = line > broke ? 0 : LAST_ROOM * Math.exp((line - broke) / LAST);
             const room = header.untimed ? 1 : rooms[what[line]] * (1 + late);
             if (line === 0 || time[line] > time[line - 1]) {
-                place += room + (told.has(time[line]) ? STORY_ROOM * time.length / told.size : 0);
+                place += room + (told.has(time[line]) ? Math.min(STORY_ROOM, time.length / told.size) : 0);
                 moments.push(time[line]);
                 places.push(place);
             }

@@ -3,7 +3,15 @@
 
 const STRIP = 13; // pixels, for the faults of a node
 const PLOT_HEIGHT = 130;
-const OUTCOME_COLORS = /** @type {const} */ (['good', 'cut', 'bad']);
+
+/**
+ * Dense points hide their shapes, so those that are ok also differ by a cool color.
+ * @param {Colors} colors
+ * @param {{symbol: number, outcome: number}} series
+ */
+function seriesColor({good, terms, soft, ink, cut, bad}, {symbol, outcome}) {
+    return [[good, terms[0], terms[3], terms[4], ink, soft][symbol], cut, bad][outcome];
+}
 
 class Plot {
     /** @param {View} view */
@@ -42,7 +50,7 @@ class Plot {
         const quantile = (part) => durationText(sorted[Math.ceil(part * sorted.length) - 1]);
         const button = made('button', '', {'aria-pressed': 'true',
             'title': `median ${quantile(0.5)}, 99th percentile ${quantile(0.99)}, longest ${quantile(1)}`});
-        button.append(made('span', SYMBOLS[series.symbol].letter, {style: `color: var(--${OUTCOME_COLORS[series.outcome]})`}),
+        button.append(made('span', SYMBOLS[series.symbol].letter),
             ` ${series.name} ${OUTCOMES[series.outcome]} `, made('small', String(series.rows.length)));
         button.addEventListener('click', () => {
             series.shown = !series.shown;
@@ -129,7 +137,7 @@ class Plot {
         }
         pen.fade(1);
         const inner = new Slots();
-        for (const {x, y, width, text, color} of boxes) {
+        for (const {x, y, width, text, color} of boxes.reverse()) {
             const needed = textWidth(text, 10) * BOLD;
             if (needed + 4 < width && inner.take(y, x, x + needed))
                 pen.text(x + 3, y + 6.5, text, colors.card, 10);
@@ -159,7 +167,7 @@ class Plot {
                 pen.start();
                 for (const [right, down] of SYMBOLS[symbol].corners)
                     pen.to(x + size * right, y + size * down);
-                pen.fill(colors[OUTCOME_COLORS[outcome]]);
+                pen.fill(seriesColor(colors, {symbol, outcome}));
             }
         }
         pen.fade(1);
@@ -169,6 +177,7 @@ class Plot {
             this.points.push(row);
             pen.start();
             pen.context.arc(x, y, 7, 0, 2 * Math.PI);
+            pen.stroke(colors.card, 5);
             pen.stroke(colors.bad, 2);
         }
     }
@@ -184,6 +193,8 @@ class Plot {
             this.paintAxes(pen, colors);
             this.paintFaults(pen, colors);
             this.paintPoints(pen, colors);
+            for (const [at, series] of this.series.entries())
+                element('series').children[at].firstChild.style.color = seriesColor(colors, series);
             if (frame.breaks)
                 pen.rect(this.x(this.run.header.verdict.time) - 1, 0, 2, this.bottom, colors.bad);
         }

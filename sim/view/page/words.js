@@ -78,6 +78,18 @@ function operationText(run, row) {
 }
 
 /**
+ * An operation in so many letters. A long result gives way to the arguments.
+ * @param {Run} run
+ * @param {number} row
+ * @param {number} letters
+ */
+function operationLabel(run, row, letters) {
+    const whole = operationText(run, row);
+    const asks = commandText(run, row);
+    return shortened(whole.length > letters && !/^\S+( nil)?$/.test(asks) ? `${whole.split(' ', 1)[0]} ${asks}` : whole, letters);
+}
+
+/**
  * @param {string} text
  * @param {number} letters
  */
