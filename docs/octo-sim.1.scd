@@ -217,10 +217,24 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	draw every later decision from this other seed, as in *1.5s:7*. Several seeds
 	show how likely a failure was at that time (@manual@/docs/failures.md).
 
-*--until* _EVENT_
-	Stop after this event: 1 to 18446744073709551615. If no property has been
-	violated by then, the verdict is *ok* up to that event. A server first
-	finishes its turn, which may take a few more events.
+*--until* _WHERE_
+	Stop at *failure*, after the event with this number, or at a virtual time such as
+	*4.2s*. Programs also stop at a trigger such as *'n2 prints "TEXT"'*
+	(@manual@/docs/debugging.md). If no property has been violated by then, the
+	verdict is *ok* up to that event. One of Octo's own servers first finishes its
+	turn, which may take a few more events.
+
+*--exec* '_NODE_: _COMMAND_'
+	For programs: run a command on that computer at the stop, or at the end of the
+	run, and print its output. Each of up to 16 commands gets its own copy of the run.
+
+*--stacks*
+	For programs: print the stacks of all threads there, with source lines.
+
+*--gdb* _NODE_[:_PROCESS_]
+	For programs: open gdb there on a process, which a name or an ID may choose. It can
+	run forwards and backwards. The arguments after two dashes go to gdb. With *--json*,
+	these three flags print to standard error.
 
 *--dump* _NODE_
 	Print the state of this node (role, term, vote, log and disk) at the event given
@@ -433,6 +447,9 @@ exceptions.
 *OCTO_COMPUTE_SECONDS*
 	The CPU time for which a simulated program may compute without a system call: 2 to
 	30, which is the default (@manual@/docs/threads.md).
+
+*OCTO_GDB*
+	The program that *--gdb* starts. The default is *gdb*.
 
 *OCTO_ISOLATE*
 	If this is *off*, a user's callbacks run in the simulator's own process, and a

@@ -328,6 +328,10 @@ test('programs-calls', python, args: [runner, files('programs/test_calls.py'), m
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-network', python, args: [runner, files('programs/test_network.py'), meson.project_build_root(),
   'Simulated'], depends: octo_sim, suite: 'cli', kwargs: usual)
+debugged = executable('programs-ledger', 'programs/debugged/ledger.c', dependencies: dependency('threads'),
+  c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0', '-g2'], override_options: ['b_lto=false', 'b_sanitize=none'])
+test('programs-debugging', python, args: [runner, files('programs/test_debugging.py'), meson.project_build_root(),
+  'Until', 'Commands', 'Gdb', 'Sources'], depends: [debugged, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson.project_build_root()],
   depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],

@@ -70,6 +70,16 @@ static bool env_take(void *values, const char *value)
     return environment_set(&environment_given, value);
 }
 
+static bool command_take(void *values, const char *value)
+{
+    struct sim_arguments *arguments = &((struct sim_program *)values)->arguments;
+
+    if (arguments->command_count == SIM_COMMANDS_MAX)
+        return false;
+    arguments->commands[arguments->command_count++] = value;
+    return true;
+}
+
 #define INTO(field) COMMAND_INTO(struct sim_program, arguments.field)
 #define OUTPUT      "the name of a file, or - for standard output"
 
@@ -127,8 +137,18 @@ static const struct command_flag flags[] = {
      "other seed, as in 1.5s:7",
      COMMAND_CUSTOM, .take = branch_take,
      .wants = "a virtual time up to " PLAN_TIME_MAX_TEXT " and a seed, as in 1.5s:7"},
-    {"until", 0, "EVENT", "stop after this event: 1 to 18446744073709551615", COMMAND_NUMBER,
-     INTO(until), 1, UINT64_MAX},
+    {"until", 0, "WHERE",
+     "stop at 'failure', after an event with this number, at a virtual time such as 4.2s, or for "
+     "programs at a trigger such as 'n2 prints \"TEXT\"'",
+     COMMAND_TEXT, INTO(until)},
+    {"exec", 0, "'NODE: COMMAND'",
+     "programs: run a command at the stop, in a copy of the run; up to 16 times", COMMAND_CUSTOM,
+     .take = command_take, .wants = "at most 16 commands"},
+    {"stacks", 0, "", "programs: print the stacks of all threads at the stop", COMMAND_SWITCH,
+     INTO(stacks)},
+    {"gdb", 0, "NODE[:PROCESS]",
+     "programs: open gdb at the stop, which can also run backwards; it gets the arguments after --",
+     COMMAND_TEXT, INTO(gdb)},
     {"dump", 0, "NODE", "show this node's view at --until, or at the end of the run",
      COMMAND_NUMBER, INTO(dump), 1, OCTO_SIM_NODES_MAX},
     {"env", 0, "NAME=VALUE", "programs: set this variable for all of them, also in a replay",
@@ -195,6 +215,21 @@ static void version_print(const void *values)
            program->machine->name, program->machine->version, COMPILER);
 }
 
+/* Returns how many words are not for gdb. */
+static int own_count(struct sim_arguments *arguments, int argc, char **argv)
+{
+    bool debugs = false;
+
+    for (int i = 1; i < argc; i++) {
+        debugs |= strncmp(argv[i], "--gdb", strlen("--gdb")) == 0;
+        if (debugs && strcmp(argv[i], "--") == 0) {
+            arguments->gdb_words = argv + i + 1;
+            return i;
+        }
+    }
+    return argc;
+}
+
 /* Applies every flag on top of the current options. Returns false if the command line is
  * invalid. */
 static bool take_all(struct sim_program *program, int argc, char **argv, uint32_t *groups)
@@ -221,7 +256,9 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
             "This is an engine (docs/engines.md). Its defaults are --nodes %u --ops %u, and\n"
             "--host, --unbounded and --machine-memory do not apply.\n",
             user_engine()->nodes, user_engine()->operations);
-    const enum command_verdict verdict = command_parse(&command, argc, argv, program, &given);
+    program->arguments.command_count = 0;
+    const enum command_verdict verdict =
+        command_parse(&command, own_count(&program->arguments, argc, argv), argv, program, &given);
     program->arguments.shown = verdict == COMMAND_SHOWN;
     *groups = given.groups;
     return verdict != COMMAND_REFUSED;
@@ -259,7 +296,7 @@ static const char *sweep_flaw(const struct sim_arguments *arguments)
         return "--sweep needs a scenario with 'host: programs', and with 'crash-at-io: on' in its "
                "section 'faults'";
     if (arguments->record != NULL || arguments->trace != NULL || arguments->html != NULL ||
-        arguments->until != UINT64_MAX || arguments->dump != 0 || arguments->branches ||
+        sim_stops(arguments) || arguments->dump != 0 || arguments->branches ||
         arguments->check_determinism || arguments->history != NULL || arguments->keep != NULL)
         return "--sweep makes many runs: to record or inspect one, replay the plan that it writes";
     return NULL;
@@ -272,12 +309,12 @@ static const char *bundle_flaw(const struct sim_arguments *arguments)
 
     if (arguments->pack != NULL && (arguments->many || arguments->sweep != NULL || folder))
         return "--pack is for one run: give --seed or --replay PLAN";
-    if (arguments->pack != NULL && (arguments->until != UINT64_MAX || arguments->check_determinism))
+    if (arguments->pack != NULL && (sim_stops(arguments) || arguments->check_determinism))
         return "--pack stores one whole run: it goes without --until and --check-determinism";
     if (arguments->near != 0 && (arguments->replay == NULL || folder))
         return "--near is for one plan or bundle: give --replay PLAN";
     if (arguments->near != 0 &&
-        (arguments->trace != NULL || arguments->html != NULL || arguments->until != UINT64_MAX ||
+        (arguments->trace != NULL || arguments->html != NULL || sim_stops(arguments) ||
          arguments->dump != 0 || arguments->branches || arguments->history != NULL ||
          arguments->keep != NULL))
         return "--near makes many runs: to inspect one, save it with --record or --pack";
@@ -297,7 +334,7 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
         arguments->fail_on_warning)
         return "--verify takes its runs from the plan: it goes without --seed, --scenario, "
                "--replay, --strict and the like";
-    if (arguments->trace != NULL || arguments->html != NULL || arguments->until != UINT64_MAX ||
+    if (arguments->trace != NULL || arguments->html != NULL || sim_stops(arguments) ||
         arguments->dump != 0 || arguments->history != NULL || arguments->keep != NULL ||
         arguments->pack != NULL)
         return "--verify makes many runs: to inspect or pack one, replay the plan that it saves";
@@ -312,7 +349,7 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
 static bool is_consistent(const struct sim_program *program, uint32_t given)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    const bool looks = arguments->until != UINT64_MAX || arguments->dump != 0;
+    const bool looks = sim_stops(arguments) || arguments->dump != 0;
     const bool several = arguments->many || arguments->sweep != NULL;
     const char *text = NULL;
 
@@ -320,6 +357,10 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = verify_flaw(arguments, given);
     else if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
         text = sweep_flaw(arguments);
+    else if (sim_inspects(arguments) && (arguments->many || sim_is_folder(arguments->replay) ||
+                                         arguments->pack != NULL || arguments->check_determinism))
+        text = "--exec, --stacks and --gdb are for one run: give --seed or --replay PLAN, without "
+               "--pack and --check-determinism";
     else if (bundle_flaw(arguments) != NULL)
         text = bundle_flaw(arguments);
     else if (arguments->many && (given & SIM_GIVEN_SEED) != 0)
@@ -447,7 +488,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     char error[OCTO_SCENARIO_ERROR_BYTES];
     uint32_t given = 0;
 
-    *arguments = (struct sim_arguments){.options = octo_sim_options_default(), .until = UINT64_MAX};
+    *arguments = (struct sim_arguments){.options = octo_sim_options_default()};
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     environment_given.count = 0;
     if (!take_all(program, argc, argv, &given))

@@ -8,6 +8,8 @@
 
 #include <stdio.h>
 
+#define SIM_COMMANDS_MAX 16u
+
 struct sim_arguments {
     struct octo_sim_options options;
     const char *scenario_name; /* as given; NULL: none */
@@ -16,16 +18,20 @@ struct sim_arguments {
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
     bool keep_going;
-    const char *known;           /* NULL: none */
-    const char *trace, *html;    /* NULL: none; "-": standard output */
-    const char *record, *replay; /* NULL: none */
-    const char *pack;            /* NULL: none */
-    uint32_t near;               /* the number of tries; 0: one replay */
-    const char *verify;          /* a plan or a folder; NULL: none */
-    uint32_t tries;              /* of each of its plans; 0: as many as needed */
-    const char *sweep;           /* the folder for its plans; NULL: no sweep */
-    uint64_t until;              /* UINT64_MAX: to the end */
-    bool branches;               /* --branch branch_ns:branch_seed */
+    const char *known;                      /* NULL: none */
+    const char *trace, *html;               /* NULL: none; "-": standard output */
+    const char *record, *replay;            /* NULL: none */
+    const char *pack;                       /* NULL: none */
+    uint32_t near;                          /* the number of tries; 0: one replay */
+    const char *verify;                     /* a plan or a folder; NULL: none */
+    uint32_t tries;                         /* of each of its plans; 0: as many as needed */
+    const char *sweep;                      /* the folder for its plans; NULL: no sweep */
+    const char *until, *gdb;                /* NULL: none */
+    char *const *gdb_words;                 /* those after "--", up to NULL; or NULL */
+    const char *commands[SIM_COMMANDS_MAX]; /* of --exec */
+    uint32_t command_count;
+    bool stacks;
+    bool branches; /* --branch branch_ns:branch_seed */
     octo_time_ns branch_ns;
     uint64_t branch_seed;
     octo_node_id dump; /* 0: none */
@@ -34,6 +40,16 @@ struct sim_arguments {
     bool calls, memory_hash;
     bool shown; /* --help or --version has been answered: nothing is left to do. */
 };
+
+static inline bool sim_inspects(const struct sim_arguments *arguments)
+{
+    return arguments->stacks || arguments->command_count > 0 || arguments->gdb != NULL;
+}
+
+static inline bool sim_stops(const struct sim_arguments *arguments)
+{
+    return arguments->until != NULL || sim_inspects(arguments);
+}
 
 /* The state that all parts of the program share. */
 struct sim_program {

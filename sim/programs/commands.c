@@ -1,5 +1,6 @@
 /* This starts the commands of a scenario with their variables, and passes their ends and the
  * engine's items on. */
+#include "sim/programs/debug/debug.h"
 #include "sim/programs/supervisor.h"
 
 #include <ctype.h>
@@ -129,6 +130,7 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
         health_exited(world, exit);
         return;
     }
+    follow_exit(world, exit);
     if (!world->over && (exit->computer <= LINUX_CLIENT  ? node_exited
                          : exit->computer < FIRST_ACTION ? client_exited
                                                          : action_exited)(world, exit))

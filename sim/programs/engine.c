@@ -4,6 +4,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/files/volume.h"
 #include "sim/programs/inputs/sources.h"
+#include "sim/programs/debug/debug.h"
 #include "sim/programs/state.h"
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
@@ -278,4 +279,5 @@ void programs_use(void)
         containers_check};
 
     programs_support_use(&support);
+    programs_inspector = &debug_inspector;
 }

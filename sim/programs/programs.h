@@ -1,8 +1,9 @@
 /* The engine that runs unmodified Linux programs (docs/programs.md).
  *
- * - tracer/ controls real processes and files. It is the only part that makes system calls.
+ * - tracer/ controls real processes and files. It makes all system calls of a run.
  * - inputs/ has the read-only files that programs see: those of the host, a root or a bundle.
  * - linux/ is a model of Linux, which answers the programs' system calls.
+ * - debug/ and gdb/ stop a run, and look at copies of it.
  * - The files here start the scenario's commands, read what they print, and give the verdict.
  */
 #ifndef OCTO_SIM_PROGRAMS_PROGRAMS_H

@@ -88,17 +88,11 @@ char **value_list(const struct entry *entry, const char *separators)
     return list;
 }
 
-/* Splits a text as a shell does, but expands nothing. */
-static bool command_read(const struct apply *apply, char ***to)
+char words_split(const char *at, char ***to)
 {
-    const char *at = entry_text(apply->entry);
     char *out;
     char quote = '\0';
 
-    if (apply->entry->is_list) {
-        *to = value_list(apply->entry, "");
-        return true;
-    }
     *to = list_create(at, &out);
     for (size_t count = 0; *(at += strspn(at, BLANKS)) != '\0'; *out++ = '\0') {
         (*to)[count++] = out;
@@ -108,10 +102,7 @@ static bool command_read(const struct apply *apply, char ***to)
             else if (quote == '\0' && (*at == '"' || *at == '\''))
                 quote = *at;
             else if (quote == '\0' && strchr("$;&|<>`", *at) != NULL)
-                return entries_refuse(apply->entries, apply->entry->line,
-                                      "'%s' runs without a shell, so '%c' has no effect; quote it, "
-                                      "or use 'node'",
-                                      apply->entry->key, *at);
+                return *at;
             else if (*at == '\\' && at[1] != '\0' &&
                      (quote == '\0' || (quote == '"' && strchr("\"\\$`", at[1]) != NULL)))
                 *out++ = *++at;
@@ -119,7 +110,23 @@ static bool command_read(const struct apply *apply, char ***to)
                 *out++ = *at;
         }
     }
-    return quote == '\0' || item_refuse(apply, "quotes in pairs", entry_text(apply->entry));
+    return quote;
+}
+
+static bool command_read(const struct apply *apply, char ***to)
+{
+    if (apply->entry->is_list) {
+        *to = value_list(apply->entry, "");
+        return true;
+    }
+    const char flaw = words_split(entry_text(apply->entry), to);
+    if (flaw == '"' || flaw == '\'')
+        return item_refuse(apply, "quotes in pairs", entry_text(apply->entry));
+    return flaw == '\0' ||
+           entries_refuse(
+               apply->entries, apply->entry->line,
+               "'%s' runs without a shell, so '%c' has no effect; quote it, or use 'node'",
+               apply->entry->key, flaw);
 }
 
 static bool health_read(const struct apply *apply, char ***to)

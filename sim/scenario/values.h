@@ -86,6 +86,10 @@ const char *request_name(const struct programs *programs, size_t number);
 bool request_read(const struct apply *apply, struct programs_request *request);
 bool requests_fit(const struct entries *entries, const struct octo_scenario *scenario);
 
+/* service.c. words_split splits a text as a shell does, but expands nothing. The caller frees *to,
+ * which ends with NULL. It returns 0, a quote that lacks its pair, or a sign that needs a shell. */
+char words_split(const char *at, char ***to);
+
 /* targets.c. computers_named adds the computers that a word names, and returns false if it names
  * none of this scenario. computers_read takes a list of such words. targets_read takes the targets
  * of the section `schedule` that are lists, once the nodes are known. */

@@ -166,7 +166,7 @@ class Usage(unittest.TestCase):
             "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--no-checkpoints", "--counters",
             "--seed", "--seeds", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
-            "--pack", "--near", "--verify", "--tries",
+            "--pack", "--near", "--verify", "--tries", "--exec", "--stacks", "--gdb",
             "--known", "--fail-on-warning", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):

@@ -144,6 +144,14 @@ def damage(scope: Scope) -> None:
         sys.executable, "tests/run.py", "tests/programs/test_damage.py", RELEASE.folder, "Nats"]))
 
 
+def debugging(scope: Scope) -> None:
+    """gdb runs Go, Rust and etcd backwards, delve reads a core file, and a JVM prints its threads"""
+    scope.sim()
+    scope.report.in_parallel(Check(f"debugging: {case}", show=True, command=[
+        sys.executable, "tests/run.py", "tests/programs/test_debugging.py", RELEASE.folder, case])
+        for case in ("Languages", "Etcd"))
+
+
 def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
     """Installs what the examples need. Returns each scenario by its path in examples/programs."""
     folder, lacking = copy_examples(scope)
@@ -183,4 +191,5 @@ STAGES: list[Stage] = [
     operations,
     assertions,
     damage,
+    debugging,
 ]

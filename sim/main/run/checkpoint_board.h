@@ -1,19 +1,12 @@
 /* The memory that the processes of a cache share. Private to checkpoints.c, which is the owner's
- * side, and checkpoint_process.c.
- *
- * A *runner* performs a run, and exits. To leave a checkpoint, it stops for good and becomes a
- * *holder*, and a copy of it is the next runner. A holder makes another runner at each HOLDER_COPY.
- * Only one of these processes works at a time, and the owner waits until the runner has exited. */
+ * side, and checkpoint_process.c. */
 #ifndef OCTO_SIM_MAIN_RUN_CHECKPOINT_BOARD_H
 #define OCTO_SIM_MAIN_RUN_CHECKPOINT_BOARD_H
 
 #include "sim/main/run/checkpoints.h"
-
-#include <signal.h>
+#include "sim/world/holder.h"
 
 #define HOLDERS_MAX 12u
-#define HOLDER_COPY SIGUSR1
-#define HOLDER_END  SIGUSR2
 
 #define BOARD_LINES_MAX (1u << 18) /* A longer plan runs from the start. */
 #define BOARD_DATA_MAX  (1u << 26)
@@ -26,14 +19,11 @@ struct holder {
 };
 
 struct checkpoint_board {
-    pid_t owner;
-    pid_t runner; /* The kernel writes it before a new one runs. */
-    int core;     /* on which the owner has last run */
+    struct holder_family family;
     uint64_t runs;
-    uint64_t last_bytes;                 /* of the latest checkpoint, even if it was too large */
-    bool done;                           /* The runner has written its result. */
-    char why[CHECKPOINT_NOTE_BYTES / 2]; /* a checkpoint or a copy has failed, or "" */
-    struct checkpoint_order order;       /* Its source is here, too. */
+    uint64_t last_bytes;           /* of the latest checkpoint, even if it was too large */
+    bool done;                     /* The runner has written its result. */
+    struct checkpoint_order order; /* Its source is here, too. */
     struct octo_plan plan;
     struct holder holders[HOLDERS_MAX];
     struct octo_plan_line lines[BOARD_LINES_MAX];

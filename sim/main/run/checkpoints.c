@@ -1,9 +1,7 @@
 /* The owner's side of a cache of checkpoints: it chooses where a run begins, and what is kept. */
-#include "sim/base/child.h"
 #include "sim/main/run/checkpoint_board.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -74,7 +72,8 @@ static bool board_open(struct checkpoints *cache)
     if (board == MAP_FAILED)
         return false;
     cache->board = board;
-    cache->board->owner = getpid();
+    cache->board->family.owner = getpid();
+    cache->board->family.announced = cache->settings.runner;
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1L);
     return true;
 }
@@ -168,8 +167,7 @@ void checkpoints_destroy(struct checkpoints *cache)
             holder_drop(board, &board->holders[i]);
     }
     if (board != NULL) {
-        while (waitpid(-1, NULL, WNOHANG | __WALL) > 0) {
-        }
+        holder_children_reap();
         (void)prctl(PR_SET_CHILD_SUBREAPER, 0L);
         (void)munmap(board, board_bytes(cache));
     }
@@ -198,9 +196,7 @@ static void order_post(const struct checkpoints *cache, const struct checkpoint_
     board->order.source =
         (struct run_source){&board->plan.options, plan != NULL ? &board->plan : NULL};
     memcpy(board->exchange, exchange, cache->settings.exchange_bytes);
-    board->core = sched_getcpu();
     board->done = false;
-    board->why[0] = '\0';
 }
 
 /* Starts the runner, from a checkpoint unless that is NULL, and waits for its end. */
@@ -208,22 +204,10 @@ static void runner_await(const struct checkpoints *cache, const struct holder *h
 {
     struct checkpoint_board *const board = cache->board;
 
-    if (holder != NULL) {
-        board->runner = holder->pid;
-        (void)kill(holder->pid, HOLDER_COPY);
-    } else {
-        board->runner = 0;
-        const pid_t child = sim_child_fork();
-        if (child == 0) {
-            board->runner = getpid();
-            checkpoint_runner(&cache->settings, board);
-        }
-        if (child < 0)
-            return;
-        /* The child may already have made way for its copy. */
-        (void)__sync_bool_compare_and_swap(&board->runner, 0, child);
-    }
-    child_await(board, &board->runner);
+    if (holder_runner_start(&board->family, holder != NULL ? holder->pid : 0))
+        checkpoint_runner(&cache->settings, board);
+    if (board->family.runner != 0)
+        child_await(board, &board->family.runner);
     if (cache->settings.runner != NULL)
         *cache->settings.runner = 0;
 }
@@ -249,8 +233,9 @@ static bool cache_run(struct checkpoints *cache, const struct checkpoint_order *
         space_make(cache, NULL, (uint32_t)octo_min_u64(cache->settings.starts, HOLDERS_MAX));
     order_post(cache, order, exchange);
     runner_await(cache, holder);
-    if (board->why[0] != '\0' || !board->done)
-        note_set(cache, board->why[0] != '\0' ? board->why : "a copy of the simulator has died");
+    if (board->family.why[0] != '\0' || !board->done)
+        note_set(cache, board->family.why[0] != '\0' ? board->family.why
+                                                     : "a copy of the simulator has died");
     cache->failures = board->done ? 0 : cache->failures + 1;
     if (board->done)
         memcpy(exchange, board->exchange, cache->settings.exchange_bytes);

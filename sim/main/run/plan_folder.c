@@ -297,7 +297,7 @@ enum sim_exit sim_folder(const struct sim_program *program)
     struct sim_plans plans;
 
     if (arguments->record != NULL || arguments->trace != NULL || arguments->html != NULL ||
-        arguments->until != UINT64_MAX || arguments->dump != 0) {
+        sim_stops(arguments) || arguments->dump != 0) {
         sim_complain(
             program,
             "--record, --trace, --html, --until and --dump are for one plan, not a folder");

@@ -4,6 +4,7 @@
 #include "sim/main/run/confirm.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
+#include "sim/main/run/inspection.h"
 #include "sim/main/report/json.h"
 #include "sim/main/run/near.h"
 #include "sim/main/run/pack.h"
@@ -117,6 +118,7 @@ struct single {
     const struct octo_plan *plan;
     struct octo_plan *recording;
     struct min_output *bundle;
+    struct inspection *inspection;
 };
 
 static void recording_end(const struct single *single, const struct octo_world *world)
@@ -137,10 +139,23 @@ static void recording_end(const struct single *single, const struct octo_world *
     octo_assert(named); /* the arguments and the plan were validated */
 }
 
-static enum sim_exit run(const struct single *single)
+static struct octo_world *world_make(void *context)
 {
+    const struct single *const single = context;
     const struct sim_program *const program = single->program;
     const struct sim_block *const block = single->block;
+
+    return single->plan != NULL
+               ? octo_world_create_planned(block->base, block->size, single->plan, program->machine)
+               : octo_world_create(block->base, block->size, &program->arguments.options,
+                                   program->machine);
+}
+
+/* Returns an enum sim_exit. */
+static int run(void *context)
+{
+    struct single *const single = context;
+    const struct sim_program *const program = single->program;
     struct sim_watching *const watching = single->watching;
     const struct octo_plan *const plan = single->plan;
     struct octo_plan *const recording = single->recording;
@@ -149,17 +164,14 @@ static enum sim_exit run(const struct single *single)
 
     const uint64_t begin = sim_clock_ns();
     octo_plan_record(recording);
-    struct octo_world *world =
-        plan != NULL
-            ? octo_world_create_planned(block->base, block->size, plan, program->machine)
-            : octo_world_create(block->base, block->size, &arguments->options, program->machine);
+    struct octo_world *world = world_make(single);
     if (world == NULL) {
         sim_complain(program, "cannot create a world of %u nodes and %u operations",
                      arguments->options.node_count, arguments->options.operations);
         return SIM_EXIT_HARNESS;
     }
     sim_watching_begin(watching, world, plan);
-    octo_world_run(world, arguments->until);
+    const bool reached = until_run(world, &single->inspection->until);
     if (arguments->dump == 0)
         octo_world_destroy(world);
     const uint64_t wall_ns = sim_clock_ns() - begin;
@@ -196,7 +208,10 @@ static enum sim_exit run(const struct single *single)
     }
     if (!is_expected(plan, &outcome))
         sim_crash_raise(signal);
-    return sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
+    const enum sim_exit status =
+        sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
+    return (int)(reached ? status
+                         : sim_inspection_missed(program, &single->inspection->until, status));
 }
 
 static enum sim_exit run_compared(const struct sim_program *program, const struct sim_block *block)
@@ -223,9 +238,14 @@ static enum sim_exit run_supervised(void *context)
 {
     const struct single *const single = context;
 
-    return single->program->arguments.check_determinism
-               ? run_compared(single->program, single->block)
-               : run(single);
+    if (single->program->arguments.check_determinism)
+        return run_compared(single->program, single->block);
+    if (!sim_inspects(&single->program->arguments))
+        return (enum sim_exit)run(context);
+    single->inspection->run = run;
+    single->inspection->create = world_make;
+    single->inspection->context = context;
+    return sim_inspect(single->inspection);
 }
 
 /* After --near, the first try that has shown the failure runs again if it is to be saved. */
@@ -255,12 +275,13 @@ enum sim_exit sim_single(struct sim_program *program)
     struct octo_plan plan = {0};
     struct octo_plan recording = {0};
     struct sim_watching watching;
+    struct inspection inspection;
     struct min_output bundle = {.path = NULL};
     const bool replay = program->arguments.replay != NULL;
     const bool record = program->arguments.record != NULL || program->arguments.pack != NULL;
     const bool branches = program->arguments.branches;
     octo_sim_options_seed(&program->arguments.options, program->arguments.options.seed);
-    if (replay && !plan_load(program, &plan)) {
+    if ((replay && !plan_load(program, &plan)) || !sim_inspection_read(program, &inspection)) {
         octo_plan_free(&plan);
         return SIM_EXIT_USAGE;
     }
@@ -280,9 +301,13 @@ enum sim_exit sim_single(struct sim_program *program)
         sim_complain(program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
-    struct single single = {
-        program, &block, &watching, replay || branches ? &plan : NULL, record ? &recording : NULL,
-        &bundle};
+    struct single single = {program,
+                            &block,
+                            &watching,
+                            replay || branches ? &plan : NULL,
+                            record ? &recording : NULL,
+                            &bundle,
+                            &inspection};
     const enum sim_exit status = single_run(&single, &plan);
     sim_block_unmap(&block);
     octo_plan_free(&plan);

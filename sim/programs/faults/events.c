@@ -1,9 +1,10 @@
 /* This passes what nodes do to the triggers, the policies and the table of exits. */
 #include "sim/faults/timed.h"
+#include "sim/programs/debug/debug.h"
 #include "sim/programs/state.h"
 #include "sim/world/survey.h"
 
-bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
+static bool run_hears(const struct octo_world *world, enum event_kind kind, bool before)
 {
     const struct programs_run *const run = run_of(world);
     const uint32_t aimed = run->policies.aims && !before ? MOMENT_EVENTS : 0;
@@ -12,16 +13,32 @@ bool events_heard(const struct octo_world *world, enum event_kind kind, bool bef
            timed_awaits(world, kind) || run_survey != NULL;
 }
 
+bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
+{
+    return run_hears(world, kind, before) || follow_hears(world);
+}
+
+static uint32_t rank_of(const struct octo_world *world, octo_node_id id)
+{
+    const octo_node_id leader = host_leader(world);
+
+    if (leader == 0 || (roles_peers(world, leader) >> id & 1) == 0)
+        return 0;
+    return leader == id ? OCTO_SIM_LEADER : OCTO_SIM_FOLLOWER;
+}
+
+static bool follows_setup(const struct octo_world *world, const struct node_event *event)
+{
+    return node_is_set_up(world, event->node) || event->kind == EVENT_SERVING;
+}
+
 static void triggers_tell(struct octo_world *world, const struct node_event *event)
 {
     const octo_node_id leader = host_leader(world);
-    uint32_t rank = 0;
+    const uint32_t rank = rank_of(world, event->node);
 
-    if (world_healed(world) ||
-        (!node_is_set_up(world, event->node) && event->kind != EVENT_SERVING))
+    if (world_healed(world) || !follows_setup(world, event))
         return;
-    if (leader != 0 && (roles_peers(world, leader) >> event->node & 1) != 0)
-        rank = leader == event->node ? OCTO_SIM_LEADER : OCTO_SIM_FOLLOWER;
     if (run_survey != NULL && !run_of(world)->programs->makes_images)
         run_survey->event(run_survey->context, world->now, event, leader, world->events);
     steps_listen(world, event, rank);
@@ -36,7 +53,9 @@ void event_tell(struct octo_world *world, const struct node_event *event)
         return;
     if (event->kind == EVENT_LINE)
         exits_listen(world, event->node, event->text);
-    if (!events_heard(world, event->kind, event->before))
+    if (follow_hears(world) && follows_setup(world, event))
+        followed.listener->event(event, rank_of(world, event->node));
+    if (!run_hears(world, event->kind, event->before))
         return;
     triggers_tell(world, event);
     if (!event->before)

@@ -3,6 +3,7 @@
  *
  * A thread's draws are keyed by its count of steps. A write to the terminal is no step: it draws
  * nothing and does not end a stretch, so that more logging leaves the schedule as it is. */
+#include "sim/programs/linux/debug.h"
 #include "sim/programs/linux/threads.h"
 
 #include <inttypes.h>
@@ -194,7 +195,9 @@ static bool thread_advance(struct thread *thread)
     char place[PLACE_BYTES];
 
     pages_guard(thread);
+    linux_moment_tell(thread, LINUX_STRETCH_BEGINS);
     thread_compute(thread);
+    linux_moment_tell(thread, LINUX_STRETCH_ENDS);
     thread->spins = stop->kind == STOP_SPIN ? thread->spins : 0;
     processor_gap_report(thread);
     thread->steps++;
@@ -360,6 +363,7 @@ static void thread_run(struct thread *thread)
         if (thread->process->stopped)
             return;
         thread_step(thread);
+        linux_moment_tell(thread, LINUX_STOP_HANDLED);
         if (thread->process == NULL || thread->retry || thread->wake != OCTO_NEVER || world->over ||
             thread->computer->powerless)
             return;
@@ -382,13 +386,14 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         return;
     const octo_node_id node = thread->computer->node;
     octo_assert(thread->process != NULL);
+    const bool pauses = thread->process->owner != LINUX_VISITOR;
     octo_assert(thread->slot == item->subject);
     thread->queued = OCTO_NEVER;
     if (thread->wake > world->now)
         thread_schedule(thread, thread->wake);
-    else if (node != 0 && host_is_paused(world, node))
+    else if (pauses && node != 0 && host_is_paused(world, node))
         thread_schedule(thread, world->hosts[node].paused_until + latency_ns(thread));
-    else if (world->now < thread->computer->paused_until)
+    else if (pauses && world->now < thread->computer->paused_until)
         thread_schedule(thread, thread->computer->paused_until + latency_ns(thread));
     else if (world->events >= EVENTS_MAX)
         (void)model_undecided(

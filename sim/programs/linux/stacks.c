@@ -138,7 +138,7 @@ static bool is_in_cycle(const struct thread *thread)
     return at == thread;
 }
 
-static void wait_add(struct byte_string *text, const struct thread *thread)
+void thread_state_add(struct byte_string *text, const struct thread *thread)
 {
     struct linux_model *const model = model_of(thread);
     bool joins;
@@ -171,7 +171,7 @@ static bool deadlock_add(struct byte_string *text, const struct process *process
         if (!is_in_cycle(thread))
             continue;
         string_add(model, text, "%s thread %d ", text->size == before ? ":" : ", and", thread->id);
-        wait_add(text, thread);
+        thread_state_add(text, thread);
     }
     if (all && text->size == before)
         string_add(model, text, ": every thread waits for a futex, without a timeout");
@@ -208,7 +208,7 @@ static void stacks_add(struct byte_string *text, const struct process *process, 
         const bool same = memcmp(addresses, before, sizeof before) == 0;
         string_add(model, text, INDENT "%s thread %d (%s) ", process->computer->name, thread->id,
                    thread->name);
-        wait_add(text, thread);
+        thread_state_add(text, thread);
         string_add(model, text, same ? "; it has the same stack\n" : "\n");
         for (uint32_t i = 0; !same && i < count; i++)
             string_add(model, text, INDENT "  %s\n", place_name(process, addresses[i], place));

@@ -117,6 +117,8 @@ bool place_is_library(const char *place);
 /* stack_read writes at least one frame, the innermost first, and returns how many. The addresses of
  * callers lie within their call instructions. */
 uint32_t stack_read(const struct thread *thread, struct stack_frame *frames, uint32_t most);
+/* thread_state_add appends what a thread does, such as "waits in read". */
+void thread_state_add(struct byte_string *text, const struct thread *thread);
 /* names_clean replaces what is not printable ASCII, because programs choose their names. */
 void names_clean(char *text);
 

@@ -2,6 +2,7 @@
  * filter of the host can see it, and the kernel then skips the call. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
+#include "sim/programs/tracer/observe.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/base/host_limits.h"
 
@@ -162,14 +163,14 @@ void tracer_jump(struct tracee *tracee, uint64_t address)
     tracee->changed = true;
 }
 
-static bool debug_register_set(const struct tracee *tracee, uint32_t number, uint64_t value)
+bool debug_register_set(const struct tracee *tracee, uint32_t number, uint64_t value)
 {
     return ptrace(PTRACE_POKEUSER, tracee->tid,
                   offsetof(struct user, u_debugreg) + number * sizeof value, value) == 0;
 }
 
 /* Some hypervisors accept an address, and never stop there. So the first use is a trial. */
-static bool debug_registers_work(struct tracee *tracee)
+bool debug_registers_work(struct tracee *tracee)
 {
     static bool work;
     const struct user_regs_struct saved = tracee->registers;
@@ -213,7 +214,7 @@ uint64_t tracer_watched(const struct tracee *tracee, uint32_t number)
     return tracee->watched[number];
 }
 
-static bool is_at_watch(const struct tracee *tracee)
+bool tracee_is_at_watch(const struct tracee *tracee)
 {
     bool is_at = false;
 
@@ -303,6 +304,25 @@ static bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
            signal_describe(tracee, stop);
 }
 
+int tracee_step_once(struct tracee *tracee, uint8_t opcode)
+{
+    const int status = tracee_resume(tracee, PTRACE_SYSEMU_SINGLESTEP, 0);
+    uint16_t flags;
+
+    tracee_load(tracee);
+    /* After a step through popf, the kernel takes the flag of later steps for the program's. */
+    if ((tracee->registers.eflags & TRAP_FLAG) != 0) {
+        tracee->registers.eflags &= ~(uint64_t)TRAP_FLAG;
+        tracee->changed = true;
+    }
+    if (opcode == PUSH_FLAGS && WSTOPSIG(status) == SIGTRAP &&
+        tracer_read(tracee, tracee->registers.rsp, &flags, sizeof flags)) {
+        flags &= (uint16_t)~TRAP_FLAG; /* The step has set it. */
+        (void)tracer_write(tracee, tracee->registers.rsp, &flags, sizeof flags);
+    }
+    return status;
+}
+
 /* A fault is dropped, and occurs again when the thread runs on. */
 bool tracee_step(struct tracee *tracee)
 {
@@ -311,19 +331,13 @@ bool tracee_step(struct tracee *tracee)
     siginfo_t signal;
     const bool known = processor_fetch(tracee, &instruction, &opcode);
 
-    if ((known && instruction.flow == FLOW_KERNEL) || is_at_watch(tracee))
+    if ((known && instruction.flow == FLOW_KERNEL) || tracee_is_at_watch(tracee))
         return false;
     if (opcode == PAUSE_PATCH && pause_answer(tracee))
         return true;
-    const int status = tracee_resume(tracee, PTRACE_SYSEMU_SINGLESTEP, 0);
-    tracee_load(tracee);
+    const int status = observed_step(tracee, opcode);
     if (tracee->lost)
         return false;
-    /* After a step through popf, the kernel takes the flag of later steps for the program's. */
-    if ((tracee->registers.eflags & TRAP_FLAG) != 0) {
-        tracee->registers.eflags &= ~(uint64_t)TRAP_FLAG;
-        tracee->changed = true;
-    }
     if (status_is_call(status)) { /* in code that cannot be read */
         tracer_repeat(tracee, tracee->registers.orig_rax);
         return false;
@@ -333,11 +347,6 @@ bool tracee_step(struct tracee *tracee)
     if (WSTOPSIG(status) != SIGTRAP)
         return known && ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &signal) == 0 &&
                is_protection_fault(&signal) && processor_answer(tracee, &instruction);
-    uint16_t flags;
-    if (opcode == PUSH_FLAGS && tracer_read(tracee, tracee->registers.rsp, &flags, sizeof flags)) {
-        flags &= (uint16_t)~TRAP_FLAG; /* The step has set it. */
-        (void)tracer_write(tracee, tracee->registers.rsp, &flags, sizeof flags);
-    }
     return true;
 }
 
@@ -405,7 +414,7 @@ static bool limit_is_met(const struct tracee *tracee, struct stop *stop)
 static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct stop *stop)
 {
     for (watchdog_begin(tracee, limit_ns);; watchdog_continue(tracee)) {
-        const int status = tracee_resume(tracee, PTRACE_SYSEMU, 0);
+        const int status = observed_resume(tracee);
         const uint64_t used_ns = watchdog_end();
         tracee_load(tracee);
         if (limit_is_met(tracee, stop))

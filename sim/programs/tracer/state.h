@@ -166,6 +166,13 @@ int64_t tracee_call(struct tracee *tracee, uint64_t number, const uint64_t argum
 /* tracee_step executes one instruction. It returns false, with nothing changed, if that would enter
  * the kernel or cause a stop. */
 bool tracee_step(struct tracee *tracee);
+/* tracee_step_once is its bare step, over an instruction with this opcode. It returns the wait
+ * status, and loads the registers. */
+int tracee_step_once(struct tracee *tracee, uint8_t opcode);
+/* tracee_is_at_watch says whether tracer_watch will stop the thread before its next instruction. */
+bool tracee_is_at_watch(const struct tracee *tracee);
+bool debug_registers_work(struct tracee *tracee);
+bool debug_register_set(const struct tracee *tracee, uint32_t number, uint64_t value);
 
 /* ---- trial.c ---- */
 

@@ -1,0 +1,72 @@
+/* --stacks prints the stacks of all threads of all computers. */
+#include "sim/programs/debug/debug.h"
+
+#include <stdlib.h>
+
+#define FRAMES_MAX 128u
+
+/* Go has no unwind table, and a function without a frame hides its caller from the frame pointers.
+ */
+static void hidden_caller_print(const struct linux_thread *thread, const struct stack_frame *frame,
+                                uint64_t next, FILE *out)
+{
+    uint64_t caller;
+
+    if (source_is_frameless(thread, frame->address) &&
+        tracer_read(thread->tracee, frame->stack, &caller, sizeof caller) && caller - 1 != next)
+        source_lines_print(thread, caller - 1, out);
+}
+
+static void thread_print(const struct linux_thread *thread, FILE *out)
+{
+    struct stack_frame frames[FRAMES_MAX + 1];
+    const uint32_t count = linux_thread_stack(thread, frames, FRAMES_MAX + 1);
+    char state[128];
+
+    linux_thread_state(thread, state, sizeof state);
+    fprintf(out, "  thread %d (%s) %s%s\n", thread->id, thread->name, state,
+            thread->self == followed.thread.self ? "; the run has stopped here" : "");
+    for (uint32_t i = 0; i < count && i < FRAMES_MAX; i++) {
+        source_lines_print(thread, frames[i].address, out);
+        if (i == 0)
+            hidden_caller_print(thread, frames, count > 1 ? frames[1].address : 0, out);
+    }
+    if (count > FRAMES_MAX)
+        fputs("    ...\n", out);
+}
+
+static void computer_print(uint32_t computer, FILE *out)
+{
+    struct linux_thread thread = {.self = NULL};
+    char path[LINUX_PATH_BYTES];
+    int process = 0;
+
+    while (linux_thread_next(followed.model, computer, &thread)) {
+        if (thread.process != process) {
+            process = thread.process;
+            linux_thread_program(&thread, path);
+            fprintf(out, "\n%s process %d: %s\n", linux_name(followed.model, computer), process,
+                    path);
+        }
+        thread_print(&thread, out);
+    }
+    if (process == 0 && computer <= followed.world->options.node_count)
+        fprintf(out, "\n%s has no process\n", linux_name(followed.model, computer));
+}
+
+/* Programs choose their names, so control characters are replaced. */
+void stacks_print(FILE *out)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const all = open_memstream(&text, &size);
+
+    octo_assert(all != NULL);
+    for (uint32_t computer = 1; computer < LINUX_COMPUTERS; computer++)
+        computer_print(computer, all);
+    const bool written = fclose(all) == 0;
+    octo_assert(written);
+    for (size_t i = 0; i < size; i++)
+        (void)fputc((unsigned char)text[i] < ' ' && text[i] != '\n' ? '?' : text[i], out);
+    free(text);
+}

@@ -1,0 +1,100 @@
+/* The first pass stops the run, and chooses the mark to look at. If the stop is the end of a
+ * process, that is the last mark at which it lives. */
+#include "sim/programs/debug/debug.h"
+#include "sim/programs/state.h"
+
+#include <sys/wait.h>
+
+#define RELAY_NS (10 * OCTO_MS) /* A shell passes the end of its child on within this time. */
+
+static struct {
+    struct until until;
+    uint32_t matches;
+    bool fired;       /* The run stops at the next mark. */
+    struct mark stop; /* Its number is 0 until it is known. */
+    uint32_t exited;  /* A process of this computer has ended since the latest mark; or 0. */
+    struct ending_process {
+        struct mark last, cause; /* The latter is that of the child whose end it has passed on. */
+        int code;
+    } exits[LINUX_COMPUTERS]; /* the latest of each */
+} own;
+
+/* A shell exits with the status of its child, or with 128 plus its signal. */
+static void exited(const struct linux_exit *exit)
+{
+    struct ending_process *const latest = &own.exits[exit->computer];
+    const struct mark *const mark = &followed.mark;
+    const int code =
+        WIFEXITED(exit->status) ? WEXITSTATUS(exit->status) : 128 + WTERMSIG(exit->status);
+    const bool relays = WIFEXITED(exit->status) && code == latest->code && mark->process != 0 &&
+                        mark->process == latest->last.parent &&
+                        mark->time - latest->last.time <= RELAY_NS;
+
+    *latest = (struct ending_process){*mark, relays ? latest->cause : *mark, code};
+    own.exited = exit->computer;
+}
+
+static void event_match(const struct node_event *event, uint32_t rank)
+{
+    const struct trigger *const trigger = &own.until.trigger;
+
+    if (own.until.kind != UNTIL_TRIGGER || followed.world->over ||
+        !trigger_fires(trigger, event, rank, &own.matches))
+        return;
+    if (trigger->delay_ns != 0) {
+        own.until.kind = UNTIL_TIME;
+        own.until.value = followed.world->now + trigger->delay_ns;
+        return;
+    }
+    own.fired = true;
+    if (event->kind == EVENT_EXIT)
+        own.stop = own.exits[event->node].cause;
+    if (event->before) {
+        own.stop = followed.mark;
+        follow_stop();
+    }
+}
+
+static bool has_failed(const struct octo_world *world)
+{
+    const struct octo_verdict *const verdict = &run_of(world)->verdict;
+
+    return verdict->property != OCTO_PROPERTY_NONE || verdict->undecided;
+}
+
+/* A run that is over finishes its item, as it does without a stop. */
+static void mark_judge(void)
+{
+    struct octo_world *const world = followed.world;
+    const uint32_t computer = own.exited;
+
+    own.exited = 0;
+    own.fired |= own.until.kind == UNTIL_EVENT && world->events >= own.until.value;
+    own.fired |= world->over && (own.until.kind == UNTIL_END || has_failed(world));
+    if (own.until.kind == UNTIL_TIME && followed.mark.moment == 0 && !world->over &&
+        queue_next_time(world->queue) > own.until.value) {
+        followed.mark.time = world->now = own.until.value;
+        own.fired = true;
+    }
+    if (!own.fired)
+        return;
+    if (own.stop.number == 0 && computer == 0)
+        own.stop = followed.mark;
+    else if (own.stop.number == 0)
+        own.stop = world->over ? own.exits[computer].cause : followed.previous;
+    if (!world->over)
+        follow_stop();
+}
+
+bool until_follow(struct octo_world *world, const struct until *until, struct mark *stop)
+{
+    static const struct listener plain = {mark_judge, NULL, exited},
+                                 triggered = {mark_judge, event_match, exited};
+
+    memset(&own, 0, sizeof own);
+    own.until = *until;
+    followed.listener = until->kind == UNTIL_TRIGGER ? &triggered : &plain;
+    follow_run(world);
+    *stop = own.stop;
+    return own.fired;
+}
