@@ -1,65 +1,11 @@
 /* A scenario, also one of programs with roles and actions: any bytes give one line that says what
  * is wrong, or a scenario whose text, as a plan holds it, reads as the same. */
 #include "fuzz/replay.h"
-#include "sim/scenario/programs.h"
-
-#include <stdlib.h>
-
-static const char *unsupported(void)
-{
-    return NULL;
-}
-
-static void texts_free(char **texts, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        free(texts[i]);
-}
-
-/* A real process keeps the few sections that it reads. */
-static void section_free(struct programs *programs)
-{
-    if (programs == NULL)
-        return;
-    texts_free(programs->texts, PROGRAMS_TEXT_COUNT);
-    for (uint32_t i = 0; i < programs->cluster.role_count; i++)
-        texts_free(programs->cluster.roles[i].texts, PROGRAMS_TEXT_COUNT);
-    for (uint32_t i = 0; i < programs->cluster.action_count; i++)
-        free(programs->cluster.actions[i].command);
-    for (uint32_t i = 0; i < VARY_VARIABLES_MAX; i++)
-        texts_free(programs->vary.variables[i].settings, VARY_VALUES_MAX);
-    free(programs->folder);
-    free(programs);
-}
-
-static bool scenario_read(const char *text, size_t size, uint64_t *digest)
-{
-    static struct octo_scenario scenario;
-    char error[OCTO_SCENARIO_ERROR_BYTES];
-
-    memset(&scenario, 0, sizeof scenario);
-    const bool good = octo_scenario_read("no/file", text, size, &scenario, error);
-    octo_assert(good || (strncmp(error, "no/file:", 8) == 0 && strchr(error, '\n') == NULL));
-    if (scenario.options.tuning.engine_values[PROGRAMS_NUMBER] != 0)
-        scenario.options.host = OCTO_SIM_HOST_PROGRAMS;
-    section_free(programs_of(&scenario.options));
-    *digest = scenario.digest;
-    return good;
-}
+#include "fuzz/scenarios.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct programs_support support = {.unsupported = unsupported};
-    uint64_t digest, again;
-
-    programs_support_use(&support);
-    if (size == 0 || !scenario_read((const char *)data, size, &digest))
-        return 0;
-    char *const text = octo_scenario_source("no/file");
-    octo_assert(text != NULL);
-    const bool good = scenario_read(text, strlen(text), &again);
-    octo_assert(good && again == digest);
-    free(text);
+    scenario_check((const char *)data, size);
     return 0;
 }
 
@@ -80,5 +26,10 @@ void fuzz_seeds(const char *directory)
                    "  there:\n    on: n1 n2\n    run: t\n"
                    "faults:\n  add: 10%\n  client-pause: on\n  disk-wipe: off\n"
                    "steps:\n  - at 1s run compact on n2, run add\nvary:\n  TTL: [8, 30]\n");
+    SEED_TEXT(directory, "services",
+              HEAD "programs:\n  check: c\n  setup-cluster: s\nroles:\n"
+                   "  db: {command: [a, ''], environment: {A: b, C: }, health: h, aliases: [x]}\n"
+                   "  web:\n    command: a 'b c'\n    depends-on: {db: healthy}\n    job: on\n"
+                   "    volumes: [/a, 'v:/b:ro', './c:/d']\n    stop-signal: INT\n");
     SEED_TEXT(directory, "tabs", HEAD "roles:\n\tdb:\n\t\tcount: 1\n\t\tnode: >\n\t\t\tx\n");
 }

@@ -14,7 +14,7 @@ fuzzers = {
   'plan': files('fuzz_plan.c', 'replay.c'),
   'resp': files('fuzz_resp.c', 'replay.c'),
   'rpc': files('fuzz_rpc.c', 'replay.c'),
-  'scenario': files('fuzz_scenario.c', 'replay.c'),
+  'scenario': files('fuzz_scenario.c', 'replay.c', 'scenarios.c'),
   'sdk': files('fuzz_sdk.c', 'replay.c', '../sim/programs/sdk_lines.c'),
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
   'ship': files('fuzz_ship.c', 'replay.c'),
@@ -34,6 +34,7 @@ if host_machine.system() == 'linux'
 endif
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c'), 'code': files('fuzz_code.c', 'replay.c')}
+  fuzzers += {'compose': files('fuzz_compose.c', 'replay.c', 'scenarios.c')}
   fuzz_needs += programs_engine
 endif
 quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])

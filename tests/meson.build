@@ -398,6 +398,8 @@ test('programs-clusters', python, args: [runner, files('programs/test_clusters.p
   depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('programs-services', python, args: [runner, files('programs/test_services.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
+test('programs-compose', python, args: [runner, files('programs/test_compose.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
   suite: 'lint', kwargs: usual)
 if shim_sources.length() > 0

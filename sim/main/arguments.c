@@ -441,6 +441,10 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
     arguments->options = arguments->scenario.options;
     if (!take_all(program, argc, argv, given))
         return false;
+    const struct programs *const programs = programs_of(&arguments->options);
+    if (programs != NULL && programs->ignored != NULL && !arguments->quiet)
+        sim_complain(program, "note: these parts of the compose file have no effect: %s",
+                     programs->ignored);
     if ((*given & SIM_GIVEN_SEED) == 0 && !arguments->many && arguments->sweep == NULL) {
         arguments->many = true;
         arguments->first = 1;

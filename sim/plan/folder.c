@@ -4,6 +4,7 @@
 #include "sim/plan/folder.h"
 
 #include "sim/plan/parse.h"
+#include "sim/scenario/compose.h"
 
 #include <limits.h>
 #include <sys/stat.h>
@@ -115,8 +116,33 @@ static void candidates_find(const struct programs_place *place, const char *name
     (void)nearby_find(place->plan, place->recorded != NULL ? path : name, out->nearby);
 }
 
-static bool folder_matters(const struct programs *programs)
+static const char *candidates_best(const struct candidates *found)
 {
+    const char *const own = found->nearby[0] != '\0' ? found->nearby : found->recorded;
+
+    return found->here[0] != '\0' ? found->here : own;
+}
+
+char *plan_folder_find(const char *name, const char *folder, const char *recorded)
+{
+    char plan[PATH_MAX];
+    const struct programs_place place = {.plan = realpath(folder[0] != '\0' ? folder : ".", plan),
+                                         .recorded = (char *)recorded,
+                                         .embedded = true};
+    struct candidates found;
+
+    candidates_find(&place, name, &found);
+    return strdup(candidates_best(&found));
+}
+
+static bool folder_matters(const struct programs *programs, const char *name)
+{
+    char *const composed = compose_source(name);
+
+    if (composed != NULL) {
+        free(composed);
+        return true;
+    }
     for (octo_node_id id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
         const char *const root = programs_root(programs, id);
         if ((root != NULL && root[0] != '/') || programs_service(programs, id)->image != NULL)
@@ -132,8 +158,7 @@ static void folder_choose(struct programs *programs, const char *name)
     char note[NOTE_BYTES] = "";
 
     candidates_find(place, name, &found);
-    const char *const own = found.nearby[0] != '\0' ? found.nearby : found.recorded;
-    const char *const chosen = found.here[0] != '\0' ? found.here : own;
+    const char *const chosen = candidates_best(&found);
     const char *const rival = chosen == found.here ? found.nearby
                               : name[0] == '/'     ? found.recorded
                                                    : "";
@@ -146,7 +171,7 @@ static void folder_choose(struct programs *programs, const char *name)
         (void)snprintf(note, sizeof note, "the programs come from %s, where the plan was made",
                        chosen);
     free(place->note);
-    place->note = note[0] != '\0' && folder_matters(programs) ? strdup(note) : NULL;
+    place->note = note[0] != '\0' && folder_matters(programs, name) ? strdup(note) : NULL;
 }
 
 static bool has_relative_bind(const struct programs *programs)

@@ -18,6 +18,10 @@ const char *plan_scenario_name(void);
 bool plan_unbundle(struct octo_plan *plan, const char *path,
                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
+/* plan_folder_find returns the folder of the embedded scenario `name`, or "", before that has been
+ * read. The caller frees it. `folder` is the plan's, and `recorded` its header `folder` or NULL. */
+char *plan_folder_find(const char *name, const char *folder, const char *recorded);
+
 /* The reader of a plan for programs calls these for its headers `folder` and `input`. */
 void plan_folder_recorded(const struct octo_plan *plan, const char *folder);
 void plan_folder_input(struct programs *programs, const char *path);

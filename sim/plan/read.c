@@ -1,5 +1,6 @@
 /* Reads plans from text: docs/failures.md. */
 #include "common/text/text.h"
+#include "sim/scenario/compose.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
@@ -45,6 +46,7 @@ struct named {
     bool waits;         /* more embedded lines may follow */
     uint32_t line;      /* the line of the `scenario` header */
     const char *folder; /* the plan's folder, with its '/'; "": unknown or current */
+    const struct programs_origin *origin;
     char *text;
     size_t size;
 };
@@ -99,8 +101,8 @@ const char *plan_scenario_name(void)
     return scenario_name;
 }
 
-/* Applies the scenario's options. The headers that follow override them. */
-static bool named_take(struct named *named, struct octo_plan *plan,
+/* Applies the scenario's options. The headers that follow override them; `next` is the first. */
+static bool named_take(struct named *named, const char *next, struct octo_plan *plan,
                        char error[OCTO_PLAN_ERROR_BYTES])
 {
     struct octo_scenario scenario;
@@ -109,7 +111,15 @@ static bool named_take(struct named *named, struct octo_plan *plan,
     if (!named->waits)
         return true;
     named->waits = false;
-    if (!named_load(named, plan->scenario, &scenario, why)) {
+    char *const folder = named->text != NULL && named->origin->bundle == NULL
+                             ? plan_folder_find(plan->scenario, named->folder,
+                                                strncmp(next, "folder ", 7) == 0 ? next + 7 : NULL)
+                             : NULL;
+    compose_folder_use(named->origin->bundle != NULL ? "" : folder);
+    const bool loaded = named_load(named, plan->scenario, &scenario, why);
+    compose_folder_use(NULL);
+    free(folder);
+    if (!loaded) {
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.*s", (int)OCTO_PLAN_ERROR_BYTES - 1, why);
         return false;
     }
@@ -421,7 +431,7 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
 
     if (text[0] == '|')
         return named_add(named, text + 1 + (text[1] == ' '), reason);
-    if (!named_take(named, plan, reason)) {
+    if (!named_take(named, text, plan, reason)) {
         *number = named->line;
         return false;
     }
@@ -464,7 +474,8 @@ static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
     char why[OCTO_PLAN_ERROR_BYTES - 16] = "";
     char reason[OCTO_PLAN_ERROR_BYTES] = "";
     struct source source = {.file = file};
-    struct reading reading = {.named.folder = folder, .origin = origin, .no_return = OCTO_NEVER};
+    struct reading reading = {
+        .named = {.folder = folder, .origin = origin}, .origin = origin, .no_return = OCTO_NEVER};
     uint32_t number = 0;
 
     while (line_read(&source, text, why, sizeof why)) {
@@ -475,7 +486,7 @@ static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
         if (number > 1 && text[0] != '\0' && !line_take(text, &number, &reading, plan, reason))
             break;
     }
-    if (why[0] == '\0' && reason[0] == '\0' && !named_take(&reading.named, plan, reason))
+    if (why[0] == '\0' && reason[0] == '\0' && !named_take(&reading.named, "", plan, reason))
         number = reading.named.line;
     free(reading.named.text);
     if (!plan_routine_set(plan, reading.routine) ||

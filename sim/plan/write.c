@@ -1,4 +1,6 @@
 /* Writes plans as text: docs/failures.md. */
+#include "sim/scenario/compose.h"
+#include "sim/scenario/programs.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/routine.h"
@@ -85,10 +87,17 @@ static bool has_permanent_phase(const struct octo_plan *plan)
     return false;
 }
 
-/* Embeds the text of a user's scenario file, so that the plan can be replayed anywhere. */
-static void scenario_write(const char *name, FILE *file)
+/* Embeds the text of a user's scenario file, so that the plan can be replayed anywhere. A compose
+ * file is part of what is tested, like a program, so only a bundle gets its translation. A plan
+ * needs the folder at once to read it. */
+static void scenario_write(const struct octo_plan *plan, FILE *file)
 {
-    char *text = octo_scenario_source(name);
+    const char *const name = plan->scenario;
+    const struct programs *const programs = programs_of(&plan->options);
+    char *const composed = programs != NULL && programs->bundle == NULL && !programs->packs
+                               ? compose_source(name)
+                               : NULL;
+    char *text = composed != NULL ? composed : octo_scenario_source(name);
 
     fprintf(file, "scenario %s\n", name);
     for (const char *line = text; line != NULL && *line != '\0';) {
@@ -96,6 +105,8 @@ static void scenario_write(const char *name, FILE *file)
         fprintf(file, "| %.*s", (int)length, line);
         line += length;
     }
+    if (composed != NULL && programs->folder != NULL && strpbrk(programs->folder, "#\n\r") == NULL)
+        fprintf(file, "folder %s\n", programs->folder);
     free(text);
 }
 
@@ -128,7 +139,7 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
         fprintf(file, "machine %s\n", plan->machine);
     plan_bundle_header(options, file);
     if (plan->scenario[0] != '\0')
-        scenario_write(plan->scenario, file);
+        scenario_write(plan, file);
     if (names_host(plan))
         fprintf(file, "host %s\n", octo_sim_host_text(options->host));
     fprintf(file, "seed %" PRIu64 "\nnodes %u\nops %u\nfaults %s\n", options->seed,

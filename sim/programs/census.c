@@ -72,7 +72,8 @@ void census_sent(struct octo_world *world, octo_node_id id)
 {
     struct census *const census = &run_of(world)->census;
 
-    if (world->quiet)
+    if (world->quiet ||
+        programs_service(run_of(world)->programs, id)->job) /* A job is not missed. */
         census->sent_after |= 1u << id;
     else if ((census->sent_before >> id & 1) == 0 && is_before_faults(world))
         census->sent_before |= 1u << id;

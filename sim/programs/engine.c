@@ -3,6 +3,7 @@
 #include "sim/faults/claim.h"
 #include "sim/faults/exempt.h"
 #include "sim/files/volume.h"
+#include "sim/programs/compose/compose.h"
 #include "sim/programs/inputs/sources.h"
 #include "sim/programs/debug/debug.h"
 #include "sim/programs/state.h"
@@ -280,4 +281,5 @@ void programs_use(void)
 
     programs_support_use(&support);
     programs_inspector = &debug_inspector;
+    compose_translator_use(compose_translate);
 }

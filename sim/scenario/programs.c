@@ -65,16 +65,16 @@ void programs_origin_use(struct programs_origin *used)
     origin = used;
 }
 
-/* Takes the folder from a scenario file, if that exists. */
-static void programs_locate(struct programs *programs, const char *path)
+char *file_folder(const char *path)
 {
     const char *const slash = strrchr(path, '/');
 
-    if (programs->bundle != NULL || access(path, F_OK) != 0)
-        return;
-    char *const folder = slash == NULL ? strdup(".") : strndup(path, (size_t)(slash - path) + 1);
-    programs->folder = folder != NULL ? realpath(folder, NULL) : NULL;
-    free(folder);
+    if (access(path, F_OK) != 0)
+        return NULL;
+    char *const given = slash == NULL ? strdup(".") : strndup(path, (size_t)(slash - path) + 1);
+    char *const folder = given != NULL ? realpath(given, NULL) : NULL;
+    free(given);
+    return folder;
 }
 
 void programs_add_line(char **lines, const char *line)
@@ -155,7 +155,8 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
         sections[section_count]->packed = origin->packed;
         origin->taken = true;
     }
-    programs_locate(sections[section_count], entries->file);
+    if (sections[section_count]->bundle == NULL)
+        sections[section_count]->folder = file_folder(entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;
     scenario->options.node_count = 3;
     sections[section_count]->cluster.counts =

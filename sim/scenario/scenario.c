@@ -9,6 +9,7 @@
 #include "sim/scenario/user_code.h"
 #include "sim/scenario/builtin.h"
 #include "sim/scenario/values.h"
+#include "sim/scenario/compose.h"
 #include "sim/scenario/source.h"
 
 #define FILE_BYTES_MAX 65536u
@@ -50,6 +51,49 @@ static const char *const list_keys[] = {"survives",
                                         "fault-target",
                                         NULL};
 
+static compose_translator *compose_reader;
+static _Thread_local const char *compose_folder;
+
+void compose_translator_use(compose_translator *translator)
+{
+    compose_reader = translator;
+}
+
+void compose_folder_use(const char *folder)
+{
+    compose_folder = folder;
+}
+
+static bool composed_apply(const struct entries *entries, uint32_t line,
+                           struct octo_scenario *scenario)
+{
+    char *const folder =
+        compose_folder != NULL ? strdup(compose_folder) : file_folder(entries->file);
+    struct entries *const translated = malloc(sizeof *translated);
+    char *ignored = NULL;
+    bool good;
+
+    octo_assert(translated != NULL);
+    *translated = *entries;
+    if (folder == NULL || folder[0] == '\0')
+        good = entries_refuse(entries, line,
+                              "the folder of this scenario, with its compose file, is not found");
+    else
+        good = compose_reader(entries, folder, translated, &ignored) &&
+               entries_apply(translated, scenario);
+    if (good) {
+        programs_of(&scenario->options)->ignored = ignored;
+        char *const untranslated = source_text(entries);
+        source_keep(entries->file, translated, untranslated);
+        free(untranslated);
+    } else {
+        free(ignored);
+    }
+    free(translated);
+    free(folder);
+    return good;
+}
+
 static bool text_load(const char *file, const char *text, size_t size, bool keeps,
                       struct octo_scenario *scenario, char *error)
 {
@@ -71,9 +115,19 @@ static bool text_load(const char *file, const char *text, size_t size, bool keep
     entries->item_keys = service_list_keys;
     entries->pair_keys = service_pair_keys;
     entries->name_section = "require";
-    const bool good = entries_read(entries, text, size) && entries_apply(entries, scenario);
-    if (good && keeps)
-        source_keep(file, entries);
+    char *const untranslated = source_untranslated(text, size);
+    bool good = untranslated != NULL && compose_folder != NULL && compose_folder[0] != '\0'
+                    ? entries_read(entries, untranslated, strlen(untranslated))
+                    : entries_read(entries, text, size);
+    const struct entry *const compose = good ? entry_find(entries, "programs", "compose") : NULL;
+    if (compose != NULL && compose_reader != NULL) {
+        good = composed_apply(entries, compose->line, scenario);
+    } else if (good) {
+        good = entries_apply(entries, scenario);
+        if (good && keeps)
+            source_keep(file, entries, untranslated);
+    }
+    free(untranslated);
     free(entries);
     return good;
 }

@@ -28,9 +28,9 @@ enum service_key { SERVICE_KEYS(KEY_ENUM) };
 #define KEY_TEXT(name, key) key,
 const char *const service_keys[] = {SERVICE_KEYS(KEY_TEXT) NULL};
 
-const char *const service_list_keys[] = {"images",      "groups",  "volumes",     "tmpfs",
-                                         "entrypoint",  "command", "environment", "aliases",
-                                         "extra-hosts", "health",  "depends-on",  NULL};
+const char *const service_list_keys[] = {
+    "compose-ignore", "images",  "groups",      "volumes", "tmpfs",      "entrypoint", "command",
+    "environment",    "aliases", "extra-hosts", "health",  "depends-on", NULL};
 const char *const service_pair_keys[] = {"environment", "extra-hosts", "depends-on", NULL};
 
 const struct service *programs_service(const struct programs *programs, octo_node_id id)

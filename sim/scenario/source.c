@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/scenario/compose.h"
 #include "sim/scenario/values.h"
 
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 .%,-_/()"
+#define UNTRANSLATED "#untranslated: "
+#define PLAIN        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 .%,-_/()"
 
 struct source {
     struct source *next;
@@ -18,15 +20,38 @@ struct source {
 
 static struct source *sources; /* all that this process has loaded, which are few */
 
+/* Returns the first character of UTF-8 text if YAML would refuse it or end a line there, or else 0.
+ */
+static uint32_t unprintable(const char *text)
+{
+    const uint8_t *const at = (const uint8_t *)text;
+
+    if (at[0] == 0x7f || (at[0] == 0xc2 && at[1] < 0xa0))
+        return at[at[0] == 0xc2];
+    if (at[0] >> 4 != 0xe || at[1] == 0)
+        return 0;
+    const uint32_t code = (at[0] & 0xfu) << 12 | (at[1] & 0x3fu) << 6 | (at[2] & 0x3fu);
+    return code == 0x2028 || code == 0x2029 || code == 0xfeff || code >= 0xfffe ? code : 0;
+}
+
 static void scalar_write(const char *value, FILE *file)
 {
     const size_t size = strlen(value);
     const bool plain = size > 0 && strspn(value, PLAIN) == size && value[size - 1] != ' ' &&
                        strchr(" -%,", value[0]) == NULL;
+    bool escapes = strpbrk(value, "\n\t") != NULL;
 
-    if (strpbrk(value, "\n\t") != NULL) {
+    for (const char *at = value; *at != '\0'; at++)
+        escapes |= unprintable(at) != 0;
+    if (escapes) {
         fputc('"', file);
         for (const char *at = value; *at != '\0'; at++) {
+            const uint32_t code = unprintable(at);
+            if (code != 0) {
+                fprintf(file, "\\u%04x", code);
+                at += (code >= 0x80) + (code >= 0x800);
+                continue;
+            }
             if (strchr("\n\t\"\\", *at) != NULL)
                 fputc('\\', file);
             fputc(*at == '\n' ? 'n' : *at == '\t' ? 't' : *at, file);
@@ -56,7 +81,7 @@ static void list_write(const struct entry *entry, FILE *file)
     free(list);
 }
 
-static char *text_of(const struct entries *entries)
+static char *text_of(const struct entries *entries, const char *untranslated)
 {
     char *text = NULL;
     size_t size = 0;
@@ -74,15 +99,42 @@ static char *text_of(const struct entries *entries)
             scalar_write(entry_text(entry), file);
         fputc('\n', file);
     }
+    for (const char *line = untranslated; file != NULL && line != NULL && *line != '\0';
+         line = strchr(line, '\n') + 1)
+        fprintf(file, UNTRANSLATED "%.*s\n", (int)strcspn(line, "\n"), line);
     if (file != NULL && fclose(file) == 0)
         return text;
     free(text);
     return NULL;
 }
 
-void source_keep(const char *name, const struct entries *entries)
+char *source_text(const struct entries *entries)
 {
-    char *text = text_of(entries);
+    return text_of(entries, NULL);
+}
+
+char *source_untranslated(const char *text, size_t size)
+{
+    const size_t mark = strlen(UNTRANSLATED);
+    char *found = NULL;
+    size_t used = 0;
+
+    for (const char *line = text, *end;
+         (end = memchr(line, '\n', size - (size_t)(line - text))) != NULL; line = end + 1) {
+        const size_t length = (size_t)(end + 1 - line);
+        if (length <= mark || memcmp(line, UNTRANSLATED, mark) != 0 ||
+            memchr(line, '\0', length) != NULL ||
+            (found == NULL && (found = calloc(1, size)) == NULL))
+            continue;
+        memcpy(found + used, line + mark, length - mark);
+        used += length - mark;
+    }
+    return found;
+}
+
+void source_keep(const char *name, const struct entries *entries, const char *untranslated)
+{
+    char *text = text_of(entries, untranslated);
     struct source *source;
 
     for (source = sources; source != NULL && strcmp(source->name, name) != 0;)
@@ -101,6 +153,15 @@ void source_keep(const char *name, const struct entries *entries)
     } else {
         free(text);
     }
+}
+
+char *compose_source(const char *name)
+{
+    for (const struct source *source = sources; source != NULL; source = source->next) {
+        if (strcmp(source->name, name) == 0 && source->text != NULL)
+            return source_untranslated(source->text, strlen(source->text));
+    }
+    return NULL;
 }
 
 char *octo_scenario_source(const char *name)

@@ -50,6 +50,10 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
 const char *programs_key(size_t number);
 bool programs_read(const struct apply *apply, size_t number);
 
+/* file_folder returns the absolute folder of a file that exists, which the caller frees, or NULL.
+ */
+char *file_folder(const char *path);
+
 /* programs_text_read takes the entry's value as the text `number`, of the section or of a role. */
 bool programs_text_read(const struct apply *apply, enum programs_text number, char **to);
 

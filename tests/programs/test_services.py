@@ -39,11 +39,11 @@ class Commands(Services):
         self.roles({"my-app": {"command": "env", "job": "on", "setup": "echo setup=$A",
                                "environment": ["A=1", "A=x=y", "EMPTY=", "TZ", "a.b=c", "VARIED=role", "GIVEN=role"]}},
                    vary={"VARIED": ["seed"]})
-        self.traced()
+        self.traced("--env", "GIVEN=flag")
         lines = self.logs("n1")
-        self.assertLessEqual({"setup=x=y", "A=x=y", "EMPTY=", "a.b=c", "VARIED=seed", "OCTO_ROLE=my-app",
+        self.assertLessEqual({"setup=x=y", "A=x=y", "EMPTY=", "a.b=c", "VARIED=seed", "GIVEN=flag", "OCTO_ROLE=my-app",
                               "OCTO_HOSTS_MY_APP=my-app1", "OCTO_RELEASE=1"}, set(lines))
-        self.assertFalse({"A=1", "TZ=UTC", "TZ", "VARIED=role"} & set(lines))
+        self.assertFalse({"A=1", "TZ=UTC", "TZ", "VARIED=role", "GIVEN=role"} & set(lines))
 
     def test_missing_program(self):
         self.roles({"app": {"command": "nosuch"}})
@@ -71,8 +71,8 @@ class Commands(Services):
         self.assertAlmostEqual(self.first("exit", "killed"), 650, delta=51)
 
     def test_process_1(self):
-        shows = "echo $$ $PPID $(test -t 1 && echo tty) $LC_ALL; (trap 'echo child' TERM; sleep 99 & wait) & wait"
-        self.roles({"bare": {"container": "on", "node": f"kill -9 1; (echo log); {shows}",
+        shows = "test -t 1 && t=tty; echo $$ $PPID $t $LC_ALL; (trap 'echo child' TERM; sleep 99 & wait) & wait"
+        self.roles({"bare": {"container": "on", "node": f"kill -9 1; (echo log >/proc/1/fd/1); {shows}",
                              "stop-timeout": "300ms"},
                     "helped": {"init": "on", "tty": "on", "node": shows}}, steps=["at 100ms terminate all"])
         self.traced()
