@@ -178,6 +178,38 @@ static const char *word_of(const struct fs_change *change)
     return change->op == OCTO_FS_OPEN ? "create" : simfs_detail_text(FS_DETAIL + change->op);
 }
 
+static const char *const damage_words[] = {
+    [FS_TORN] = "torn", [FS_ZEROS] = "zeros", [FS_GARBAGE] = "garbage"};
+
+/* Returns what the patterns of `loses=` make of a change. */
+static enum fs_outcome outcome_named(const char *loses, struct fs_change *change, uint32_t outcomes)
+{
+    const char *const path = simfs_change_path(change);
+    uint64_t seed;
+
+    for (enum fs_outcome damage = FS_TORN; damage <= FS_GARBAGE; damage++) {
+        if ((outcomes >> damage & 1) != 0 && plan_loses(loses, damage_words[damage], path, &seed)) {
+            change->bits = seed;
+            return damage;
+        }
+    }
+    return plan_loses(loses, word_of(change), path, &seed) || plan_loses(loses, "any", path, &seed)
+               ? FS_LOST
+               : FS_WHOLE;
+}
+
+static void loss_tell(const struct fs_volume *volume, const struct fs_change *change)
+{
+    char damage[32] = "";
+
+    if (change->outcome != FS_LOST)
+        (void)snprintf(damage, sizeof damage, "%s:%" PRIx64, damage_words[change->outcome],
+                       change->bits);
+    run_survey->lost(run_survey->context, volume->world->now, volume->host->id,
+                     change->outcome != FS_LOST ? damage : word_of(change),
+                     simfs_change_path(change));
+}
+
 static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 {
     const struct judge *const judge = context;
@@ -194,12 +226,13 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         change->outcome = survivor_draw(judge, change, outcomes, bits);
     } else {
         key.purpose = OCTO_DECIDE_FILE_LOST;
-        const char *const loses = judge->volume->loses;
-        const bool named =
-            listed(world, &key, !judge->keeps_others) ||
-            (loses != NULL && plan_loses(loses, word_of(change), simfs_change_path(change)));
+        const bool named = listed(world, &key, !judge->keeps_others);
         change->outcome = named || !judge->keeps_others ? FS_LOST : FS_WHOLE;
-        change->cause = named ? FS_CHOSEN : FS_BY_DEFAULT;
+        if (!named && judge->volume->loses != NULL)
+            change->outcome = outcome_named(judge->volume->loses, change, outcomes);
+        change->cause = named || (judge->keeps_others && change->outcome != FS_WHOLE)
+                            ? FS_CHOSEN
+                            : FS_BY_DEFAULT;
     }
     if (change->outcome != FS_WHOLE &&
         world->options.tuning.kinds[fault_of(change, change->outcome)] == OCTO_SIM_KIND_OFF) {
@@ -207,8 +240,7 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         change->cause = FS_CHOSEN;
     }
     if (change->outcome != FS_WHOLE && run_survey != NULL)
-        run_survey->lost(run_survey->context, world->now, judge->volume->host->id, word_of(change),
-                         simfs_change_path(change));
+        loss_tell(judge->volume, change);
 }
 
 /* The line of a change that has not survived says which later step it was not synced before. */

@@ -7,7 +7,7 @@
  *
  * A chance is kept as a *risk* r, because risks add up: no line of a set is needed with the chance
  * exp(-r), where r is their sum. All numbers are in units of 1 / ONE. */
-#include "sim/min/min.h"
+#include "sim/min/follow.h"
 
 #include <stdlib.h>
 
@@ -29,7 +29,7 @@ static const struct {
 };
 
 struct suspect {
-    uint32_t number; /* among the lines that are not an order of threads */
+    uint32_t number; /* among the lines that may be cut */
     enum kind kind;
     octo_time_ns at;
     uint64_t nearness, risk, worth;
@@ -48,6 +48,7 @@ struct cuts {
     struct min_search *search;
     struct suspect *suspects;
     uint32_t count, operations;
+    bool with_operations;
     struct loss *losses;
     uint32_t loss_count;
     uint32_t surprises[KIND_COUNT]; /* Each adds half to the risk of its kind. */
@@ -296,50 +297,38 @@ static void choose(struct cuts *cuts, int (*order)(const void *, const void *))
 
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
-static bool is_crash(const struct octo_plan_line *line)
+/* Waits and the outcomes of a power loss go with their fault. */
+static bool is_suspect(const struct cuts *cuts, uint32_t index, uint32_t last_fault)
 {
-    return (line->key.purpose == OCTO_DECIDE_CRASH ||
-            line->key.purpose == OCTO_DECIDE_CRASH_AT_IO) &&
-           !line->none;
+    const struct octo_plan_line *const line = &cuts->search->best.lines[index];
+
+    return min_is_operation(line) ? cuts->with_operations
+                                  : index != last_fault && !min_is_luck(line) &&
+                                        !plan_line_is_wait(line) && !min_is_outcome(line);
 }
 
-/* Without a crash, the later lines of its node belong to an earlier incarnation. Returns false if
- * no line has one. Several crashes go from the last to the first. */
-static bool incarnations_lower(struct octo_plan *plan, const struct octo_plan_line *crash)
-{
-    const uint32_t ended = (uint32_t)octo_max_u64(crash->key.incarnation, 1);
-    bool any = false;
-
-    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
-        const bool later = line->key.actor == crash->key.actor && line->key.incarnation > ended &&
-                           (!crash->timed || line->at_ns > crash->at_ns);
-        line->key.incarnation -= later;
-        any |= later;
-    }
-    return any;
-}
-
-/* A crash may have had no effect since an earlier cut. So a thorough search also tries the later
- * lines as they are. */
-static bool chosen_try(const struct cuts *cuts, bool renumbers)
+static bool chosen_try(const struct cuts *cuts)
 {
     const struct octo_plan *const best = &cuts->search->best;
-    struct octo_plan plan;
-    bool renumbered = false;
+    const uint32_t last = min_last_fault(best);
+    struct octo_plan plan = min_plan_copy(best);
+    bool *const goes = allocate(best->count, sizeof *goes); /* by the number of a fault */
+    uint32_t faults = 0;
 
-    if (!octo_plan_copy(&plan, best))
-        return false;
     plan.count = 0;
     for (uint32_t i = 0, number = 0; i < best->count; i++) {
-        if (min_is_luck(&best->lines[i]) || !cuts->chosen[number++])
+        const bool chosen = is_suspect(cuts, i, last) && cuts->chosen[number++];
+        if (min_is_fault(&best->lines[i]))
+            goes[faults++] = chosen;
+        if (!chosen || min_is_fault(&best->lines[i]))
             plan.lines[plan.count++] = best->lines[i];
     }
-    for (uint32_t i = best->count, number = cuts->count; renumbers && i-- > 0;) {
-        if (!min_is_luck(&best->lines[i]) && cuts->chosen[--number] && is_crash(&best->lines[i]))
-            renumbered |= incarnations_lower(&plan, &best->lines[i]);
+    while (faults-- > 0) {
+        if (goes[faults])
+            min_fault_remove(&plan, min_fault_at(&plan, faults));
     }
-    return min_try(cuts->search, &plan, renumbers ? MIN_ORDERS : 1, "deleting") ||
-           (renumbered && cuts->search->tries > 1 && chosen_try(cuts, false));
+    free(goes);
+    return min_try(cuts->search, &plan, MIN_ORDERS, "deleting");
 }
 
 /* If a kind keeps losing the failure, more of its lines are needed than usual. */
@@ -384,25 +373,25 @@ static void chosen_lose(struct cuts *cuts)
     cuts->chosen = allocate(cuts->count, sizeof *cuts->chosen);
 }
 
-void min_cuts(struct min_search *search)
+void min_cuts(struct min_search *search, bool operations)
 {
+    const uint32_t last = min_last_fault(&search->best);
     const struct octo_plan *const best = &search->best;
     struct cuts cuts = {.search = search,
+                        .with_operations = operations,
                         .suspects = allocate(best->count, sizeof *cuts.suspects),
                         .losses = allocate(0, sizeof *cuts.losses),
                         .chosen = allocate(best->count, sizeof *cuts.chosen),
                         .taken = allocate(best->count, sizeof *cuts.taken)};
 
     for (uint32_t i = 0; i < best->count; i++) {
-        if (min_is_luck(&best->lines[i]))
+        if (!is_suspect(&cuts, i, last))
             continue;
         cuts.suspects[cuts.count] = suspect_of(search, &best->lines[i]);
         cuts.suspects[cuts.count].number = cuts.count;
         cuts.count++;
     }
-    while (!min_stop && !search->sufficed) {
-        if (min_is_short(search))
-            min_effort_bound(search);
+    while (!min_stop && !min_effort_is_spent(search)) {
         suspects_weigh(&cuts);
         losses_weigh(&cuts);
         cuts.value = 0;
@@ -410,7 +399,7 @@ void min_cuts(struct min_search *search)
         choose(&cuts, by_time);
         if (cuts.value == 0)
             break;
-        const bool taken = chosen_try(&cuts, true);
+        const bool taken = chosen_try(&cuts);
         surprise_note(&cuts, taken);
         (taken ? chosen_remove : chosen_lose)(&cuts);
     }

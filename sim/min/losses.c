@@ -2,9 +2,11 @@
  * matter. */
 #include "sim/engine/registry.h"
 #include "sim/plan/file_words.h"
-#include "sim/min/min.h"
+#include "sim/min/follow.h"
+#include "sim/plan/parse.h"
 
-#define LISTED_MAX 8u /* A plan of programs names at most this many lost changes. */
+#define COUNTED_RUNS 4u /* the effort for losses that no pattern names */
+#define LISTED_MAX   8u /* A plan of programs names at most this many lost changes. */
 
 void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine)
 {
@@ -79,30 +81,121 @@ void min_fewer_losses(struct min_search *search)
         losses_delete(search);
 }
 
-static bool may_lose_power(const struct octo_plan *plan)
+/* ---- Programs: losses by pattern ------------------------------------------------------------- */
+
+#define PATTERNS_MAX 32u
+
+struct patterns {
+    char items[PATTERNS_MAX][PLAN_PATTERN_BYTES];
+    uint32_t count;
+};
+
+/* The line may be a nanosecond late: see min_crash_time. */
+static bool is_part_of(const struct octo_plan_line *loss, octo_node_id id, octo_time_ns at)
 {
-    for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
-         line++) {
-        if (!line->none &&
-            (line->key.purpose == OCTO_DECIDE_CRASH_AT_IO || line->fault == OCTO_FAULT_POWER_LOSS))
-            return true;
-    }
-    for (uint32_t i = 0; i < plan->options.tuning.step_count; i++) {
-        if (plan->options.tuning.steps[i].action == OCTO_SIM_POWER_LOSS)
-            return true;
-    }
-    return false;
+    return id == loss->key.actor && loss->at_ns - at <= 1;
 }
 
-void min_programs_losses(struct min_search *search)
+/* Returns the set of all of them. */
+static uint64_t patterns_list(const struct octo_plan_line *loss, const struct min_events *events,
+                              struct patterns *patterns)
+{
+    char files[TRIGGER_TEXT_BYTES];
+
+    patterns->count = 0;
+    for (size_t i = 0; i < events->count && patterns->count < PATTERNS_MAX; i++) {
+        const struct node_event *const event = &events->items[i].event;
+        uint32_t same = 0;
+        if (event->kind != EVENT_NONE || !is_part_of(loss, event->node, events->items[i].at))
+            continue;
+        min_files_of(event->target, files);
+        (void)snprintf(patterns->items[patterns->count], PLAN_PATTERN_BYTES, "%s %s", event->text,
+                       files);
+        while (strcmp(patterns->items[same], patterns->items[patterns->count]) != 0)
+            same++;
+        patterns->count += same == patterns->count && files[0] != '\0';
+    }
+    return (UINT64_C(1) << patterns->count) - 1;
+}
+
+/* Returns false if the set does not fit. The power loss then loses everything. */
+static bool patterns_set(struct octo_plan *plan, uint32_t index, const struct patterns *patterns,
+                         uint64_t set)
+{
+    char list[PLAN_PATTERN_BYTES + 1] = "";
+    struct plan_text text = {list, sizeof list, 0};
+    const uint32_t count = plan->count;
+
+    for (uint32_t i = 0; i < patterns->count; i++) {
+        if ((set >> i & 1) != 0)
+            plan_put(&text, "%s%s", text.used > 0 ? ", " : "", patterns->items[i]);
+    }
+    plan_line_unset(&plan->lines[index], VALUE_LOSES);
+    if (text.used < PLAN_PATTERN_BYTES)
+        min_text_set(plan, &plan->lines[index], VALUE_LOSES, list);
+    plan->count = index + 1;
+    for (uint32_t i = index + 1; i < count; i++) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        if (!min_is_outcome(line) || !is_part_of(&plan->lines[index], line->key.actor, line->at_ns))
+            plan->lines[plan->count++] = *line;
+    }
+    return text.used < PLAN_PATTERN_BYTES;
+}
+
+void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_events *events)
+{
+    struct patterns patterns;
+    const uint64_t all = patterns_list(&plan->lines[index], events, &patterns);
+
+    (void)patterns_set(plan, index, &patterns, all);
+}
+
+static bool patterns_try(struct min_search *search, uint32_t index, const struct patterns *patterns,
+                         uint64_t set)
+{
+    struct octo_plan plan = min_plan_copy(&search->best);
+
+    return min_try(search, &plan, patterns_set(&plan, index, patterns, set), "fewer losses");
+}
+
+static void patterns_cut(struct min_search *search, uint32_t index)
+{
+    struct patterns patterns;
+    uint64_t set = patterns_list(&search->best.lines[index], search->events, &patterns);
+    bool named = false;
+
+    for (uint32_t size = patterns.count; size > 0; size = size > 1 ? (size + 1) / 2 : 0) {
+        for (uint32_t from = 0; from < patterns.count; from += size) {
+            const uint64_t fewer = set & ~(((UINT64_C(1) << size) - 1) << from);
+            if (fewer != set && patterns_try(search, index, &patterns, fewer)) {
+                set = fewer;
+                named = true;
+            }
+        }
+    }
+    if (!named)
+        (void)patterns_try(search, index, &patterns, set);
+}
+
+/* ---- Programs: losses by their counts -------------------------------------------------------- */
+
+static bool loses_power(const struct octo_plan_line *line)
+{
+    return !line->none &&
+           (line->key.purpose == OCTO_DECIDE_CRASH_AT_IO || line->fault == OCTO_FAULT_POWER_LOSS ||
+            (line->key.purpose == OCTO_DECIDE_STEP &&
+             plan_line_value(line, VALUE_HOW) == OCTO_SIM_POWER_LOSS - 1));
+}
+
+/* This is for a step, and for a failure that needs only some of a file's changes lost or torn. */
+static void counted_cut(struct min_search *search)
 {
     struct min_search listed;
 
-    if (min_stop || !may_lose_power(&search->best) || !min_copy(&listed, search))
+    if (min_stop || !min_copy(&listed, search))
         return;
     listed.progress = NULL; /* That would save the long list as the best plan. */
-    if (search->effort != 0)
-        listed.effort_ends = min_pool_effort(search->pool) + search->effort;
+    min_effort_bound(&listed, COUNTED_RUNS);
     simfs_record_losses = true;
     const bool alike = min_programs_confirm(&listed, NULL);
     simfs_record_losses = false;
@@ -118,4 +211,49 @@ void min_programs_losses(struct min_search *search)
         memcpy(search->signature, listed.signature, sizeof search->signature);
     }
     octo_plan_free(&listed.best);
+}
+
+/* What survives only by chance is lost instead, or kept whole. */
+static void survivors_cut(struct min_search *search)
+{
+    for (uint32_t i = search->best.count; i-- > 0 && !min_stop && !min_effort_is_spent(search);) {
+        if (search->best.lines[i].key.purpose != OCTO_DECIDE_FILE_KEPT ||
+            search->best.lines[i].key.detail == FS_DETAIL_OTHERS)
+            continue;
+        struct octo_plan plan = min_plan_copy(&search->best);
+        memmove(plan.lines + i, plan.lines + i + 1, (--plan.count - i) * sizeof *plan.lines);
+        (void)min_try(search, &plan, 1, "fewer losses");
+    }
+}
+
+/* Only a timed line has patterns. */
+static void crashes_time(struct min_search *search)
+{
+    struct octo_plan plan = min_plan_copy(&search->best);
+    bool any = false;
+
+    for (uint32_t i = 0; i < plan.count; i++)
+        any |= plan.lines[i].key.purpose == OCTO_DECIDE_CRASH_AT_IO;
+    min_anchors_set(&plan, search->events, ANCHOR_RARE | ANCHOR_EARLIER);
+    (void)min_try(search, &plan, any, "anchoring");
+}
+
+void min_programs_losses(struct min_search *search)
+{
+    const struct octo_plan *const best = &search->best;
+    bool any = false, counted = false;
+
+    for (uint32_t i = 0; i < best->count; i++)
+        any |= loses_power(&best->lines[i]);
+    any = any && min_events_update(search);
+    if (any)
+        crashes_time(search);
+    for (uint32_t i = best->count; any && i-- > 0;) {
+        if (best->lines[i].timed && loses_power(&best->lines[i]))
+            patterns_cut(search, i);
+        counted |= loses_power(&best->lines[i]) && !plan_line_has(&best->lines[i], VALUE_LOSES);
+    }
+    survivors_cut(search);
+    if (counted)
+        counted_cut(search);
 }

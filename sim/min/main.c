@@ -4,6 +4,8 @@
 #include "sim/main/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/run/pack.h"
+#include "sim/main/run/tries.h"
+#include "sim/min/follow.h"
 #include "sim/min/program.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
@@ -20,7 +22,9 @@ enum {
     GIVEN_RUN_PERCENT = 25, /* if the search may move to another run */
     RESEED_PERCENT = 65,
     OTHER_RUN_PERCENT = 80,
-    PROGRAMS_PERCENT = 70, /* Their point of no return needs many slow replays. */
+    PROGRAMS_PERCENT = 55, /* Their rate and their point of no return need many slow replays. */
+    FORMS_PERCENT = 75,
+    VARIABLES_PERCENT = 80,
     SHRINK_PERCENT = 88,
     LOSSES_PERCENT = 95,
 };
@@ -35,6 +39,8 @@ enum {
 #define DEFAULT_MS    60000u
 #define PROGRAMS_RUNS 100u
 #define JOBS_MAX      64u
+
+#define RATE_TRIES 20u /* Half of them do for a plan that is known to fail often. */
 
 #define VACUOUS "non-vacuous:" /* the run fails only because it exercised too little */
 
@@ -130,18 +136,17 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         octo_plan_free(&given);
         return EXIT_USAGE;
     }
-    /* A run of programs is slow, so this one also shows what the verdict cites. */
+    /* A run of programs is slow, so this one also gives the events. */
     const bool programs = of_programs(&given);
-    const struct octo_watch watch = {.context = &search->cited, .line = min_citations_watch};
     if (!programs)
         seed_prefer(&given, search->machine);
     best->form = programs ? OCTO_PLAN_READABLE : OCTO_PLAN_BITS;
-    const bool ran =
-        min_record_watched(&given, search->machine, programs ? &watch : NULL, best, before);
+    const bool ran = programs ? min_events_record(search, &given, NULL, best, before)
+                              : min_record(&given, search->machine, best, before);
     memcpy(best->scenario, given.scenario, sizeof given.scenario);
     memcpy(best->bug, given.bug, sizeof given.bug);
     if (given.base == OCTO_BASE_CALM)
-        best->quiet_ns = given.quiet_ns;
+        best->quiet_ns = min_time_recorded(best, &given, given.quiet_ns);
     octo_plan_free(&given);
     if (!ran) {
         min_complain("cannot create a world: %s", strerror(errno));
@@ -183,6 +188,7 @@ static int take_run(const struct arguments *arguments, struct min_search *search
     search->symptom = before->symptom;
     search->culprit = before->culprit;
     search->cost = before->cost;
+    search->given_events = programs ? before->cost.events : 0;
     return EXIT_OK;
 }
 
@@ -264,6 +270,26 @@ static bool pool_start(struct program *program, struct min_search *search)
     return search->pool != NULL;
 }
 
+static void programs_shrink(const struct program *program, struct min_search *search,
+                            const struct summary *summary)
+{
+    const uint64_t clients = search->best.options.tuning.engine_values[PROGRAMS_CLIENTS];
+
+    memcpy(search->best.expect, search->signature, sizeof search->best.expect);
+    /* A record of a log is only skipped, and not lost, if later faults happen to hide it. */
+    if (!program->arguments->same_seed)
+        min_pool_admit(search->pool, summary->replay.missing);
+    min_progress(search, "recorded");
+    search->thorough = program->limit_ms == 0;
+    stop_after(program, PROGRAMS_PERCENT);
+    min_programs(search);
+    const bool stopped = min_stop;
+    stop_after(program, FORMS_PERCENT);
+    min_most_failing(search, clients);
+    if (stopped)
+        min_stop = 1;
+}
+
 static int search_run(struct program *program, struct min_search *search, struct summary *summary)
 {
     struct min_search other;
@@ -276,13 +302,7 @@ static int search_run(struct program *program, struct min_search *search, struct
     (void)signal(SIGTERM, stop);
     (void)signal(SIGALRM, stop);
     if (of_programs(&search->best)) {
-        memcpy(search->best.expect, search->signature, sizeof search->best.expect);
-        /* A record of a log is only skipped, and not lost, if later faults happen to hide it. */
-        if (!program->arguments->same_seed)
-            min_pool_admit(search->pool, summary->replay.missing);
-        min_progress(search, "recorded");
-        stop_after(program, PROGRAMS_PERCENT);
-        min_programs(search, program->limit_ms == 0);
+        programs_shrink(program, search, summary);
     } else {
         runs_shrink(program, search, &other);
     }
@@ -290,9 +310,7 @@ static int search_run(struct program *program, struct min_search *search, struct
                       : interrupted ? SEARCH_INTERRUPTED
                                     : SEARCH_TIMED_OUT;
     octo_plan_free(&other.best);
-    stop_after(program, SHRINK_PERCENT);
-    if (of_programs(&search->best))
-        min_programs_losses(search);
+    stop_after(program, VARIABLES_PERCENT);
     min_variables(search);
     stop_after(program, LOSSES_PERCENT);
     if (user_engine() != NULL)
@@ -334,6 +352,9 @@ static int plan_finish(const struct program *program, struct min_search *search,
         of_programs(&search->best) ? programs_confirm(search, &times) : engine_confirm(search);
     if (confirmed) {
         stop_after(program, 100);
+        if (of_programs(&search->best))
+            (void)sim_rate_measure(&search->best, search->machine,
+                                   search->fails_often ? RATE_TRIES / 2 : RATE_TRIES, &min_stop);
         summary->no_return = min_no_return_find(search, &times);
         (void)alarm(0);
         min_progress_clear(program);
@@ -407,8 +428,11 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
                               .began_ns = sim_clock_ns(),
                               .began_cpu_ns = cpu_ns(),
                               .terminal = isatty(STDERR_FILENO) == 1};
-    struct min_search search = {
-        .machine = machine, .progress = min_progress_report, .context = &program};
+    struct min_events events = {.count = 0};
+    struct min_search search = {.events = &events,
+                                .machine = machine,
+                                .progress = min_progress_report,
+                                .context = &program};
     struct summary summary = {.lines = 0};
     struct min_output output = {.path = NULL}, page = {.path = NULL}, bundle = {.path = NULL};
 
@@ -440,6 +464,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
         min_output_drop(&page);
     }
     min_output_drop(&bundle);
+    min_events_free(&events);
     min_pool_destroy(search.pool);
     view_destroy(summary.view);
     octo_plan_free(&search.best);

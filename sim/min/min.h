@@ -9,7 +9,7 @@
  * - perturb.c removes the last few, by changing times and settings at random.
  * - crashes.c removes crashes that later lines count, and losses.c the lost changes of files.
  * - programs.c is the search for unmodified programs. cuts.c removes their faults and operations,
- *   and workload.c simplifies the operations.
+ *   and workload.c simplifies the operations. follow.h lists the steps that tie faults to events.
  * - changes.c finds the time from which such a candidate differs from the best plan.
  * - variables.c finds the values of `vary` that their failure needs.
  * - readable.c replaces bits by named values.
@@ -44,6 +44,7 @@ struct min_replay {
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom, culprit; /* see struct octo_sim_result */
     uint64_t missing;          /* 1 more than the value that is lost or skipped, or 0 */
+    bool missed;               /* The plan has given up a wait. */
 };
 
 #define MIN_LOST       "consistency: lost"
@@ -157,8 +158,11 @@ struct min_search {
     struct min_cost cost;  /* of best */
     uint8_t values[VARY_VARIABLES_MAX][VARY_VALUES_MAX]; /* Each is an enum min_value. */
     struct min_citations cited;
-    uint32_t tries;  /* A change to a plan of programs gets this many orders of threads. */
-    uint64_t effort; /* for small changes; 0: no limit */
+    struct min_events *events; /* for programs: see follow.h */
+    uint64_t given_events;     /* of their given run */
+    uint32_t tries;   /* A change to a plan of programs gets this many orders of threads. */
+    bool fails_often; /* Best does so under most schedules. */
+    bool thorough;    /* No step has a limit of effort. */
     uint64_t
         effort_ends; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */
     bool sufficed;   /* and then this is set. */
@@ -256,27 +260,30 @@ bool min_fewer_crashes(struct min_search *search);
 void min_fewer_losses(struct min_search *search);
 
 /* min_programs_losses names the lost changes that a plan of programs needs, and keeps all others.
- * The plan stays as it is if it needs all of them, or more than a few. */
+ */
 void min_programs_losses(struct min_search *search);
 
-/* min_programs_confirm runs the plan of programs from the start, and drops the lines that it does
- * not use. It returns false if the failure is gone. `watch` may be NULL. */
+/* min_programs_confirm runs the plan of programs from the start, and replaces it by its recording.
+ * It returns false if the failure is gone. `watch` may be NULL. */
 bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch);
 
 /* min_shrink makes best as short as it can. min_programs does so for a readable recording of
- * unmodified programs. Unless it is `thorough`, it limits its effort for small changes. */
+ * unmodified programs. */
 void min_shrink(struct min_search *search);
-void min_programs(struct min_search *search, bool thorough);
+void min_programs(struct min_search *search);
 
-/* A plan of programs is short if it has at most so many lines and operations. min_effort_bound says
- * that all further changes are small, and limits their effort. */
+/* A plan of programs is short if it has at most so many lines and operations. */
 #define MIN_SHORT_LINES      3u
 #define MIN_SHORT_OPERATIONS 10u
 bool min_is_short(const struct min_search *search);
-void min_effort_bound(struct min_search *search);
 
-/* min_cuts removes lines of a plan of programs, for as long as that seems promising. */
-void min_cuts(struct min_search *search);
+/* min_effort_bound lets the next steps cost as much as so many of the given run. */
+void min_effort_bound(struct min_search *search, uint32_t runs);
+bool min_effort_is_spent(struct min_search *search);
+
+/* min_cuts removes lines of a plan of programs, and with `operations` those too, for as long as
+ * that seems promising. The last fault stays. */
+void min_cuts(struct min_search *search, bool operations);
 
 /* min_try tries a changed copy of such a plan, and frees it. It tries at most `orders` orders of
  * threads, and at most search->tries. */
@@ -297,10 +304,8 @@ bool min_is_luck(const struct octo_plan_line *line);
  * OCTO_NEVER. */
 octo_time_ns min_first_change(const struct octo_plan *a, const struct octo_plan *b);
 
-/* min_citations_watch is a watcher that fills a zeroed struct min_citations. min_citations_of
- * counts how often it has the operation of a line. min_operation_relevance is at least 1, and
- * higher for an operation that writes, or that has a key of a cited one. */
-void min_citations_watch(void *context, uint64_t event, const char *text);
+/* min_citations_of counts how often the operation of a line is cited. min_operation_relevance is at
+ * least 1, and higher for an operation that writes, or that has a key of a cited one. */
 uint32_t min_citations_of(const struct min_citations *cited, const struct octo_plan_line *line);
 uint32_t min_operation_relevance(const struct min_search *search,
                                  const struct octo_plan_line *line);

@@ -6,6 +6,7 @@
  * not affect the result. */
 #include "sim/min/replay.h"
 
+#include "sim/decisions/table.h"
 #include "sim/main/isolation/isolate.h"
 #include "sim/main/run/checkpoints.h"
 
@@ -95,6 +96,7 @@ static void finish(struct octo_world *world, void *context)
     octo_world_destroy(world);
     octo_world_result(world, &result);
     min_replay_take(&result, &exchange->replay);
+    exchange->replay.missed = world->plan->course.missed != 0;
 }
 
 static void work_loop(void *context)
@@ -376,7 +378,7 @@ static bool has_failure(const struct min_pool *pool, const char *signature,
     return (strcmp(replay->signature, signature) == 0 ||
             (pool->missing != 0 && replay->missing == pool->missing &&
              strcmp(replay->signature, MIN_LOST) == 0)) &&
-           replay->symptom == pool->symptom &&
+           !replay->missed && replay->symptom == pool->symptom &&
            (pool->culprit == 0 || replay->culprit == pool->culprit);
 }
 

@@ -3,17 +3,19 @@
  * threads while the plan is still long, and smaller changes while they are cheap beside the given
  * run. */
 #include "sim/scenario/programs.h"
-#include "sim/min/min.h"
+#include "sim/min/follow.h"
 
 #define FIRST_FAULT_NS (2 * OCTO_SECOND)
 #define MARGIN_NS      (OCTO_SECOND / 2)
 
 #define FEW_PREEMPTIONS 12u /* Of so many, each one and each pair is tried alone. */
 
-/* Small changes to a short plan end when all replays have cost this many runs from the start, and
- * this many events. */
-#define EFFORT_RUNS   6u
-#define EFFORT_EVENTS 100000u
+/* The steps have these efforts, in runs like the given one. A short one counts as RUN_EVENTS. */
+#define FAULTS_RUNS     16u
+#define OPERATIONS_RUNS 5u
+#define ALONE_RUNS      30u /* for operations, if the failure needs no fault */
+#define SMALL_RUNS      3u
+#define RUN_EVENTS      10000u
 
 struct change {
     const struct min_search *search;
@@ -46,9 +48,10 @@ bool min_is_small(const struct octo_plan_line *line)
 {
     const uint8_t purpose = line->key.purpose;
 
-    return line->none || (!line->timed && purpose != OCTO_DECIDE_ENGINE &&
-                          purpose != OCTO_DECIDE_STEP && purpose != OCTO_DECIDE_STAGE &&
-                          purpose != OCTO_DECIDE_BRANCH && purpose != OCTO_PLAN_OP);
+    return line->none ||
+           (!line->timed && purpose != OCTO_DECIDE_ENGINE && purpose != OCTO_DECIDE_CRASH_AT_IO &&
+            purpose != OCTO_DECIDE_STEP && purpose != OCTO_DECIDE_STAGE &&
+            purpose != OCTO_DECIDE_BRANCH && purpose != OCTO_PLAN_OP);
 }
 
 octo_time_ns min_line_end(const struct octo_plan_line *line)
@@ -56,7 +59,7 @@ octo_time_ns min_line_end(const struct octo_plan_line *line)
     octo_time_ns longest = 0;
 
     for (uint32_t i = 0; i < OCTO_PLAN_LINE_VALUES; i++) {
-        if (line->names[i] != VALUE_UNUSED &&
+        if (line->names[i] != VALUE_UNUSED && line->names[i] != VALUE_FROM &&
             plan_value_info((enum plan_value)line->names[i])->type == PLAN_TYPE_DURATION)
             longest = octo_max_u64(longest, line->values[i]);
     }
@@ -165,17 +168,19 @@ static octo_time_ns healing_between(const struct min_citations *cited, octo_time
 }
 
 /* Bisects the length of the run to a part of it, because a shorter run speeds up every later
- * replay. It keeps the first cited operation, and all faults if they are few. */
+ * replay. It keeps the first cited operation, and all but small faults. */
 static void time_shorten(struct min_search *search, uint32_t part)
 {
     const struct octo_plan *const best = &search->best;
+    const bool few = min_lines(best) <= MIN_SHORT_LINES;
     octo_time_ns passes = search->cited.count > 0 ? OCTO_NEVER : 0;
 
     for (uint32_t i = 0; i < search->cited.count; i++)
         passes = octo_min_u64(passes, search->cited.items[i].began);
     passes = octo_max_u64(passes < best->quiet_ns ? passes : 0, search->cited.serves);
-    for (uint32_t i = 0; i < best->count && min_lines(best) <= MIN_SHORT_LINES; i++) {
-        if (best->lines[i].key.purpose != OCTO_PLAN_OP && best->lines[i].at_ns < best->quiet_ns)
+    for (uint32_t i = 0; i < best->count; i++) {
+        if ((few ? !min_is_operation(&best->lines[i]) : min_is_fault(&best->lines[i])) &&
+            best->lines[i].at_ns < best->quiet_ns)
             passes = octo_max_u64(passes, best->lines[i].at_ns);
     }
     while (!min_stop &&
@@ -215,23 +220,23 @@ static bool lines_sooner(const struct change *change, struct octo_plan *plan)
 {
     const octo_time_ns serves = change->search->cited.serves;
     octo_time_ns shift = plan->quiet_ns - octo_min_u64(plan->quiet_ns, change->value);
-    uint32_t kept = 0;
+    octo_time_ns start = serves;
 
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const struct octo_plan_line line = plan->lines[i];
+    (void)min_lines_drop(plan, min_is_luck);
+    for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
+         line++) {
         const octo_time_ns least =
-            line.key.purpose == OCTO_PLAN_OP ? serves + OCTO_SECOND / 2 : change->value;
-        if (min_is_luck(&line))
-            continue;
-        shift = line.timed ? octo_min_u64(shift, line.at_ns - octo_min_u64(line.at_ns, least)) : 0;
-        plan->lines[kept++] = line;
+            min_is_operation(line) ? serves + OCTO_SECOND / 2 : change->value;
+        if (plan_line_is_wait(line) && !min_is_anchor(line))
+            start = line->at_ns;
+        else
+            shift = line->timed || plan_line_floats(line)
+                        ? octo_min_u64(shift, line->at_ns - octo_min_u64(line->at_ns, least))
+                        : 0;
     }
-    plan->count = kept;
     shift -= shift % (100 * OCTO_MS); /* Round times stay round. */
-    for (uint32_t i = 0; i < kept; i++)
-        plan->lines[i].at_ns -= shift;
-    plan->quiet_ns -= shift;
-    return kept > 0 && shift >= OCTO_SECOND;
+    min_time_insert(plan, start, -(int64_t)shift);
+    return plan->count > 0 && shift >= OCTO_SECOND;
 }
 
 static void start_sooner(struct min_search *search)
@@ -263,19 +268,26 @@ bool min_is_short(const struct min_search *search)
            plan_operations(&search->best) <= MIN_SHORT_OPERATIONS;
 }
 
-void min_effort_bound(struct min_search *search)
+void min_effort_bound(struct min_search *search, uint32_t runs)
 {
-    if (search->effort != 0 && search->effort_ends == 0)
-        search->effort_ends =
-            octo_max_u64(search->effort, min_pool_effort(search->pool) + search->effort / 4);
+    search->effort_ends =
+        search->thorough
+            ? 0
+            : min_pool_effort(search->pool) + runs * octo_max_u64(search->given_events, RUN_EVENTS);
 }
 
-static void large_cuts(struct min_search *search)
+/* While many are left, each cut gets several orders of threads. */
+static void faults_cut(struct min_search *search)
 {
-    permanent_sooner(search);
-    if (!min_is_short(search))
-        time_shorten(search, 3);
-    min_cuts(search);
+    min_cuts(search, false);
+    if (min_lines(&search->best) > MIN_FEW_FAULTS) {
+        min_effort_bound(search, FAULTS_RUNS);
+        search->tries = MIN_ORDERS;
+        min_cuts(search, false);
+        search->tries = 1;
+    }
+    search->effort_ends = 0;
+    min_tail_cut(search);
 }
 
 static void small_changes(struct min_search *search)
@@ -296,37 +308,33 @@ static void small_changes(struct min_search *search)
               "deleting");
 }
 
-void min_programs(struct min_search *search, bool thorough)
+void min_programs(struct min_search *search)
 {
-    search->effort = thorough ? 0 : octo_max_u64(EFFORT_RUNS * search->cost.events, EFFORT_EVENTS);
+    const struct octo_plan *const best = &search->best;
+
     search->tries = 1;
-    if (plan_operations(&search->best) > 0)
-        min_workload_guess(search);
-    large_cuts(search);
-    search->tries = MIN_ORDERS;
+    min_start_anchor(&search->best, search->events);
+    min_tail_cut(search);
+    permanent_sooner(search);
     if (!min_is_short(search))
-        large_cuts(search);
-    min_effort_bound(search);
-    search->tries = 1;
-    small_changes(search);
-    search->tries = MIN_ORDERS;
-    min_cuts(search);
-    small_changes(search);
-    min_round_times(search);
+        time_shorten(search, 3);
+    min_loosen(search);
+    if (plan_operations(best) > 0)
+        min_workload_guess(search);
+    faults_cut(search);
+    min_messages_float(search);
+    min_effort_bound(search, min_faults(best) > 0 ? OPERATIONS_RUNS : ALONE_RUNS);
+    min_cuts(search, true);
+    if (min_faults(best) > 0 || min_is_short(search))
+        min_effort_bound(search, min_faults(best) > 0 ? SMALL_RUNS : 2 * SMALL_RUNS);
+    if (min_faults(best) == 0 || plan_operations(best) <= MIN_MANY_OPERATIONS) {
+        small_changes(search);
+        search->tries = MIN_ORDERS;
+        min_cuts(search, true);
+        small_changes(search);
+        min_round_times(search);
+    }
+    min_effort_bound(search, SMALL_RUNS);
+    min_programs_losses(search);
     search->effort_ends = 0;
-}
-
-/* A plan that is left without operations would have them generated again. */
-bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch)
-{
-    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
-    struct min_replay replay;
-    const bool alike = min_record_watched(&search->best, search->machine, watch, &plan, &replay) &&
-                       min_alike(search, &replay);
-
-    min_plan_header(&plan, &search->best);
-    if (alike && (plan_operations(&plan) > 0 || plan_operations(&search->best) == 0))
-        min_adopt(search, &plan, &replay);
-    octo_plan_free(&plan);
-    return alike;
 }

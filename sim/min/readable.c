@@ -1,5 +1,5 @@
 /* The last step: the plan gets named values instead of bits, and its times are rounded. */
-#include "sim/min/min.h"
+#include "sim/min/follow.h"
 
 #define LINES_ROUNDED_MAX 400u /* longest plan whose times are rounded individually */
 /* slots in a line: its values, and then its time */
@@ -50,6 +50,20 @@ static void time_round(uint64_t *time, uint32_t grain)
         *time = (*time + grains[grain] / 2) / grains[grain] * grains[grain];
 }
 
+/* After an event, the run decides a time. */
+static bool is_anchored(const struct octo_plan *plan, const struct octo_plan_line *line,
+                        const uint64_t *time)
+{
+    bool anchored = plan_line_is_wait(line);
+
+    for (uint32_t i = 0; plan->options.host == OCTO_SIM_HOST_PROGRAMS && i < plan->count &&
+                         !min_is_operation(&plan->lines[i]);
+         i++)
+        anchored |=
+            time == &line->at_ns && min_is_anchor(&plan->lines[i]) && plan->lines[i].at_ns <= *time;
+    return anchored;
+}
+
 struct rounding {
     const struct min_search *search;
     uint32_t from, to; /* places, counted through all lines */
@@ -63,7 +77,7 @@ static bool rounded(void *context, uint32_t grain, struct octo_plan *plan)
         return false;
     for (uint32_t i = rounding->from; i < rounding->to; i++) {
         uint64_t *time = time_at(&plan->lines[i / PLACES], i % PLACES);
-        if (time != NULL)
+        if (time != NULL && !is_anchored(plan, &plan->lines[i / PLACES], time))
             time_round(time, grain);
     }
     return true;

@@ -2,6 +2,7 @@
 #include "sim/engine/registry.h"
 #include "common/json/json.h"
 #include "sim/min/program.h"
+#include "sim/plan/tries.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -56,6 +57,14 @@ static void no_return_write(FILE *out, const struct min_no_return *point)
     if (point->after_ns != OCTO_NEVER && point->at_ns - point->after_ns >= PRINTED_NS)
         fprintf(out, "between %.3f and ", (double)point->after_ns / OCTO_MS);
     fprintf(out, "%.3f ms\n", (double)point->at_ns / OCTO_MS);
+}
+
+static void rate_write(FILE *out, const struct plan_rate *rate)
+{
+    if (rate != NULL)
+        fprintf(out, "  fails under %u of %u other schedules\n", rate->failed, rate->tries);
+    else
+        fputs("  the search stopped before it measured the rate that --verify needs\n", out);
 }
 
 static void report_json(FILE *out, const struct min_search *search, const struct summary *summary)
@@ -119,6 +128,8 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     fprintf(out, "  %llu replays, %llu known, %.1f s\n",
             (unsigned long long)min_pool_replays(search->pool),
             (unsigned long long)min_pool_cached(search->pool), summary->seconds);
+    if (search->best.options.host == OCTO_SIM_HOST_PROGRAMS)
+        rate_write(out, plan_rate_of(&search->best));
     no_return_write(out, &summary->no_return);
     if (move_describe(search, summary, note))
         fprintf(out, "%s\n", note);

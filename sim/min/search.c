@@ -18,6 +18,7 @@ uint32_t min_lines(const struct octo_plan *plan)
 
     for (uint32_t i = 0; i < plan->count; i++)
         count += !is_command(&plan->lines[i]) && !min_is_luck(&plan->lines[i]) &&
+                 !plan_line_is_wait(&plan->lines[i]) &&
                  !plan_line_is_branch(&plan->lines[i], PLAN_BRANCH_NO_RETURN);
     return count;
 }
@@ -73,7 +74,8 @@ bool min_alike(const struct min_search *search, const struct min_replay *replay)
 
 struct min_cost min_bound(const struct min_search *search)
 {
-    return (struct min_cost){.events = 2 * search->cost.events + SLACK_EVENTS,
+    return (struct min_cost){.events = 2 * octo_max_u64(search->cost.events, search->given_events) +
+                                       SLACK_EVENTS,
                              .deliveries = UINT64_MAX};
 }
 
@@ -111,6 +113,15 @@ bool min_keep_if_fewer(struct min_search *search, struct min_search *before)
     return fewer;
 }
 
+bool min_effort_is_spent(struct min_search *search)
+{
+    const bool spent =
+        search->effort_ends != 0 && min_pool_effort(search->pool) >= search->effort_ends;
+
+    search->sufficed |= spent;
+    return spent;
+}
+
 uint32_t min_take_first(struct min_search *search, min_candidate candidate, void *context,
                         struct min_cost bound)
 {
@@ -121,10 +132,8 @@ uint32_t min_take_first(struct min_search *search, min_candidate candidate, void
     const bool pinned =
         !search->any_culprit && plan_operations(&search->best) == search->best.count;
 
-    if (search->effort_ends != 0 && min_pool_effort(search->pool) >= search->effort_ends) {
-        search->sufficed = true;
+    if (min_effort_is_spent(search))
         return UINT32_MAX;
-    }
     min_pool_require(search->pool, search->symptom,
                      pinned && search->best.count > 0 ? search->culprit : 0);
     const uint32_t number =

@@ -2,7 +2,7 @@
  *
  * A replay takes seconds, so the search begins with a guess: the operations that the verdict cites.
  * Every operation keeps its client and its time, so those that overlapped still do. */
-#include "sim/min/min.h"
+#include "sim/min/follow.h"
 #include "sim/scenario/programs.h"
 #include "sim/workload/generated/op_lines.h"
 
@@ -48,26 +48,6 @@ struct citations {
     int64_t keys[MIN_CITED_MAX * GENERATED_PARTS_MAX]; /* once for each of those that uses it */
     uint32_t key_count;
 };
-
-/* Reads the lines `cites` and `serves` of the trace (docs/programs.md). */
-void min_citations_watch(void *context, uint64_t event, const char *text)
-{
-    struct min_citations *const cited = context;
-    const char *const what = strlen(text) > MIN_TRACE_WHAT ? text + MIN_TRACE_WHAT : "";
-    unsigned long long us, ns;
-    unsigned client;
-
-    if (strncmp(what + strspn(what, " "), "serves ", 7) == 0 &&
-        sscanf(text, "%*u %llu.%llu", &us, &ns) == 2) {
-        cited->serves = us * 1000 + ns;
-        cited->start_events = event;
-    }
-    if (cited->count < MIN_CITED_MAX &&
-        sscanf(what, " cites client=%u sequence=%*u began-ns=%llu", &client, &ns) == 2) {
-        cited->items[cited->count].client = client - 1;
-        cited->items[cited->count++].began = ns;
-    }
-}
 
 uint32_t min_citations_of(const struct min_citations *given, const struct octo_plan_line *line)
 {
@@ -262,7 +242,7 @@ void min_workload_shrink(struct min_search *search)
 {
     parts_remove(search);
     while (!min_stop && transactions_merge(search)) {
-        min_cuts(search);
+        min_cuts(search, true);
         parts_remove(search);
     }
     clients_remove(search);

@@ -1,5 +1,6 @@
 #include "sim/plan/waits.h"
 
+#include "sim/plan/parse.h"
 #include "sim/scenario/programs.h"
 
 const char *plan_line_text(const uint8_t *data, const struct octo_plan_line *line,
@@ -54,6 +55,7 @@ void plan_line_float(struct octo_plan_line *line, octo_time_ns from)
 
 struct loss {
     char word[PLAN_PATTERN_BYTES], files[PLAN_PATTERN_BYTES];
+    uint64_t seed;
 };
 
 /* Reads the next item of a list. Returns false at its end. */
@@ -66,14 +68,18 @@ static bool loss_take(const char **text, struct loss *loss)
     *text = files + strcspn(files, ", ");
     (void)snprintf(loss->word, sizeof loss->word, "%.*s", (int)size, word);
     (void)snprintf(loss->files, sizeof loss->files, "%.*s", (int)(*text - files), files);
+    char *const colon = strchr(loss->word, ':');
+    loss->seed = 0;
+    if (colon != NULL && plan_number(colon + 1, 16, UINT64_MAX, &loss->seed))
+        *colon = '\0';
     return size > 0;
 }
 
-bool plan_loses(const char *patterns, const char *word, const char *path)
+bool plan_loses(const char *patterns, const char *word, const char *path, uint64_t *seed)
 {
     for (struct loss loss; loss_take(&patterns, &loss);) {
-        if ((strcmp(loss.word, word) == 0 || strcmp(loss.word, "any") == 0) &&
-            trigger_path_matches(loss.files, path))
+        *seed = loss.seed;
+        if (strcmp(loss.word, word) == 0 && trigger_path_matches(loss.files, path))
             return true;
     }
     return false;
@@ -81,9 +87,9 @@ bool plan_loses(const char *patterns, const char *word, const char *path)
 
 static bool losses_are_valid(const char *patterns)
 {
-    static const char *const words[] = {"any",      "create", "write",  "truncate",
-                                        "allocate", "punch",  "rename", "link",
-                                        "symlink",  "unlink", "mkdir",  "rmdir"};
+    static const char *const words[] = {"any",   "create", "write", "truncate", "allocate",
+                                        "punch", "rename", "link",  "symlink",  "unlink",
+                                        "mkdir", "rmdir",  "torn",  "zeros",    "garbage"};
 
     for (struct loss loss; loss_take(&patterns, &loss);) {
         bool known = false;

@@ -24,7 +24,8 @@ bool plan_line_may_float(const struct octo_plan_line *line);
 bool plan_line_floats(const struct octo_plan_line *line);
 void plan_line_float(struct octo_plan_line *line, octo_time_ns from);
 
-/* plan_loses says whether a text of `loses=` names a change. */
-bool plan_loses(const char *patterns, const char *word, const char *path);
+/* plan_loses says whether a text of `loses=` has a word for a file. It then sets *seed to what
+ * follows the word, as in "torn:2f", or to 0. */
+bool plan_loses(const char *patterns, const char *word, const char *path, uint64_t *seed);
 
 #endif

@@ -239,7 +239,7 @@ class Searches(Checkpoints):
         self.assertEqual(self.tool("octo-sim", "--replay", "brief.plan", "--strict", status=1).stderr, "")
 
     def test_crashes_before_the_one_that_matters_are_removed(self):
-        """Its line names the node's fourth incarnation, which has to become the first."""
+        """Its line names the node's fourth incarnation, and has to do without that."""
         self.scenario(node="[ ! -e busy ] || echo octo: violated x y; sleep 1; : >busy; sync . busy; rm busy; exec sleep 99",
                       check="true", time="3s", more="faults:\n  kill: on\n  crash-at-io: on\n")
         kills = "".join(f"crash by=n1 time={time}00ms fault=kill down=10ms\n" for time in (8, 9, 10))
@@ -247,7 +247,7 @@ class Searches(Checkpoints):
             f"octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\n{kills}"
             "crash-at-io by=n1 life=4 what=unlink path=busy nth=1 how=before down=10ms\n")
         plan = self.tool("octo-min", "long.plan", status=0).stdout
-        self.assertEqual(re.findall(r"(?m)^crash\S* \S+ \S+", plan), ["crash-at-io by=n1 life=1"])
+        self.assertEqual(re.findall(r"(?m)^crash.* fault=(\S+)", plan), ["power-loss"])
         self.assertIn("n1 is about to delete busy, and loses power\n", plan)
 
     def test_a_power_loss_loses_only_the_change_that_matters(self):
@@ -265,7 +265,7 @@ class Searches(Checkpoints):
         for given in "long.plan", "short.plan":
             self.tool("octo-min", given, "-o", "short.plan", status=0)
             plan = (self.folder / "short.plan").read_text()
-            self.assertEqual(re.findall(r"(?m)^file-lost .* path=(\w+)", plan), ["c"], plan)
+            self.assertEqual(re.findall(r'(?m)(?:^file-lost .* path=| loses="write )(\w+)[ "]', plan), ["c"], plan)
             self.assertRegex(plan, r"n1 loses the write of 2 bytes at 0 of c, [^;]*\(missing: fsync of c\)\n")
             self.assertEqual(self.tool("octo-sim", "--replay", "short.plan", "--strict", status=1).stderr, "")
 

@@ -73,7 +73,7 @@ def minimized(case, scenario, signature):
     """Returns the first word of each line of the minimized plan."""
     seed = case.failing_run(signature, scenario=scenario)["seed"]
     plan = case.tool("octo-min", "--scenario", scenario, "--seed", seed, "--for", 0, "-q", status=0).stdout
-    return [line.split()[0] for line in plan.split("\nexpect ")[1].splitlines()[1:] if line.strip() and line[0] != "#"]
+    return [line.split()[0] for line in plan.split("\nexpect ")[1].splitlines()[1:] if line.strip() and not line.startswith(("#", "wait ", "rate ", "cites ", "routine "))]
 
 
 class Failures(Case):

@@ -1,0 +1,133 @@
+/* Keeps what a run of programs does, as typed events. */
+#include "sim/base/host_memory.h"
+#include "sim/min/follow.h"
+#include "sim/min/replay.h"
+#include "sim/world/survey.h"
+
+#include <stdlib.h>
+
+#define EVENTS_MAX (1u << 20)
+
+static void event_add(struct min_events *events, struct min_event added)
+{
+    struct node_event *const event = &added.event;
+    const size_t text = event->text != NULL ? strlen(event->text) + 1 : 0;
+    const size_t target = event->target != NULL ? strlen(event->target) + 1 : 0;
+
+    if (events->count == EVENTS_MAX)
+        return;
+    if (events->count == events->capacity) {
+        events->capacity = 2 * events->capacity + 1024;
+        struct min_event *const items = realloc(events->items, events->capacity * sizeof *items);
+        host_memory_require(items != NULL);
+        events->items = items;
+    }
+    added.texts = malloc(text + target + 1);
+    host_memory_require(added.texts != NULL);
+    if (event->text != NULL)
+        event->text = memcpy(added.texts, event->text, text);
+    if (event->target != NULL)
+        event->target = memcpy(added.texts + text, event->target, target);
+    events->items[events->count++] = added;
+}
+
+static void event_take(void *context, octo_time_ns now, const struct node_event *event,
+                       octo_node_id leader, uint64_t number)
+{
+    struct min_events *const events = context;
+
+    event_add(events, (struct min_event){.at = now, .leader = leader, .event = *event});
+    if (event->kind == EVENT_SERVING) {
+        events->cited.serves = now;
+        events->cited.start_events = number;
+    }
+}
+
+static void citation_take(void *context, uint32_t client, octo_time_ns began)
+{
+    struct min_citations *const cited = &((struct min_events *)context)->cited;
+
+    if (cited->count == MIN_CITED_MAX)
+        return;
+    cited->items[cited->count].client = client;
+    cited->items[cited->count++].began = began;
+}
+
+static void loss_take(void *context, octo_time_ns now, octo_node_id node, const char *word,
+                      const char *path)
+{
+    event_add(context,
+              (struct min_event){.at = now, .event = {.node = node, .text = word, .target = path}});
+}
+
+void min_events_free(struct min_events *events)
+{
+    for (size_t i = 0; i < events->count; i++)
+        free(events->items[i].texts);
+    free(events->items);
+    *events = (struct min_events){.count = 0};
+}
+
+bool min_events_record(struct min_search *search, const struct octo_plan *from,
+                       const struct octo_watch *watch, struct octo_plan *plan,
+                       struct min_replay *replay)
+{
+    const struct run_survey survey = {search->events, event_take, citation_take, loss_take};
+
+    min_events_free(search->events);
+    search->events->cited.keys = search->cited.keys;
+    run_survey = &survey;
+    const bool ran = min_record_watched(from, search->machine, watch, plan, replay);
+    run_survey = NULL;
+    search->cited = search->events->cited;
+    return ran;
+}
+
+static octo_time_ns last_wait_time(const struct octo_plan *plan, uint32_t most, uint32_t *count)
+{
+    octo_time_ns at = 0;
+
+    *count = 0;
+    for (uint32_t i = 0; i < plan->count && *count < most; i++) {
+        at = plan_line_is_wait(&plan->lines[i]) ? plan->lines[i].at_ns : at;
+        *count += plan_line_is_wait(&plan->lines[i]);
+    }
+    return at;
+}
+
+octo_time_ns min_time_recorded(const struct octo_plan *recording, const struct octo_plan *plan,
+                               octo_time_ns time)
+{
+    uint32_t fired;
+    const octo_time_ns is = last_wait_time(recording, UINT32_MAX, &fired);
+    const octo_time_ns was = last_wait_time(plan, fired, &fired);
+
+    return time >= was ? time - was + is : time;
+}
+
+/* A plan without operations has them generated. So it gets none, and another keeps at least one. */
+bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch)
+{
+    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
+    struct min_replay replay;
+    const struct octo_plan *const best = &search->best;
+    const bool alike =
+        min_events_record(search, best, watch, &plan, &replay) && min_alike(search, &replay);
+
+    min_plan_header(&plan, best);
+    plan.quiet_ns = min_time_recorded(&plan, best, best->quiet_ns);
+    plan.stage_ns = min_time_recorded(&plan, best, best->stage_ns);
+    if (plan_operations(best) == 0)
+        (void)min_lines_drop(&plan, min_is_operation);
+    if (alike && (plan_operations(&plan) > 0 || plan_operations(best) == 0))
+        min_adopt(search, &plan, &replay);
+    search->events->name = alike ? min_plan_name(best, 0) : 0;
+    octo_plan_free(&plan);
+    return alike;
+}
+
+bool min_events_update(struct min_search *search)
+{
+    return !min_stop && (search->events->name == min_plan_name(&search->best, 0) ||
+                         min_programs_confirm(search, NULL));
+}

@@ -1,0 +1,264 @@
+/* A recording names its faults by times and counts, which any cut changes. These steps come before
+ * the cuts, and replace those names. */
+#include "sim/min/follow.h"
+
+#include "sim/base/host_memory.h"
+
+#define FLOATED_MOST 8u
+
+/* ---- Changes to a plan ----------------------------------------------------------------------- */
+
+bool min_is_operation(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_PLAN_OP;
+}
+
+bool min_is_fault(const struct octo_plan_line *line)
+{
+    return !min_is_small(line) && !plan_line_is_wait(line) && line->key.purpose != OCTO_PLAN_OP &&
+           line->key.purpose != OCTO_DECIDE_BRANCH;
+}
+
+uint32_t min_faults(const struct octo_plan *plan)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        count += min_is_fault(&plan->lines[i]);
+    return count;
+}
+
+uint32_t min_fault_at(const struct octo_plan *plan, uint32_t number)
+{
+    uint32_t index = 0;
+
+    while (index < plan->count && (!min_is_fault(&plan->lines[index]) || number-- > 0))
+        index++;
+    return index;
+}
+
+uint32_t min_last_fault(const struct octo_plan *plan)
+{
+    return min_fault_at(plan, min_faults(plan) - 1);
+}
+
+bool min_is_outcome(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_FILE_KEPT || line->key.purpose == OCTO_DECIDE_FILE_LOST;
+}
+
+struct octo_plan min_plan_copy(const struct octo_plan *plan)
+{
+    struct octo_plan copy;
+
+    host_memory_require(octo_plan_copy(&copy, plan));
+    return copy;
+}
+
+void min_line_insert(struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    uint32_t at = 0;
+
+    while (at < plan->count && plan->lines[at].key.purpose != OCTO_PLAN_OP &&
+           plan->lines[at].at_ns < line->at_ns)
+        at++;
+    host_memory_require(octo_plan_add(plan, line));
+    memmove(plan->lines + at + 1, plan->lines + at, (plan->count - 1 - at) * sizeof *line);
+    plan->lines[at] = *line;
+}
+
+void min_text_set(struct octo_plan *plan, struct octo_plan_line *line, enum plan_value name,
+                  const char *text)
+{
+    host_memory_require(plan_line_set_bytes(plan, line, name, text, (uint32_t)strlen(text)));
+}
+
+bool min_lines_drop(struct octo_plan *plan, bool (*drops)(const struct octo_plan_line *line))
+{
+    const uint32_t count = plan->count;
+
+    plan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!drops(&plan->lines[i]))
+            plan->lines[plan->count++] = plan->lines[i];
+    }
+    return plan->count < count;
+}
+
+static bool awaits_election(const struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    struct trigger trigger;
+
+    return plan_line_trigger(&plan->options, plan->data, line, &trigger) == NULL &&
+           trigger.kind == EVENT_LEADER;
+}
+
+/* An election belongs to the fault before it, and any other wait to the one after it. */
+void min_fault_remove(struct octo_plan *plan, uint32_t index)
+{
+    const struct octo_plan_line fault = plan->lines[index];
+    const bool crashes =
+        fault.key.purpose == OCTO_DECIDE_CRASH || fault.key.purpose == OCTO_DECIDE_CRASH_AT_IO;
+    const uint32_t count = plan->count;
+    uint32_t first = index, next = index + 1;
+
+    while (next < count && !min_is_fault(&plan->lines[next]))
+        next++;
+    const bool shares = next < count && plan->lines[next].at_ns < fault.at_ns + OCTO_MS;
+    while (!shares && first > 0 && !min_is_fault(&plan->lines[first - 1]))
+        first--;
+    plan->count = first;
+    for (uint32_t i = first; i < count; i++) {
+        struct octo_plan_line line = plan->lines[i];
+        const bool own = crashes && i > index && line.key.actor == fault.key.actor;
+        line.key.incarnation -= own && line.key.incarnation > 1;
+        const bool goes = min_is_anchor(&line)
+                              ? i < next && awaits_election(plan, &line) == (i > index)
+                              : own && min_is_outcome(&line) && line.at_ns <= fault.at_ns;
+        if (i != index && !goes)
+            plan->lines[plan->count++] = line;
+    }
+}
+
+void min_crash_time(struct octo_plan_line *line)
+{
+    const struct octo_plan_line given = *line;
+
+    *line = plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_POWER_LOSS, given.key.actor);
+    line->at_ns = given.at_ns + 1;
+    plan_line_set(line, VALUE_DOWN, plan_line_value(&given, VALUE_DOWN));
+}
+
+static octo_time_ns time_moved(octo_time_ns time, octo_time_ns at, int64_t ns)
+{
+    return time <= at ? time : ns < 0 && time - at <= (uint64_t)-ns ? at + 1 : time + (uint64_t)ns;
+}
+
+void min_time_insert(struct octo_plan *plan, octo_time_ns at, int64_t ns)
+{
+    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
+        const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
+        const octo_time_ns began = line->at_ns;
+        line->at_ns = time_moved(began, at, ns);
+        if (line->timed && plan_line_has(line, length)) {
+            const octo_time_ns end = time_moved(began + plan_line_value(line, length), at, ns);
+            plan_line_set(line, length,
+                          octo_min_u64(octo_max_u64(end - line->at_ns, 1), PLAN_DURATION_MAX));
+        }
+        if (plan_line_has(line, VALUE_FROM))
+            plan_line_set(line, VALUE_FROM, time_moved(plan_line_from(line), at, ns));
+    }
+    plan->quiet_ns = time_moved(plan->quiet_ns, at, ns);
+    plan->stage_ns = time_moved(plan->stage_ns, at, ns);
+}
+
+/* ---- The steps ------------------------------------------------------------------------------- */
+
+static bool only_copy(void *context, uint32_t number, struct octo_plan *plan)
+{
+    return number == 0 && octo_plan_copy(plan, context);
+}
+
+bool min_fails(const struct min_search *search, struct octo_plan *plan)
+{
+    struct octo_plan copy = {.count = 0};
+    struct min_replay replay;
+
+    min_pool_require(search->pool, search->symptom, 0);
+    const bool fails =
+        !min_stop && min_pool_first(search->pool, search->signature, min_bound(search), only_copy,
+                                    plan, &copy, &replay) == 0;
+    octo_plan_free(&copy);
+    octo_plan_free(plan);
+    return fails;
+}
+
+/* This changes no past, so it needs no anchor. The last fault is the most likely to be needed. */
+void min_tail_cut(struct min_search *search)
+{
+    uint32_t needed = 0;
+
+    for (bool first = true; !min_stop && needed < min_faults(&search->best); first = false) {
+        const uint32_t all = min_faults(&search->best), kept = first ? all - 1 : (needed + all) / 2;
+        struct octo_plan plan = min_plan_copy(&search->best);
+        for (uint32_t left = all; left > kept; left--)
+            min_fault_remove(&plan, min_last_fault(&plan));
+        if (!min_try(search, &plan, 1, "deleting"))
+            needed = kept + 1;
+    }
+}
+
+static bool has_anchor(const struct octo_plan *plan)
+{
+    bool found = false;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        found |= min_is_anchor(&plan->lines[i]);
+    return found;
+}
+
+static void counts_drop(struct octo_plan *plan, const struct min_events *events)
+{
+    (void)min_lines_drop(plan, min_is_small);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan->lines[i].key.purpose == OCTO_DECIDE_CRASH_AT_IO)
+            min_crash_time(&plan->lines[i]);
+        if (plan->lines[i].timed && plan->lines[i].fault == OCTO_FAULT_POWER_LOSS)
+            min_losses_name(plan, i, events);
+    }
+}
+
+/* The last form keeps the small lines, and with them the run. */
+void min_loosen(struct min_search *search)
+{
+    static const uint32_t forms[] = {ANCHOR_RARE, 0, ANCHOR_RARE | ANCHOR_NEAR,
+                                     ANCHOR_RARE | ANCHOR_EARLIER, ANCHOR_RARE};
+    const uint32_t count = sizeof forms / sizeof forms[0];
+    bool taken = min_faults(&search->best) == 0;
+
+    if (!has_anchor(&search->best))
+        min_anchors_probe(search, 1);
+    for (uint32_t i = 0; i < count && !taken && !min_stop; i++) {
+        struct octo_plan plan = min_plan_copy(&search->best);
+        if (!has_anchor(&plan))
+            min_anchors_set(&plan, search->events, forms[i] | ANCHOR_FOR_CUTS);
+        if (i + 1 < count)
+            counts_drop(&plan, search->events);
+        taken = min_try(search, &plan, 1, "anchoring");
+    }
+}
+
+/* The message of a client moves with its operation. Messages count clients from c0. */
+static octo_time_ns operation_before(const struct octo_plan *plan,
+                                     const struct octo_plan_line *line)
+{
+    const uint8_t client = (uint8_t)octo_max_u64(line->key.actor, line->key.target);
+    octo_time_ns began = line->at_ns;
+
+    for (const struct octo_plan_line *op = plan->lines; op < plan->lines + plan->count; op++) {
+        if (op->key.purpose == OCTO_PLAN_OP && op->key.actor == client + 1 &&
+            op->at_ns <= line->at_ns)
+            began = op->at_ns;
+    }
+    return began;
+}
+
+void min_messages_float(struct min_search *search)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < search->best.count; i++)
+        count += plan_line_may_float(&search->best.lines[i]) &&
+                 !plan_line_floats(&search->best.lines[i]);
+    if (count == 0 || count > FLOATED_MOST || !min_events_update(search))
+        return;
+    for (uint32_t exact = 0; exact < 2; exact++) {
+        struct octo_plan plan = min_plan_copy(&search->best);
+        for (struct octo_plan_line *line = plan.lines; line < plan.lines + plan.count; line++) {
+            if (plan_line_may_float(line))
+                plan_line_float(line, exact ? line->at_ns : operation_before(&plan, line));
+        }
+        if (min_try(search, &plan, 1, "anchoring"))
+            return;
+    }
+}

@@ -1,0 +1,121 @@
+/* The steps that make a plan of programs follow them (docs/checkpoints.md).
+ *
+ * - events.c runs the best plan, and keeps its events.
+ * - anchors.c chooses the events that faults wait for, and patterns.c describes them.
+ * - follow.c frees a recording from its counts, so that lines can be cut.
+ * - rates.c chooses the form of a small plan that fails under the most schedules. */
+#ifndef OCTO_SIM_MIN_FOLLOW_H
+#define OCTO_SIM_MIN_FOLLOW_H
+
+#include "sim/min/min.h"
+#include "sim/plan/waits.h"
+
+#define MIN_FEW_FAULTS 5u
+#define MIN_MANY_OPERATIONS \
+    30u /* A failure that needs more needs load, which is better generated. */
+
+/* ---- events.c -------------------------------------------------------------------------------- */
+
+/* An entry without a kind is a lost change: `text` is its word, and `target` its path. */
+struct min_event {
+    octo_time_ns at;
+    octo_node_id leader;
+    struct node_event event;
+    char *texts; /* This holds those of `event`. */
+};
+
+struct min_events {
+    struct min_event *items; /* in their order; only the first million */
+    size_t count, capacity;
+    struct min_citations cited;
+    uint64_t loose; /* Bit n: the nth fault from the last needs no event (min_anchors_probe). */
+    uint64_t name;  /* of the plan that has the times and the nodes of these events */
+};
+
+/* min_events_record is min_record_watched, and also replaces search->events and search->cited. */
+bool min_events_record(struct min_search *search, const struct octo_plan *from,
+                       const struct octo_watch *watch, struct octo_plan *plan,
+                       struct min_replay *replay);
+/* min_events_update makes them those of the best plan, unless they are. False: its failure is gone,
+ * or the search is stopped. */
+bool min_events_update(struct min_search *search);
+/* min_time_recorded moves a time after the waits of a plan to the clock of its recording. */
+octo_time_ns min_time_recorded(const struct octo_plan *recording, const struct octo_plan *plan,
+                               octo_time_ns time);
+void min_events_free(struct min_events *events);
+
+/* ---- patterns.c: these leave out the words with digits, which differ between runs ------------ */
+
+/* min_trigger_of returns false if nothing is left of an event's text. */
+bool min_trigger_of(const struct node_event *event, struct trigger *trigger);
+void min_files_of(const char *path, char pattern[TRIGGER_TEXT_BYTES]);
+
+/* ---- anchors.c: the plan must have the times and the nodes of the events --------------------- */
+
+enum min_anchor {
+    ANCHOR_RARE = 1u << 0,      /* The last fault follows a rare event, */
+    ANCHOR_NEAR = 1u << 1,      /* and the last event of its node, */
+    ANCHOR_ANSWER = 1u << 2,    /* and the last answer to a client. */
+    ANCHOR_EARLIER = 1u << 3,   /* Other faults follow events that are hardly near by chance. */
+    ANCHOR_ELECTIONS = 1u << 4, /* What comes after a change of the leader waits for it. */
+    ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger relies on an earlier fault. */
+};
+
+/* min_start_anchor makes the plan wait for the cluster's start, which leaves its run as it is.
+ * min_anchors_set replaces all other waits. A `crash-at-io` line that gets one becomes timed. */
+void min_start_anchor(struct octo_plan *plan, const struct min_events *events);
+void min_anchors_set(struct octo_plan *plan, const struct min_events *events, uint32_t anchors);
+/* min_anchors_probe finds out which of the last `count` faults of the best plan are near an event
+ * only by chance. */
+void min_anchors_probe(struct min_search *search, uint32_t count);
+/* min_is_anchor says whether a line is such another wait. */
+bool min_is_anchor(const struct octo_plan_line *line);
+
+/* ---- follow.c -------------------------------------------------------------------------------- */
+
+/* min_is_fault says whether a line is neither small, an operation, a wait nor a branch. min_faults
+ * counts those. min_fault_at and min_last_fault return the index of one, or the count of lines. */
+bool min_is_fault(const struct octo_plan_line *line);
+bool min_is_operation(const struct octo_plan_line *line);
+uint32_t min_faults(const struct octo_plan *plan);
+uint32_t min_fault_at(const struct octo_plan *plan, uint32_t number);
+uint32_t min_last_fault(const struct octo_plan *plan);
+/* min_is_outcome says whether a line names one change at a power loss by its count. */
+bool min_is_outcome(const struct octo_plan_line *line);
+
+/* These three end the program if memory is exhausted. min_line_insert puts a line before the others
+ * of its time. */
+struct octo_plan min_plan_copy(const struct octo_plan *plan);
+void min_line_insert(struct octo_plan *plan, const struct octo_plan_line *line);
+void min_text_set(struct octo_plan *plan, struct octo_plan_line *line, enum plan_value name,
+                  const char *text);
+/* min_fails says whether a plan has the failure, and frees it. The best one stays. */
+bool min_fails(const struct min_search *search, struct octo_plan *plan);
+/* min_lines_drop returns whether it has removed any. */
+bool min_lines_drop(struct octo_plan *plan, bool (*drops)(const struct octo_plan_line *line));
+/* min_fault_remove removes a line with the waits that depend on it, and lowers later incarnations.
+ */
+void min_fault_remove(struct octo_plan *plan, uint32_t index);
+/* min_crash_time turns a `crash-at-io` line into a power loss just after its instant. */
+void min_crash_time(struct octo_plan_line *line);
+/* min_time_insert moves all that comes after a time, and the ends of the faults that span it. */
+void min_time_insert(struct octo_plan *plan, octo_time_ns at, int64_t ns);
+
+/* min_tail_cut removes the faults after the last needed one. min_loosen anchors that, and drops the
+ * small lines; the events must be those of the best plan up to there. min_messages_float frees the
+ * faults of messages from their counts. */
+void min_tail_cut(struct min_search *search);
+void min_loosen(struct min_search *search);
+void min_messages_float(struct min_search *search);
+
+/* ---- losses.c -------------------------------------------------------------------------------- */
+
+/* min_losses_name gives a timed power loss the patterns of all that it has lost, if they fit. */
+void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_events *events);
+
+/* ---- rates.c --------------------------------------------------------------------------------- */
+
+/* `clients` is their number in the given run. */
+void min_most_failing(struct min_search *search, uint64_t clients);
+
+#endif

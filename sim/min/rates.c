@@ -1,0 +1,213 @@
+/* The smallest plan often fails under only its own schedule. This tries other forms of it under
+ * several schedules, and keeps the one that fails most often. Those schedules are not the ones of
+ * the recorded rate, which the choice would inflate. */
+#include "sim/min/follow.h"
+#include "sim/min/replay.h"
+#include "sim/plan/tries.h"
+#include "sim/scenario/programs.h"
+
+#define SCHEDULES   6u
+#define ENOUGH      5u  /* A form that fails so often ends the search. */
+#define IN_A_ROW    4u  /* So many failures without a miss count as all. */
+#define HOPELESS    2u  /* A form is dropped after so many misses more than failures. */
+#define FORMS_RUNS  14u /* These two are efforts. */
+#define FAULTS_RUNS 4u
+#define OUTAGE_NS   (300 * OCTO_MS)
+
+/* A form has these bits, and those of enum min_anchor. */
+enum {
+    FORM_OWN_WAITS = 1u << 8, /* The waits stay as they are. */
+    FORM_GENERATED = 1u << 9, /* The operations are generated, and so go on during a wait. */
+    FORM_LONGER = 1u << 10,   /* Each outage lasts a second longer. */
+    FORM_PEERS = 1u << 11,    /* A short crash also hits the node that has no fault. */
+    FORM_NO_SMALL = 1u << 12,
+};
+
+struct contest {
+    struct min_search *search;
+    struct octo_plan given; /* It has the times of the events. */
+    uint64_t clients;
+    struct entrant {
+        struct octo_plan plan;
+        uint32_t form, failures;
+        uint32_t failing; /* the number of a try that fails */
+    } best;
+};
+
+/* ---- Forms ----------------------------------------------------------------------------------- */
+
+static void outages_lengthen(struct octo_plan *plan)
+{
+    octo_time_ns done = OCTO_NEVER;
+
+    for (uint32_t i = plan->count; i-- > 0;) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        const octo_time_ns end = octo_min_u64(min_line_end(line), plan->quiet_ns);
+        if (!line->timed || !min_is_fault(line) || end < line->at_ns + OUTAGE_NS || end > done)
+            continue;
+        done = line->at_ns + (end - line->at_ns) / 2;
+        min_time_insert(plan, done, OCTO_SECOND);
+    }
+    plan->quiet_ns += OCTO_SECOND / 2;
+}
+
+/* If one of two peers restarts, the failure may need that one to win the next election. */
+static void peer_add(struct octo_plan *plan)
+{
+    uint32_t spared = (2u << plan->options.node_count) - 2, shortest = plan->count;
+    const uint32_t last = min_last_fault(plan);
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        if (!line->timed || line->none || line->key.purpose != OCTO_DECIDE_CRASH)
+            continue;
+        spared &= ~(1u << line->key.actor);
+        if (shortest == plan->count ||
+            (i != last && plan_line_value(line, VALUE_DOWN) <=
+                              plan_line_value(&plan->lines[shortest], VALUE_DOWN)))
+            shortest = i;
+    }
+    if (shortest == plan->count || spared == 0 || min_faults(plan) >= MIN_FEW_FAULTS)
+        return;
+    struct octo_plan_line twin = plan->lines[shortest];
+    twin.key.actor = (uint8_t)__builtin_ctz(spared);
+    twin.at_ns++;
+    min_line_insert(plan, &twin);
+}
+
+static struct octo_plan form_make(const struct contest *contest, uint32_t form)
+{
+    struct octo_plan plan = min_plan_copy(&contest->given);
+
+    (void)min_lines_drop(&plan, min_is_luck);
+    min_start_anchor(&plan, contest->search->events);
+    if ((form & FORM_OWN_WAITS) == 0)
+        min_anchors_set(&plan, contest->search->events, form);
+    if (min_faults(&plan) == 0)
+        return plan;
+    if ((form & FORM_NO_SMALL) != 0)
+        (void)min_lines_drop(&plan, min_is_small);
+    if ((form & FORM_GENERATED) != 0 && min_lines_drop(&plan, min_is_operation))
+        plan.options.tuning.engine_values[PROGRAMS_CLIENTS] = contest->clients;
+    if ((form & FORM_LONGER) != 0)
+        outages_lengthen(&plan);
+    if ((form & FORM_PEERS) != 0)
+        peer_add(&plan);
+    return plan;
+}
+
+/* ---- The contest ----------------------------------------------------------------------------- */
+
+struct attempt {
+    const struct octo_plan *plan;
+    uint32_t number;
+};
+
+static bool attempt_make(void *context, uint32_t number, struct octo_plan *plan)
+{
+    const struct attempt *const attempt = context;
+
+    return number == 0 && plan_try_make(plan, attempt->plan, attempt->number);
+}
+
+static bool fails(const struct contest *contest, struct attempt attempt)
+{
+    struct octo_plan plan;
+    const bool failed =
+        plan_try_make(&plan, attempt.plan, attempt.number) && min_fails(contest->search, &plan);
+
+    min_progress(contest->search, "other schedules");
+    return failed;
+}
+
+/* The entrant becomes the best if it fails at least `least` times, and is freed otherwise. */
+static bool enter(struct contest *contest, struct entrant entrant, uint32_t least)
+{
+    const bool tried = !min_stop && !min_effort_is_spent(contest->search);
+
+    for (uint32_t i = 0; tried && i < SCHEDULES && entrant.failures + SCHEDULES - i >= least &&
+                         i < 2 * entrant.failures + HOPELESS;
+         i++) {
+        if (fails(contest, (struct attempt){&entrant.plan, PLAN_TRY_CHOOSING + i}) &&
+            entrant.failures++ == 0)
+            entrant.failing = PLAN_TRY_CHOOSING + i;
+        if (i + 1 == IN_A_ROW && entrant.failures == IN_A_ROW)
+            entrant.failures = i = SCHEDULES;
+    }
+    const bool wins = entrant.failures >= least;
+    octo_plan_free(wins ? &contest->best.plan : &entrant.plan);
+    if (wins)
+        contest->best = entrant;
+    return wins;
+}
+
+static void form_enter(struct contest *contest, uint32_t form, uint32_t least)
+{
+    (void)enter(contest, (struct entrant){.plan = form_make(contest, form), .form = form}, least);
+}
+
+/* Each change applies to the best form so far. */
+static void forms_try(struct contest *contest)
+{
+    static const uint32_t changes[] = {FORM_GENERATED,
+                                       ANCHOR_EARLIER | ANCHOR_ELECTIONS,
+                                       FORM_PEERS,
+                                       FORM_GENERATED | FORM_LONGER | ANCHOR_EARLIER |
+                                           ANCHOR_ELECTIONS,
+                                       ANCHOR_RARE | ANCHOR_EARLIER,
+                                       ANCHOR_NEAR,
+                                       FORM_LONGER,
+                                       ANCHOR_ANSWER | ANCHOR_RARE,
+                                       FORM_OWN_WAITS,
+                                       FORM_PEERS | ANCHOR_EARLIER | ANCHOR_ELECTIONS,
+                                       ANCHOR_ELECTIONS,
+                                       FORM_NO_SMALL};
+    const struct entrant *const best = &contest->best;
+
+    if (plan_operations(&contest->given) > MIN_MANY_OPERATIONS)
+        contest->best.form |= FORM_GENERATED;
+    form_enter(contest, best->form, 0);
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0] && best->failures < ENOUGH; i++)
+        form_enter(contest, best->form ^ changes[i], best->failures + 1);
+}
+
+/* A fault may have stayed only because its cut lost the one schedule that failed. */
+static void faults_try(struct contest *contest)
+{
+    const struct entrant *const best = &contest->best;
+
+    for (uint32_t i = min_faults(&best->plan);
+         i-- > 1 && best->failures > 0 && min_faults(&best->plan) > MIN_SHORT_LINES;) {
+        struct entrant entrant = {.plan = min_plan_copy(&best->plan), .form = best->form};
+        min_fault_remove(&entrant.plan, min_fault_at(&entrant.plan, i - 1));
+        (void)enter(contest, entrant,
+                    min_faults(&best->plan) > MIN_FEW_FAULTS ? (best->failures + 1) / 2
+                                                             : best->failures);
+    }
+}
+
+void min_most_failing(struct min_search *search, uint64_t clients)
+{
+    if (!min_events_update(search))
+        return;
+    struct contest contest = {.search = search,
+                              .given = min_plan_copy(&search->best),
+                              .clients = clients,
+                              .best.form = ANCHOR_RARE | ANCHOR_EARLIER | ANCHOR_ELECTIONS};
+    min_anchors_probe(search, MIN_FEW_FAULTS);
+    min_effort_bound(search, FORMS_RUNS);
+    forms_try(&contest);
+    min_effort_bound(search,
+                     min_faults(&contest.best.plan) > MIN_FEW_FAULTS ? FORMS_RUNS : FAULTS_RUNS);
+    faults_try(&contest);
+    search->effort_ends = 0;
+    search->fails_often = contest.best.failures >= ENOUGH;
+    /* The plan must fail as it stands. If its own schedule does not, it gets one that does. */
+    struct attempt attempt = {&contest.best.plan, 0};
+    if (min_take_first(search, attempt_make, &attempt, min_bound(search)) != 0) {
+        attempt.number = contest.best.failing;
+        (void)min_take_first(search, attempt_make, &attempt, min_bound(search));
+    }
+    octo_plan_free(&contest.best.plan);
+    octo_plan_free(&contest.given);
+}
