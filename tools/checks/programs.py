@@ -110,6 +110,14 @@ def defects(scope: Scope) -> None:
             f"Plans.test_{name.replace('-', '_')}"]) for name in plans)
 
 
+def store(scope: Scope) -> None:
+    """each mistake of bench/raft-store shows in its plan, also after harmless rebuilds; the correct store passes"""
+    scope.sim()
+    seeds = scope.new_seeds(8 if scope.quick else 200)
+    scope.report.in_parallel([Check("store: the mistakes", test("raft_store", seeds, "Mistakes")),
+                              Check(f"store: the correct build, seeds {seeds}", test("raft_store", seeds, "Correct"))])
+
+
 def bundles(scope: Scope) -> None:
     """findings and failing examples replay from their bundles in a bare Debian, and a server runs from such a root"""
     scope.sim()
@@ -187,6 +195,7 @@ STAGES: list[Stage] = [
     suites,
     servers,
     defects,
+    store,
     bundles,
     operations,
     assertions,

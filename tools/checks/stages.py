@@ -70,11 +70,17 @@ def scenario_names(scope: Scope) -> list[str]:
 
 
 def lint(scope: Scope) -> None:
-    """clang-format and shellcheck"""
+    """clang-format and shellcheck; gofmt and go vet, if Go is installed"""
     if scope.short:
         sources = [name for name in source_files() if name.endswith((".c", ".h"))]
         scope.report.in_parallel([Check("clang-format", ["clang-format-14", "--dry-run", "--Werror", *sources]),
                                   Check("shellcheck", ["shellcheck", *scripts(".sh", b"sh")])])
+        if shutil.which("go") is not None:
+            scope.report.in_parallel([
+                Check("gofmt", ["sh", "-c", '! gofmt -l "$@" 2>&1 | grep .',
+                                "sh", *(name for name in source_files() if name.endswith(".go"))]),
+                Check("go vet", ["env", "-C", "bench/raft-store", "CGO_ENABLED=0", "go", "vet", "-trimpath", "-tags",
+                                 "logging,slow_start", "."])])
 
 
 def python(scope: Scope) -> None:
