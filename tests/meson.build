@@ -331,7 +331,9 @@ test('programs-network', python, args: [runner, files('programs/test_network.py'
 debugged = executable('programs-ledger', 'programs/debugged/ledger.c', dependencies: dependency('threads'),
   c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0', '-g2'], override_options: ['b_lto=false', 'b_sanitize=none'])
 test('programs-debugging', python, args: [runner, files('programs/test_debugging.py'), meson.project_build_root(),
-  'Until', 'Commands', 'Gdb', 'Sources'], depends: [debugged, octo_sim], suite: 'cli', kwargs: usual)
+  'Until', 'Commands', 'Sources'], depends: [debugged, octo_sim], suite: 'cli', kwargs: usual)
+test('programs-gdb', python, args: [runner, files('programs/test_debugging.py'), meson.project_build_root(), 'Gdb'],
+  depends: [debugged, octo_sim], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson.project_build_root()],
   depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],

@@ -14,6 +14,7 @@ import signal
 import subprocess
 import unittest
 
+from layouts import ImageCase, Layout, entry, host_files, layer
 from scenario import BUILD, EXAMPLES, HERE, TOOLS, Case, execute
 from test_bundles import install
 
@@ -194,6 +195,11 @@ class Gdb(Debugging):
                              "No more reverse-execution history", r"main \(argc=1")
         self.assertIn("at 0.050000000s", text)
 
+    def test_back_to_one_of_millions_of_turns(self):
+        self.ledger(node="exec $OCTO_FILES/ledger correct fill")
+        self.assert_in_order(self.gdb("2s", "watch pages[3999000]", "reverse-continue", "print i", "reverse-stepi 15", "print i"),
+                             "New value = 0", self.line("fill"), r"\$1 = 3999000", r"\$2 = 399899\d")
+
     def test_it_waits_for_a_process_on_the_nodes_own_disk(self):
         self.ledger(node="cp $OCTO_FILES/ledger mine; exec ./mine")
         self.assert_in_order(self.gdb("n1 starts", "break book", "continue", process="n1:mine"),
@@ -212,11 +218,11 @@ class Gdb(Debugging):
         self.assertEqual(process.returncode, 0)
 
 
-class Sources(Debugging):
+class Sources(Debugging, ImageCase):
     def assert_all_work(self, run):
         self.assert_finds_guilty_line(run=run)
-        text = self.sim("--stacks", "--exec", "n1: echo $((6 * 7))", "--exec", "n1: ls -l", run=run, status=2)
-        self.assert_in_order(text, self.line("check"), "\n42\n", "cannot run 'ls -l' on n1: .*ls")
+        text = self.sim("--stacks", "--exec", "n1: echo 42", "--exec", "n1: ls -l", run=run, status=2)
+        self.assert_in_order(text, self.line("check"), "\n42\n", "cannot run 'ls -l' on .*: ls")
 
     def test_a_plan_with_a_root_and_its_bundle(self):
         install(self.folder / "tree", "sh")
@@ -226,6 +232,13 @@ class Sources(Debugging):
         self.assert_all_work(("--replay", "plan"))
         shutil.rmtree(self.folder / "tree")
         self.assert_all_work(("--replay", "bundle"))
+
+    def test_an_image_without_a_shell(self):
+        layout = Layout(self.folder / "image")
+        files = layer(entry("app/ledger", (BUILD / "tests/programs-ledger").read_bytes(), mode=0o755), *host_files("/bin/echo"))
+        layout.tag("latest", layout.manifest(files, Entrypoint=["/app/ledger"], User="5:6"))
+        self.roles(app={})
+        self.assert_all_work(SEED)
 
     def test_an_ordinary_user(self):
         self.ledger()

@@ -1,13 +1,16 @@
 /* A *scan* is a job that finds the last hit of some points between two positions. */
 #include "sim/programs/debug/cursor.h"
 
-#define ANCHORS_MAX 3u
+#define ANCHORS_MAX     3u
+#define TRIAL_SIGHTINGS 2000u
 
 static struct {
     struct travel_point points[POINTS_MAX];
     uint32_t point_count;
     bool is_users;    /* They are the journey's points, with their conditions. */
     bool one_stretch; /* It ends with the stretch of `from`, at the latest. */
+    bool is_trial;    /* It gives up after TRIAL_SIGHTINGS. */
+    bool gave_up;
     enum { FOUND_NONE = 0, FOUND_HIT, FOUND_BEGINNING, FOUND_INTERRUPTION } result;
     int thread;                               /* of the hit */
     struct travel_point anchors[ANCHORS_MAX]; /* of the place where it has ended */
@@ -19,7 +22,8 @@ static struct {
     struct cursor from, to;
     struct counter counters[POINTS_MAX];
     uint32_t count;
-    bool lives; /* The process has begun. */
+    uint64_t sightings; /* since `from` */
+    bool lives;         /* The process has begun. */
 } own;
 
 void backward_prepare(void)
@@ -82,13 +86,13 @@ static void counting_begin(void)
         own.counters[own.count] = counter_of(scan->points[own.count]);
 }
 
-/* At the end of a scan, a change is past, and the next instruction is not. */
+/* At the end of a scan, a change that the user watches is past, and the next instruction is not. */
 static void see(enum sighting sighting)
 {
     const bool ends = cursor_reaches(&own.to, sighting) ||
                       (scan->one_stretch && followed.mark.number > scan->from.mark.number);
 
-    if (!ends || sighting != SIGHT_BEFORE)
+    if (!ends || (sighting != SIGHT_BEFORE && scan->is_users))
         hits_note(sighting);
     if (cursor_reaches(&own.from, sighting))
         counting_begin();
@@ -96,6 +100,11 @@ static void see(enum sighting sighting)
         counting_begin();
         scan->result = FOUND_BEGINNING;
         position_set(&scan->found, &followed.mark);
+    }
+    if (scan->is_trial && own.from.reached && ++own.sightings > TRIAL_SIGHTINGS) {
+        scan->gave_up = true;
+        position_copy(&scan->found, &scan->from);
+        timeline_done();
     }
     if (is_interrupted())
         scan->result = FOUND_INTERRUPTION;
@@ -120,6 +129,7 @@ static void scan_begin(void)
     own.from.position = &scan->from;
     own.to.position = &scan->to;
     scan->result = FOUND_NONE;
+    scan->gave_up = false;
     followed.listener = &listener;
 }
 
@@ -171,7 +181,7 @@ static void result_take(void)
     position_copy(&journey->position, &scan->found);
 }
 
-static struct leg *last_leg(enum point_kind kind)
+static const struct leg *last_leg(enum point_kind kind)
 {
     struct position *const position = &journey->position;
     struct leg *const last =
@@ -180,24 +190,60 @@ static struct leg *last_leg(enum point_kind kind)
     return last != NULL && last->point.kind == kind ? last : NULL;
 }
 
-/* This finds the thread's latest stretch, the anchors of its end, and the last of those that it has
- * passed. Only the rest is stepped. */
+/* In a long loop, an anchor costs two stops in every turn. A loop that has changed some memory has
+ * probably just changed its neighbours, and those cost nothing until then. The larger distance is a
+ * multiple of the usual sizes of elements. */
+static bool anchor_reach(void)
+{
+    static const uint64_t distances[] = {3840, 8};
+    const struct leg *const change = last_leg(AT_CHANGE);
+
+    scan->is_trial = change != NULL;
+    bool done = stretch_scan(scan->anchors, scan->anchor_count);
+    const bool loops = change != NULL && scan->gave_up;
+    for (size_t i = 0; done && loops && i < 2 * sizeof distances / sizeof distances[0]; i++) {
+        const uint64_t word = change->point.address & ~7ull, distance = distances[i / 2];
+        done = stretch_scan(
+            &(struct travel_point){.kind = AT_CHANGE,
+                                   .address = i % 2 == 0 ? word - distance : word + distance,
+                                   .size = 8},
+            1);
+    }
+    scan->is_trial = false;
+    return done && (!loops || stretch_scan(scan->anchors, scan->anchor_count));
+}
+
+/* Makes the previous stop on the way to the position the scan's hit. False: there is none. */
+static bool way_shorten(int thread)
+{
+    struct position *const found = &scan->found;
+
+    position_copy(found, &journey->position);
+    if (found->leg_count == 0 || found->mark.thread != thread)
+        return false;
+    if (--found->legs[found->leg_count - 1].count == 0)
+        found->leg_count--;
+    scan->result = FOUND_HIT;
+    scan->thread = thread;
+    return found->leg_count > 0;
+}
+
+/* This finds an earlier place in the thread's latest stretch, the anchors of its end, and the last
+ * of those that it has passed. Only the rest is stepped. */
 bool travel_step_back(int thread)
 {
     const struct travel_point first = {.kind = AT_FIRST_STEP, .thread = thread},
                               step = {.kind = AT_STEP, .thread = thread};
-    struct leg *const steps = last_leg(AT_STEP);
 
-    if (steps != NULL && steps->count > 1 && steps->point.thread == thread) {
-        steps->count--;
-        journey->arrival = ARRIVED_AT_POINT;
-        return true;
-    }
-    if (!past_scan(&first, 1) ||
-        (scan->found.mark.number != journey->position.mark.number && !stretch_scan(&step, 0)) ||
-        !stretch_scan(scan->anchors, scan->anchor_count) || !stretch_scan(&step, 1))
-        return false;
-    result_take();
+    do {
+        const bool shortened = way_shorten(thread);
+        if (!shortened && !past_scan(&first, 1))
+            return false;
+        if ((!shortened || last_leg(AT_STEP) == NULL) &&
+            !(stretch_scan(&step, 0) && anchor_reach() && stretch_scan(&step, 1)))
+            return false;
+        result_take();
+    } while (scan->result == FOUND_HIT && last_leg(AT_CHANGE) != NULL);
     return true;
 }
 

@@ -63,7 +63,7 @@ static void exited(const struct linux_exit *exit)
     own.signal = exit->crash != NULL ? exit->crash->signal : 0;
 }
 
-static _Noreturn void process_mourn(void)
+static _Noreturn void process_ended(void)
 {
     struct text_line line = {.size = 0};
 
@@ -103,16 +103,19 @@ static void move(enum sighting sighting)
 {
     if (sighting == 0) {
         if (travel_thread(0).self == NULL)
-            process_mourn();
+            process_ended();
         position_set(&journey->position, &followed.mark);
         journey->steps_alone &= travel_thread(journey->stepping).self != NULL;
     }
     for (uint32_t i = 0; i < own.count; i++) {
-        if (!counter_hit(&own.counters[i], sighting) || !hit_stops(i))
+        if (!counter_hit(&own.counters[i], sighting))
+            continue;
+        const bool stops = hit_stops(i);
+        if (!stops && !is_interrupted())
             continue;
         if (sighting != 0)
             position_extend(&journey->position, own.counters[i].leg);
-        arrive(ARRIVED_AT_POINT);
+        arrive(stops ? ARRIVED_AT_POINT : ARRIVED_INTERRUPTED);
         return;
     }
     if (sighting != 0)

@@ -9,14 +9,16 @@
 
 #define DEBUG_STATUS  6u
 #define DEBUG_CONTROL 7u
-#define WATCHES_WORD  9u   /* in DEBUG_CONTROL: writes to 8 bytes */
-#define OWN_STOP      (-1) /* in place of a wait status */
+#define WATCHES_WORD  9u    /* in DEBUG_CONTROL: writes to 8 bytes */
+#define OWN_STOP      (-1)  /* in place of a wait status */
+#define STOPS_NOTICED 4096u /* So many take enough CPU time to matter for the limits. */
 #define DECODINGS     16u
 
 static struct {
     const struct tracee *tracee;
     const struct thread_observer *observer;
-    uint64_t announced; /* The observer has seen the thread before this instruction. */
+    uint64_t announced;           /* The observer has seen the thread before this instruction. */
+    uint64_t stops, stops_before; /* in all, and before tracer_observe */
 } own;
 
 void tracer_observe(const struct tracee *tracee, const struct thread_observer *observer)
@@ -24,6 +26,12 @@ void tracer_observe(const struct tracee *tracee, const struct thread_observer *o
     own.tracee = tracee;
     own.observer = observer;
     own.announced = 0;
+    own.stops_before = own.stops;
+}
+
+bool observed_is_slowed(const struct tracee *tracee)
+{
+    return tracee == own.tracee && own.stops - own.stops_before >= STOPS_NOTICED;
 }
 
 /* ---- Debug registers ------------------------------------------------------------------------- */
@@ -95,17 +103,15 @@ int observed_step(struct tracee *tracee, uint8_t opcode)
     return status;
 }
 
-static int run_freely(struct tracee *tracee, uint64_t registers)
+static int run_freely(struct tracee *tracee, const uint64_t *addresses, uint32_t count,
+                      uint64_t registers)
 {
-    const uint64_t *const addresses = own.observer->addresses;
-    const uint32_t count = own.observer->address_count;
     uint8_t before[OBSERVED_MAX];
     bool placed[OBSERVED_MAX], hit = false;
 
     for (uint32_t i = 0; i < count; i++)
         placed[i] = tracer_breakpoint_set(tracee, addresses[i], &before[i]);
     const int status = tracee_resume(tracee, PTRACE_SYSEMU, 0), code = trap_code(tracee, status);
-    own.announced = 0;
     if (code != 0)
         tracee_load(tracee);
     for (uint32_t i = 0; i < count; i++) {
@@ -135,6 +141,12 @@ static bool is_observed(uint64_t address)
     return found;
 }
 
+/* `rep movs` and `rep stos` would take a step for each element. */
+static bool is_string_store(const struct instruction *instruction, uint8_t opcode)
+{
+    return instruction->prefixes > 0 && ((opcode | 1) == 0xa5 || (opcode | 1) == 0xab);
+}
+
 static int advance(struct tracee *tracee)
 {
     struct instruction instruction;
@@ -145,8 +157,14 @@ static int advance(struct tracee *tracee)
     announce(tracee, opcode);
     if ((known && instruction.flow == FLOW_KERNEL) || tracee_is_at_watch(tracee))
         return tracee_resume(tracee, PTRACE_SYSEMU, 0);
-    if (!is_observed(tracee->registers.rip) && ranges_arm(tracee, &registers))
-        return run_freely(tracee, registers);
+    const bool steps = is_observed(tracee->registers.rip);
+    if (!steps && ranges_arm(tracee, &registers)) {
+        own.announced = 0;
+        return run_freely(tracee, own.observer->addresses, own.observer->address_count, registers);
+    }
+    if (steps && known && is_string_store(&instruction, opcode) && ranges_arm(tracee, &registers))
+        return run_freely(tracee, &(uint64_t){tracee->registers.rip + instruction.length}, 1,
+                          registers);
     const int status = observed_step(tracee, opcode);
     return trap_code(tracee, status) != 0 ? OWN_STOP : status;
 }
@@ -155,8 +173,11 @@ int observed_resume(struct tracee *tracee)
 {
     int status = tracee == own.tracee ? OWN_STOP : tracee_resume(tracee, PTRACE_SYSEMU, 0);
 
-    while (status == OWN_STOP)
+    while (status == OWN_STOP) {
         status = advance(tracee);
+        if (status == OWN_STOP && ++own.stops % STOPS_NOTICED == 0)
+            tracee->process->marked_cpu_ns = process_cpu_ns(tracee->process->pid);
+    }
     /* The caller loads the registers, and must not find the trap flag of a step. */
     if (tracee->changed)
         (void)ptrace(PTRACE_SETREGS, tracee->tid, NULL, &tracee->registers);

@@ -41,9 +41,11 @@ const void *tracer_auxiliary(const struct tracee *tracee, size_t *size);
 #define TRACER_LOOK_BACK_BYTES 96u
 size_t tracer_last_length(const uint8_t code[TRACER_LOOK_BACK_BYTES]);
 
-/* ---- For run.c: these replace tracee_resume and tracee_step_once where a program's code runs ----
- */
+/* ---- For run.c ---- */
 
+/* observed_is_slowed says whether a thread's CPU time is mostly the observer's doing. */
+bool observed_is_slowed(const struct tracee *tracee);
+/* These replace tracee_resume and tracee_step_once where a program's code runs. */
 int observed_resume(struct tracee *tracee);
 int observed_step(struct tracee *tracee, uint8_t opcode);
 

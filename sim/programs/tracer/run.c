@@ -470,7 +470,8 @@ static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
         computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
         if (spin_probe(tracee, has_spun || computed_ns >= THOROUGH_NS))
             return true;
-        const bool endless = computed_ns >= tracer_endless_seconds() * OCTO_SECOND;
+        const bool endless =
+            computed_ns >= tracer_endless_seconds() * OCTO_SECOND && !observed_is_slowed(tracee);
         if (endless || (may_wait && computed_ns >= WAITING_SECONDS * OCTO_SECOND)) {
             if (run_sampled(tracee, endless, stop))
                 break;

@@ -1,6 +1,6 @@
 /* Two threads book entries. One entry lands beyond its array, in the limit, and an assertion
  * notices that much later. With an argument, there is no such entry, and the program lives on.
- * The tests find lines by the words in their comments. */
+ * With two, it also fills an array. The tests find lines by the words in their comments. */
 #include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -14,6 +14,7 @@ static struct {
 } ledger = {.limit = 1000};
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static long stray = 37, booked, received;
+static long pages[4000000];
 static int step;
 
 static long book(long *entries, long turn)
@@ -63,6 +64,8 @@ int main(int argc, char **argv)
         pthread_join(clerks[i], NULL);
     for (int i = 0; i < 8000; i++) /* There are checkpoints after the mistake. */
         (void)getuid();
+    for (long i = 0; argc > 2 && i < 4000000; i++)
+        pages[i] = i;             /* fill */
     assert(ledger.limit == 1000); /* check */
     return pause();
 }
