@@ -52,17 +52,17 @@ static void round_trip(const uint8_t *bytes, size_t size)
     octo_assert(memcmp(reader.packet.text, written.text, written.size) == 0);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     reader.state = READS_GAP;
     for (size_t i = 0; i < size; i++) {
-        if (packet_take(&reader, (char)bytes[i]) != PACKET_INCOMPLETE)
+        if (packet_take(&reader, (char)data[i]) != PACKET_INCOMPLETE)
             fields_read(reader.packet.text, reader.packet.size);
     }
-    round_trip(bytes, size);
+    round_trip(data, size);
     written.size = 0;
     packet_add(&written, ";X%zx,", size);
-    packet_add_hex(&written, bytes, size);
+    packet_add_hex(&written, data, size);
     (void)conditions_may_hold(written.text, &subject);
     return 0;
 }

@@ -147,6 +147,10 @@ class Commands(Debugging):
         self.scenario(node="cat missing; exit $?", check="exit 0")
         self.assertRegex(self.sim("--stacks", status=1), r"\(cat\) runs; the run has stopped here")
 
+    def test_the_failure_is_the_panic_before_an_exit(self):
+        self.scenario(node="sleep 9 & echo 'panic: lost'; kill $!; wait; exit 2", check="exit 0")
+        self.assertIn("n1 process 101", self.sim("--stacks", status=1))
+
 
 class Gdb(Debugging):
     def test_a_watchpoint_goes_back_to_the_guilty_line(self):
@@ -255,6 +259,7 @@ class Languages(Debugging):
         self.ledger()
 
     def assert_forwards(self):
+        self.assert_in_order(self.sim("--stacks", status=1), "stopped here", self.line("check"))
         self.assertIn(self.line("opened"), self.sim("--until", OPENED, "--stacks"))
         text = self.gdb(OPENED, f"break {self.line('guilty')} if turn == 120", "continue", "info threads", "finish", "next",
                         "condition 1 turn == 20", "reverse-continue", "delete", "continue")

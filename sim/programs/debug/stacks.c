@@ -17,10 +17,29 @@ static void hidden_caller_print(const struct linux_thread *thread, const struct 
         source_lines_print(thread, caller - 1, out);
 }
 
+/* Go runs a part of its runtime, such as the end of a panic, on the stack of the thread. The frame
+ * pointers lead from there to that of the goroutine. Returns the new count. */
+static uint32_t goroutine_add(const struct linux_thread *thread, struct stack_frame *frames,
+                              uint32_t count)
+{
+    struct linux_code code;
+    struct {
+        uint64_t base, address;
+    } saved = {frames[count - 1].base, 0};
+
+    linux_thread_code(thread, frames[count - 1].address, &code);
+    if (strstr(code.name, "runtime.systemstack") != code.name)
+        return count;
+    while (count <= FRAMES_MAX && tracer_read(thread->tracee, saved.base, &saved, sizeof saved))
+        frames[count++].address = saved.address - 1;
+    return count;
+}
+
 static void thread_print(const struct linux_thread *thread, FILE *out)
 {
     struct stack_frame frames[FRAMES_MAX + 1];
-    const uint32_t count = linux_thread_stack(thread, frames, FRAMES_MAX + 1);
+    const uint32_t count =
+        goroutine_add(thread, frames, linux_thread_stack(thread, frames, FRAMES_MAX + 1));
     char state[128];
 
     linux_thread_state(thread, state, sizeof state);

@@ -14,10 +14,33 @@ static struct {
     struct mark stop; /* Its number is 0 until it is known. */
     uint32_t exited;  /* A process of this computer has ended since the latest mark; or 0. */
     struct ending_process {
-        struct mark last, cause; /* The latter is that of the child whose end it has passed on. */
+        struct mark last, cause; /* The latter may be a panic, or the end of a child. */
         int code;
-    } exits[LINUX_COMPUTERS]; /* the latest of each */
+    } exits[LINUX_COMPUTERS];            /* the latest of each */
+    struct mark panics[LINUX_COMPUTERS]; /* where each has printed its latest panic */
 } own;
+
+static void panic_note(const struct mark *mark)
+{
+    const struct fatal_line *const fatal = &run_of(followed.world)->computers[mark->computer].fatal;
+
+    if (fatal->at == mark->time && own.panics[mark->computer].time != mark->time &&
+        fatal->line.level >= LEVEL_ERROR && strstr(fatal->line.text, "panic") != NULL)
+        own.panics[mark->computer] = *mark;
+}
+
+/* By the exit, a panic may have unwound the stack. */
+static const struct mark *cause_of(const struct linux_exit *exit)
+{
+    const struct fatal_line *const fatal = &run_of(followed.world)->computers[exit->computer].fatal;
+    const struct mark *const panic = &own.panics[exit->computer];
+
+    return exit->status != 0 && exit->crash == NULL && panic->number != 0 &&
+                   panic->process == followed.mark.process && panic->time == fatal->at &&
+                   fatal_line_explains(fatal, followed.world->now)
+               ? panic
+               : &followed.mark;
+}
 
 /* A shell exits with the status of its child, or with 128 plus its signal. */
 static void exited(const struct linux_exit *exit)
@@ -30,7 +53,7 @@ static void exited(const struct linux_exit *exit)
                         mark->process == latest->last.parent &&
                         mark->time - latest->last.time <= RELAY_NS;
 
-    *latest = (struct ending_process){*mark, relays ? latest->cause : *mark, code};
+    *latest = (struct ending_process){*mark, relays ? latest->cause : *cause_of(exit), code};
     own.exited = exit->computer;
 }
 
@@ -69,6 +92,7 @@ static void mark_judge(void)
     const uint32_t computer = own.exited;
 
     own.exited = 0;
+    panic_note(&followed.mark);
     own.fired |= own.until.kind == UNTIL_EVENT && world->events >= own.until.value;
     own.fired |= world->over && (own.until.kind == UNTIL_END || has_failed(world));
     if (own.until.kind == UNTIL_TIME && followed.mark.moment == 0 && !world->over &&
