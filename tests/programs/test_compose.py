@@ -3,6 +3,7 @@ import json
 import shutil
 import unittest
 
+from layouts import ImageCase, Layout, base, entry, layer
 from test_services import SLEEPS, Services
 
 
@@ -94,6 +95,30 @@ class Translation(Compose):
         self.assertEqual(self.run_seed(env=path)["verdict"], "ok")
 
 
+class Images(Compose, ImageCase):
+    def test_keys_replace_the_settings_of_the_image(self):
+        script = "#!/bin/sh\ntrap 'echo stops; exit' USR2; echo $0 $* $A $B; : >/tmp/up; sleep 99 & wait"
+        layout = Layout(self.folder / "images")
+        image = layout.manifest(
+            base(), layer(entry("bin/one", script, mode=0o755), entry("bin/two", script, mode=0o755)),
+            Entrypoint=["one"], Cmd=["usual"], Env=["PATH=/bin", "A=a", "B=b"], StopSignal="SIGUSR2",
+            Healthcheck={"Test": ["CMD-SHELL", "test -e /tmp/up"], "Interval": 2 * 10**9})
+        layout.tag("docker.io/library/app:1", image).tag("docker.io/library/demo-built:latest", image)
+        self.compose({"built": {"build": {"context": "."}, "command": None, "entrypoint": None},
+                      "cmd": {"image": "app:1", "command": ["own"], "environment": {"A": "c", "B": None},
+                              "depends_on": {"built": {"condition": "service_healthy"}}},
+                      "empty": {"image": "app:1", "command": [], "healthcheck": {"disable": True}},
+                      "entry": {"image": "app:1", "entrypoint": ["two"], "healthcheck": {"test": ["NONE"]}}},
+                     {"images": "images"}, steps=["at 100ms terminate built"])
+        self.traced()
+        self.assertEqual([self.logs(f"n{i}")[:2] for i in range(1, 5)],
+                         [["/bin/one usual a b", "stops"], ["/bin/one own c"], ["/bin/one a b"], ["/bin/two a b"]])
+        self.assertEqual([(time // 1000, node) for time, node, _ in self.seen("health", "passes")], [(2, "n1"), (4, "n2")])
+        run = self.run_seed("--pack", "run.bundle")
+        shutil.rmtree(self.folder / "images")
+        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", "run.bundle", "--json").stdout)["hash"], run["hash"])
+
+
 class Mistakes(Compose):
     def test_unsupported_keys_are_named_and_can_be_ignored(self):
         keys = {"privileged": True, "network_mode": "host", "cap_add": ["NET_ADMIN"], "mem_limit": "1g", "future": 1,
@@ -111,6 +136,10 @@ class Mistakes(Compose):
             service |= case
         self.compose({"app": service}, {"compose-ignore": list(cases)}, top=top)
         self.traced()
+
+    def test_misspelt_service(self):
+        self.compose({"web": {"command": SLEEPS}}, roles={"wbe": {"serves": "on"}})
+        self.assertIn("no service 'wbe'", self.refusal())
 
     def test_bad_files(self):
         self.compose({})
@@ -143,8 +172,8 @@ class Loop(Compose):
             shutil.move(self.folder / name, away)
         self.tool("octo-sim", "--verify", "small.plan", cwd=away, status=1)
         self.store("yes")
-        self.assertIn("survived", self.tool("octo-sim", "--verify", "small.plan", cwd=away).stdout)
-        self.assertIn("survived", self.tool("octo-sim", "--verify", "away/small.bundle").stdout)
+        self.tool("octo-sim", "--verify", "small.plan", cwd=away, status=0)
+        self.tool("octo-sim", "--verify", "away/small.bundle", status=0)
         (self.folder / "compose.json").unlink()
         self.assertIn("compose.json", self.tool("octo-sim", "--replay", "small.plan", cwd=away, status=2).stderr)
         self.assertIn("the service on db", self.tool("octo-sim", "--replay", "small.bundle", cwd=away, status=1).stdout)

@@ -160,6 +160,14 @@ def debugging(scope: Scope) -> None:
         for case in ("Languages", "Etcd"))
 
 
+def compose(scope: Scope) -> None:
+    """an application runs from its compose file and images; its worker gets stuck with Celery 5.2.7, and not with 5.5.3"""
+    scope.sim()
+    if scope.report.check(Check("compose: building the images", [EXAMPLES / "install", "shop"], installs=True)):
+        scope.report.check(Check("compose: the shop", [
+            sys.executable, "tests/run.py", "tests/programs/test_shop.py", RELEASE.folder]))
+
+
 def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
     """Installs what the examples need. Returns each scenario by its path in examples/programs."""
     folder, lacking = copy_examples(scope)
@@ -200,5 +208,6 @@ STAGES: list[Stage] = [
     operations,
     assertions,
     damage,
+    compose,
     debugging,
 ]

@@ -176,6 +176,17 @@ static bool amends(const struct merge *merge, const struct entry *entry)
     return false;
 }
 
+static bool has_command(const struct merge *merge, const struct entry *role)
+{
+    bool has = false;
+
+    for (const struct entry *entry = role + 1; entry < merge->end && entry->group[0] != '\0';
+         entry++)
+        has |= strcmp(entry->key, "node") == 0 || strcmp(entry->key, "command") == 0 ||
+               strcmp(entry->key, "entrypoint") == 0 || strcmp(entry->key, "image") == 0;
+    return has;
+}
+
 static const char *group_of(const char *service, const json_t *role)
 {
     return *text_at(role, "fault-group") != '\0' ? text_at(role, "fault-group") : service;
@@ -235,8 +246,14 @@ static bool entries_merge(const struct translation *translation, struct entries 
         role_put(&merge, service, role);
     }
     for (const struct entry *entry = merge.first; entry < merge.end; entry++) {
-        if (!amends(&merge, entry))
-            entry_copy(&merge, *entry);
+        if (amends(&merge, entry))
+            continue;
+        if (entry->is_section && !has_command(&merge, entry))
+            return entries_refuse(
+                entries, entry->line,
+                "the compose file has no service '%s', and a new role needs a command or an image",
+                entry->key);
+        entry_copy(&merge, *entry);
     }
     return merge.flaw == NULL ||
            entries_refuse(entries, translation->key->line,
