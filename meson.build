@@ -9,7 +9,7 @@ add_project_arguments(cc.get_supported_arguments([
   '-Wpedantic', '-Wshadow', '-Wvla', '-Wswitch-enum', '-Wmissing-prototypes', '-Wundef',
   '-fno-sanitize-recover=all']), language: 'c')
 strict = cc.get_supported_arguments(['-Wconversion'])
-if cc.get_id() == 'gcc'
+if cc.get_id() == 'gcc' and '-static' not in get_option('c_link_args') # tools/release takes only programs
   strict += '-ffat-lto-objects' # the archives can be read without the compiler's plugin
 endif
 # Tests and examples link the archives' plain code: optimization over all files takes ten seconds for each.

@@ -8,6 +8,8 @@ install_data('../examples/names.cpp', '../examples/stock.py', install_dir: manua
 install_subdir('../examples/engines', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/programs', install_dir: manual / 'examples', install_tag: 'doc',
   exclude_directories: ['__pycache__', 'kafka/installed', 'mongodb/installed', 'nats/installed', 'valkey/installed'])
+install_subdir('../examples/ci', install_dir: manual / 'examples', install_tag: 'doc',
+  exclude_directories: ['octo', 'report'])
 install_subdir('../examples/watch', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/ovsdb', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/project', install_dir: manual / 'examples', install_tag: 'doc',

@@ -315,7 +315,7 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/resources.c', 'programs/calls/proc.c',
       'programs/calls/maps.c', 'programs/calls/futexes.c',
-      'programs/calls/paths.c',
+      'programs/calls/paths.c', 'programs/calls/speeds.c',
       'programs/calls/aio.c', 'programs/calls/inotify.c',
       'programs/calls/frames.c', 'programs/calls/splice.c', 'programs/calls/ipc.c', 'programs/calls/ptys.c',
       'programs/calls/files.c', 'programs/calls/sockets.c', 'programs/calls/network.c']}
@@ -324,6 +324,10 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
 endforeach
 guests += executable('programs-crashes', 'programs/crashes.c', c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0'],
   dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
+guests += executable('linux-hosts', 'programs/hosts.c', c_args: '-D_GNU_SOURCE', link_args: '-Wl,-z,lazy',
+  dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
+test('programs-hosts', python, args: [runner, files('programs/test_hosts.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min, octo_farm, octo_check, octo_view], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-network', python, args: [runner, files('programs/test_network.py'), meson.project_build_root(),
@@ -543,7 +547,7 @@ foreach name, replay : fuzz_replays
   test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'short'], kwargs: usual)
 endforeach
 
-tidy = find_program('clang-tidy-14', 'clang-tidy', required: get_option('clang_tidy'))
+tidy = find_program('clang-tidy-14', 'clang-tidy-17', 'clang-tidy', required: get_option('clang_tidy'))
 if get_option('clang_tidy').allowed() and cc.get_id() == 'clang'
   tidy_command = [files('../tools/lint/tidy.py'), tidy.found() ? tidy.full_path() : 'clang-tidy-14',
     meson.project_build_root()]

@@ -1,5 +1,8 @@
 #include "sim/base/host_limits.h"
 
+#include "common/signals/signals.h"
+
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
@@ -8,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #define NO_LIMIT (1ull << 60) /* Version 1 of cgroups writes a larger number for none. */
 
@@ -133,6 +137,27 @@ const char *sim_limit_of_signal(int signal)
     default:
         return NULL;
     }
+}
+
+static char last_words[2 * sizeof text];
+
+static void file_limit_met(int signal)
+{
+    const ssize_t written = write(STDERR_FILENO, last_words, strlen(last_words));
+
+    (void)written;
+    command_signal_end(signal);
+}
+
+void sim_file_limit_watch(void)
+{
+    const char *const limit = sim_limit_of_signal(SIGXFSZ);
+
+    if (limit == NULL)
+        return;
+    (void)snprintf(last_words, sizeof last_words, "%.64s: a file is too large: %s\n",
+                   program_invocation_short_name, limit);
+    (void)sigaction(SIGXFSZ, &(struct sigaction){.sa_handler = file_limit_met}, NULL);
 }
 
 const char *sim_limit_of_memory(void)

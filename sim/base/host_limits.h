@@ -13,6 +13,10 @@ uint64_t sim_host_setting(const char *name);
 void sim_limits_watch(void);
 const char *sim_limit_of_signal(int signal);
 
+/* After sim_file_limit_watch, this process names ulimit -f on standard error before it dies of it.
+ * That limit also applies to files in memory. */
+void sim_file_limit_watch(void);
+
 /* sim_limit_of_memory says why a map or a new process has failed with ENOMEM. */
 const char *sim_limit_of_memory(void);
 

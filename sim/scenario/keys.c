@@ -461,10 +461,22 @@ static const char *candidate(const struct apply *apply, size_t number)
                : request_name(programs_of(&apply->scenario->options), left - OCTO_FAULT_COUNT);
 }
 
-/* Returns the path of the manual page: the installed one, or else that in the checkout. */
+/* Returns the path of the manual page: that beside the program, which may have been moved, or the
+ * installed one, or else that in the checkout. */
 static const char *manual_page(void)
 {
     static const char installed[] = OCTO_MANUAL "/docs/scenarios.md";
+    static const char beside[] = "/share/doc/octo/docs/scenarios.md";
+    static char path[OCTO_SCENARIO_ERROR_BYTES];
+    const ssize_t size = readlink("/proc/self/exe", path, sizeof path - sizeof beside);
+    const char *const name = size > 0 ? memrchr(path, '/', (size_t)size) : NULL;
+    char *const folder = name != NULL ? memrchr(path, '/', (size_t)(name - path)) : NULL;
+
+    if (folder != NULL) {
+        memcpy(folder, beside, sizeof beside);
+        if (access(path, R_OK) == 0)
+            return path;
+    }
     return access(installed, R_OK) == 0 ? installed : "docs/scenarios.md";
 }
 

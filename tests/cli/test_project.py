@@ -264,10 +264,11 @@ class Workflows(unittest.TestCase):
         execute(program, *words, cwd=ROOT / "examples/project", status=0)
 
     def test_github(self):
-        self.lint("actionlint", ".github/workflows/change.yaml", ".github/workflows/night.yaml")
+        self.lint("actionlint", ".github/workflows/change.yaml", ".github/workflows/night.yaml",
+                  "../ci/.github/workflows/octo.yaml")
 
     def test_gitlab(self):
-        self.lint("check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", ".gitlab-ci.yml")
+        self.lint("check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", ".gitlab-ci.yml", "../ci/.gitlab-ci.yml")
 
 
 if __name__ == "__main__":

@@ -188,15 +188,6 @@ time.sleep(999)
                 family += [child for child, parent in parents.items() if parent == member]
         return family[1:]
 
-    def test_a_system_that_forbids_a_call(self):
-        self.scenario(client=WORKS)
-        for call in "ptrace", "process_vm_readv":
-            done = subprocess.run([BUILD / "tests/without", call, TOOLS / "octo-sim", "--scenario", "test.yaml"],
-                                  cwd=self.folder, capture_output=True, text=True,
-                                  env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"})  # That check uses ptrace too.
-            self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
-            self.assertRegex(done.stderr, f"programs cannot be simulated here.*forbids {call}")
-
 
 class Faults(Runs):
     def test_a_kill_keeps_the_directory_and_setup_runs_once(self):

@@ -25,6 +25,8 @@ MOST_BYTES = 20_000_000  # of a bundle of Redis
 
 
 class Rooted(Case):
+    suite = "bookworm"
+
     def debian(self, name, *flags):
         self.needs("mmdebstrap")
         if os.geteuid() != 0:
@@ -34,7 +36,7 @@ class Rooted(Case):
             new = root.with_suffix(".new")
             shutil.rmtree(new, ignore_errors=True)
             new.parent.mkdir(exist_ok=True)
-            execute("mmdebstrap", "--variant=essential", *flags, "bookworm", new, status=0, timeout=None)
+            execute("mmdebstrap", "--variant=essential", *flags, self.suite, new, status=0, timeout=None)
             new.rename(root)
         return root
 

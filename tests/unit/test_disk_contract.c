@@ -353,24 +353,21 @@ static const struct {
     const char *name;
     void (*check)(struct disk_rig *rig);
 } rows[] = {
-#define ROW(name)   \
-    {               \
-#name, name \
-    }
-    ROW(what_is_written_is_read),
-    ROW(holes_read_as_zeros),
-    ROW(a_read_is_short_at_the_end_only),
-    ROW(a_write_of_nothing_changes_nothing),
-    ROW(a_file_that_is_absent_is_not_found),
-    ROW(create_leaves_the_file_that_is_there),
-    ROW(a_rename_takes_the_content_along),
-    ROW(a_rename_replaces_the_file_that_is_there),
-    ROW(what_is_unlinked_is_gone),
-    ROW(an_unlink_waits_for_nobody),
-    ROW(list_gives_the_numbers_rising),
-    ROW(allocate_extends_and_keeps_the_content),
-    ROW(allocate_leaves_what_is_outside_of_it),
-    ROW(completions_come_once_each_in_any_order),
+#define ROW(name) #name, name
+    {ROW(what_is_written_is_read)},
+    {ROW(holes_read_as_zeros)},
+    {ROW(a_read_is_short_at_the_end_only)},
+    {ROW(a_write_of_nothing_changes_nothing)},
+    {ROW(a_file_that_is_absent_is_not_found)},
+    {ROW(create_leaves_the_file_that_is_there)},
+    {ROW(a_rename_takes_the_content_along)},
+    {ROW(a_rename_replaces_the_file_that_is_there)},
+    {ROW(what_is_unlinked_is_gone)},
+    {ROW(an_unlink_waits_for_nobody)},
+    {ROW(list_gives_the_numbers_rising)},
+    {ROW(allocate_extends_and_keeps_the_content)},
+    {ROW(allocate_leaves_what_is_outside_of_it)},
+    {ROW(completions_come_once_each_in_any_order)},
 #undef ROW
 };
 

@@ -9,6 +9,8 @@ from collections.abc import Sequence
 
 from report import CORES, ROOT, SKIPPED_CASE, Check, Report, run
 
+DEBIAN_13 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie"
+LLVM = 17 if DEBIAN_13 else 14  # as tools/install chooses it
 # The only skip that --fail-on-skip accepts starts with these words. It must be in the build with sanitizers, and of a
 # test that the release build runs too.
 SANITIZER_SKIP = "a sanitizer "
@@ -134,10 +136,10 @@ SANITIZE = Build("sanitize", "gcc",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
                  {"unit", "golden", "cli", "lint", "fuzz"}, {"slow"})
 # Another compiler and no optimization. Clang's warnings do not depend on optimization.
-CLANG_PLAIN = Build("clang-plain", "clang-14", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"})
+CLANG_PLAIN = Build("clang-plain", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"})
 BUILDS = (RELEASE, SANITIZE, CLANG_PLAIN)
 LONG_BUILDS = (Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], set(), {"golden"}),
-               Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))
+               Build("clang", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))
 # Every program with link-time optimization, also only for --long.
 LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dtests=false"], set())
 

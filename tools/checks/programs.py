@@ -4,7 +4,7 @@ import re
 import shutil
 import sys
 
-from builds import RELEASE, earlier
+from builds import CLANG_PLAIN, RELEASE, earlier
 from report import ROOT, Check, Command, run
 from scope import Scope, Stage
 
@@ -127,6 +127,25 @@ def bundles(scope: Scope) -> None:
                                       *cases]))
 
 
+def guest(scope: Scope) -> None:
+    """new seeds have equal hashes in an emulated computer with an older kernel, whose limits are named"""
+    # The emulator lacks instructions that the release build may use.
+    CLANG_PLAIN.make(scope.report, "tools/octo-sim", "tools/octo-min", *(
+        f"tests/{name}" for name in ("without", "linux-calls", "linux-hosts", "thread-loops", "copied")))
+    seeds = scope.new_seeds(2 if scope.quick else 4)
+    scope.report.check(Check(f"a guest with an older kernel, seeds {seeds}", show=True, command=[
+        sys.executable, "tests/run.py", "tests/programs/test_guest.py", CLANG_PLAIN.folder, seeds]))
+
+
+def download(scope: Scope) -> None:
+    """the archive and the wheel of tools/release, and the steps of examples/ci, work in bare Debians 12 and 13"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tests/without")
+    folder = RELEASE.folder / "download"
+    shutil.rmtree(folder, ignore_errors=True)
+    if scope.report.check(Check("tools/release", ["tools/release", *["--quick"] * scope.quick, folder], prepares=True)):
+        scope.report.check(Check("the archive and the wheel in bare roots", test("download", str(folder))))
+
+
 def operations(scope: Scope) -> None:
     """roles, actions, upgrades and paused clients: Patroni, etcd, Redis and octod fail as documented, controls pass"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
@@ -205,6 +224,8 @@ STAGES: list[Stage] = [
     defects,
     store,
     bundles,
+    guest,
+    download,
     operations,
     assertions,
     damage,

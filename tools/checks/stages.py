@@ -15,7 +15,7 @@ import threading
 from collections.abc import Iterable, Iterator
 
 import programs
-from builds import BUILDS, CLANG_PLAIN, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, earlier
+from builds import BUILDS, CLANG_PLAIN, DEBIAN_13, LLVM, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, earlier
 from report import CORES, DEADLINE, ROOT, Check, Command, end_idle_commands, run
 from scope import Scope, Stage
 
@@ -73,7 +73,7 @@ def lint(scope: Scope) -> None:
     """clang-format and shellcheck; gofmt and go vet, if Go is installed"""
     if scope.short:
         sources = [name for name in source_files() if name.endswith((".c", ".h"))]
-        scope.report.in_parallel([Check("clang-format", ["clang-format-14", "--dry-run", "--Werror", *sources]),
+        scope.report.in_parallel([Check("clang-format", ["tools/lint/format.py", f"clang-format-{LLVM}", *sources]),
                                   Check("shellcheck", ["shellcheck", *scripts(".sh", b"sh")])])
         if shutil.which("go") is not None:
             scope.report.in_parallel([
@@ -87,6 +87,8 @@ def python(scope: Scope) -> None:
     """pyflakes, and mypy for everything but tests"""
     if scope.short:
         names = scripts(".py", b"python3")
+        # Debian 13's mypy wants narrower codes in `type: ignore`, which that of Debian 12 does not know.
+        lenient = ["--no-warn-unused-ignores"] if DEBIAN_13 else []
         # One folder at a time, because modules in different folders may have the same name.
         typed: dict[str, list[str]] = {}
         for name in names:
@@ -94,7 +96,7 @@ def python(scope: Scope) -> None:
                 typed.setdefault(os.path.dirname(name), []).append(name)
         scope.report.in_parallel(
             [Check("pyflakes", ["pyflakes3", *names])] +
-            [Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *files])
+            [Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files])
              for folder, files in typed.items()])
 
 

@@ -295,6 +295,8 @@ static bool replace(struct pool *pool, struct worker *worker)
     const char *const limit = WIFSIGNALED(status) ? sim_limit_of_signal(WTERMSIG(status)) : NULL;
     if (limit != NULL && worker->killed_for == 0)
         farm_complain("a worker was killed: %s", limit);
+    if (limit != NULL && WTERMSIG(status) == SIGXFSZ) /* That says nothing about the run. */
+        return false;
     if (worker->length != 0 && !worker->late && !kinds_broke_run(&pool->kinds[worker->number])) {
         worker->retried = deserves_retry(worker, status);
         if (!worker->retried)

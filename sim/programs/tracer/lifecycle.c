@@ -27,6 +27,16 @@
 
 /* ---- The first program of a process tree ----------------------------------------------------- */
 
+/* A host without memory is to kill a program, so that the simulator can still say why. */
+static void victim_become(void)
+{
+    const int file = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    const ssize_t written = write(file, "1000", 4);
+
+    (void)written;
+    (void)close(file);
+}
+
 static _Noreturn void child_run(pid_t parent, const struct area *area, char *const *argv,
                                 char *const *environment)
 {
@@ -48,6 +58,7 @@ static _Noreturn void child_run(pid_t parent, const struct area *area, char *con
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+    victim_become();
     (void)prctl(PR_SET_THP_DISABLE, 1L, 0L, 0L, 0L);
     if (ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0)
         _exit(REFUSED_PTRACE);
@@ -385,6 +396,7 @@ struct tracer *tracer_create(bool first_core)
         return NULL;
     }
     sim_limits_watch();
+    sim_file_limit_watch();
     tracer->never_traps = patches_cpuid();
     if (!tracer->never_traps)
         processor_claim();

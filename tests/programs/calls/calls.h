@@ -45,6 +45,7 @@ void test_pidfds(void);
 void test_semaphores(void);
 void test_quotas(void);
 void test_ptys(void);
+void terminal_speeds(int terminal); /* a part of that */
 void test_threads(void);
 void test_pipes(void);
 void test_polling(void);

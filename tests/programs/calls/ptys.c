@@ -95,6 +95,7 @@ void test_ptys(void)
     SHOW(grantpt(master) + unlockpt(master));
     int slave = open(name, O_RDWR | O_NOCTTY);
     SHOW(strcmp(ttyname(slave), name));
+    terminal_speeds(slave);
     discipline(master, slave);
     close(slave);
     READ(master, 1);

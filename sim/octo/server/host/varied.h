@@ -9,8 +9,8 @@
 
 #include "server/server.h"
 
-#define VARIED_CAPACITIES  12u          /* A machine has one of this many combinations of limits. */
-#define VARIED_SHORTER(ms) ((ms)*3 / 4) /* This is the shorter of the two request timeouts. */
+#define VARIED_CAPACITIES  12u /* A machine has one of this many combinations of limits. */
+#define VARIED_SHORTER(ms) (3 * (ms) / 4) /* This is the shorter of the two request timeouts. */
 
 struct machine;
 struct octo_world;
