@@ -21,6 +21,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 GROUP = 16  # These seeds share a start.
 MODES = ("baseline", "default")
 SET_ASIDE = "# Set aside"
+NOT_INSTALLED = "exits with status 127"
 
 Trial = dict[str, Any]
 
@@ -50,7 +51,7 @@ def trial_continue(trial: Trial, command: list[str], first: int, limit: float) -
     done = subprocess.run([*command, "--json", "--seeds", f"{first + seeds}..{last}"],
                           stdout=subprocess.PIPE, text=True)
     runs = [run for run in map(json.loads, done.stdout.splitlines()) if "verdict" in run]
-    if done.returncode not in (0, 1) or runs[-1]["property"] == "non-vacuous":
+    if done.returncode not in (0, 1) or runs[-1]["property"] == "non-vacuous" or NOT_INSTALLED in str(runs[-1]["why"]):
         raise SystemExit(f"{' '.join(done.args)}: no verdict about the programs: {runs[-1]['why'] if runs else ''}")
     trial.update(seconds=trial["seconds"] + cpu_seconds() - begin, seeds=seeds + len(runs), why=runs[-1]["why"])
 
