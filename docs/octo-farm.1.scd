@@ -115,8 +115,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 	A failure group is _new_, or _open_ if the baseline has it too; without *--known*, that
 	mark is _known_. A group that occurs only in the baseline is _fixed_ if at least one of
-	its runs was repeated and passed, and _unconfirmed_ otherwise. The exit status is not
-	affected.
+	its runs was repeated and passed, and _unconfirmed_ otherwise. For programs, its plans in the
+	folder of *--plans* decide instead, as with *octo-sim --verify*. If one of those fails,
+	the group is _open_, and the exit status is 1.
 
 *--known* _FILE_
 	Failures whose signatures are in _FILE_ are marked _known_, and do not change the exit

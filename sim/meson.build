@@ -302,6 +302,7 @@ min_sources = files(
   'min/perturb.c',
   'min/picture.c',
   'min/pool.c',
+  'min/preemptions.c',
   'min/programs.c',
   'min/progress.c',
   'min/readable.c',

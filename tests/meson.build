@@ -322,6 +322,8 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 endforeach
+guests += executable('thread-races-moved', 'programs/threads/races.c', c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0'],
+  dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 guests += executable('programs-crashes', 'programs/crashes.c', c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0'],
   dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 guests += executable('linux-hosts', 'programs/hosts.c', c_args: '-D_GNU_SOURCE', link_args: '-Wl,-z,lazy',
@@ -388,6 +390,8 @@ test('programs-released', python, args: [runner, files('programs/test_released.p
   'Recorded'], depends: octo_sim, suite: ['cli', 'short'], kwargs: usual)
 test('programs-released-examples', python, args: [runner, files('programs/test_released.py'),
   meson.project_build_root(), 'Examples'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
+test('programs-verify', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],

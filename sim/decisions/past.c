@@ -3,6 +3,7 @@
 #include "sim/plan/parse.h"
 #include "sim/decisions/table.h"
 #include "sim/scenario/programs.h"
+#include "sim/plan/preemptions.h"
 
 #include <stdlib.h>
 
@@ -78,6 +79,8 @@ static bool line_is_past(const struct run_past *past, const struct octo_plan_lin
         return false;
     if (line->key.purpose == OCTO_DECIDE_BRANCH)
         return plan_line_value(line, VALUE_FROM) < past->now;
+    if (plan_key_names_function(&line->key)) /* It sets its breakpoints ahead of its time. */
+        return true;
     if (plan_line_floats(line))
         return plan_line_from(line) <= past->clock;
     struct octo_key key = line->key;
@@ -186,8 +189,11 @@ static void progress_move(struct octo_world *world, const struct octo_world_plan
     }
     for (uint32_t i = 0; i < plan->count; i++) {
         struct plan_slot *const slot = plan_slot_of(table, &plan->lines[i].key);
-        if (slot->name != 0)
-            slot->matched = plan_slot_of(former, &plan->lines[i].key)->matched;
+        const struct plan_slot *const old = plan_slot_of(former, &plan->lines[i].key);
+        if (slot->name == 0)
+            continue;
+        slot->matched = old->matched;
+        slot->hits = old->hits;
     }
 }
 

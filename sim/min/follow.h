@@ -113,6 +113,13 @@ void min_messages_float(struct min_search *search);
 /* min_losses_name gives a timed power loss the patterns of all that it has lost, if they fit. */
 void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_events *events);
 
+/* ---- preemptions.c --------------------------------------------------------------------------- */
+
+/* min_preemptions_name lets the last few preemptions name functions, if the failure survives.
+ * min_preemptions_guess tries that briefly for a test of threads, which can save all cuts. */
+void min_preemptions_guess(struct min_search *search);
+void min_preemptions_name(struct min_search *search);
+
 /* ---- rates.c --------------------------------------------------------------------------------- */
 
 /* `clients` is their number in the given run. */

@@ -282,9 +282,11 @@ static void programs_shrink(const struct program *program, struct min_search *se
     min_progress(search, "recorded");
     search->thorough = program->limit_ms == 0;
     stop_after(program, PROGRAMS_PERCENT);
+    min_preemptions_guess(search);
     min_programs(search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
+    min_preemptions_name(search);
     min_most_failing(search, clients);
     if (stopped)
         min_stop = 1;

@@ -3,6 +3,7 @@
 
 #include "sim/plan/file_words.h"
 #include "sim/plan/vocabulary.h"
+#include "sim/plan/preemptions.h"
 #include "vfs/vfs.h"
 
 bool plan_key_is_window(const struct octo_key *key)
@@ -50,6 +51,7 @@ const struct plan_key_names plan_key_names[KEY_NAMES] = {
     {"connection", "nth"},
     {"thread", "nth"},
     {"site", "period"},
+    {"site", "nth"},
 };
 
 const struct plan_key_names *plan_key_names_of(const struct octo_key *key)
@@ -57,6 +59,8 @@ const struct plan_key_names *plan_key_names_of(const struct octo_key *key)
     const bool client =
         key->purpose >= OCTO_DECIDE_CLIENT_COMMAND && key->purpose <= OCTO_DECIDE_CLIENT_CLOSES;
 
+    if (plan_key_names_function(key))
+        return &plan_key_names[9];
     if (key->purpose == OCTO_DECIDE_PREEMPTION)
         return &plan_key_names[key->detail == PLAN_PREEMPTION_AT_SITE ? 8 : 7];
     if (is_stream(key))
@@ -100,6 +104,8 @@ static const char *other_word(uint8_t purpose, uint8_t detail)
         {OCTO_PLAN_OP, OCTO_COMMAND_REDIS, "redis"},
         {OCTO_DECIDE_CLIENT_THINK, CLIENT_PAUSING, "back-off"},
         {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_AT_SITE, "atomic"},
+        {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_IN_FUNCTION, "function"},
+        {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_AT_CALL, "call"},
         {OCTO_DECIDE_CLOCK, CLOCK_OFFSET, "offset"},
         {OCTO_DECIDE_CLOCK, CLOCK_DRIFT, "drift"},
         {OCTO_DECIDE_CLOCK, CLOCK_STEP, "step"},

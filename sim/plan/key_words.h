@@ -19,7 +19,7 @@ struct plan_key_names {
     const char *first, *second;
 };
 
-#define KEY_NAMES 9u
+#define KEY_NAMES 10u
 extern const struct plan_key_names plan_key_names[KEY_NAMES];
 const struct plan_key_names *plan_key_names_of(const struct octo_key *key);
 

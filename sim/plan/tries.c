@@ -5,7 +5,7 @@
 #include "sim/plan/values.h"
 
 #define DELAY_MOST_NS (20 * OCTO_MS)
-#define DELAY_SHARE   50u /* In a short run, the delay is at most this part of the faults' time. */
+#define DELAY_SHARE   50u /* It is at most this part of the run, and of the time since a wait. */
 #define WHOLE         1000u
 #define STRETCH_MOST  20u /* in thousandths, either way */
 
@@ -22,10 +22,10 @@ static const struct shift wide[PLAN_WIDE_TRIES] = {
 
 static const enum plan_value lengths[] = {VALUE_AFTER, VALUE_DOWN, VALUE_OTHER_DOWN, VALUE_FOR};
 
-static struct shift shift_of(const struct octo_plan *plan, uint32_t number)
+static struct shift shift_of(uint32_t number, octo_time_ns span_ns)
 {
     const uint64_t bits = octo_mix(number);
-    const octo_time_ns most = octo_min_u64(DELAY_MOST_NS, plan->quiet_ns / DELAY_SHARE);
+    const octo_time_ns most = octo_min_u64(DELAY_MOST_NS, span_ns / DELAY_SHARE);
 
     if (number >= PLAN_TRY_WIDE)
         return wide[(number - PLAN_TRY_WIDE) % PLAN_WIDE_TRIES];
@@ -64,13 +64,27 @@ static void line_shift(struct octo_plan_line *line, struct shift shift, octo_tim
     }
 }
 
+/* Returns the time from the latest wait to `at`, or OCTO_NEVER if there is none before. */
+static octo_time_ns since_wait(const struct octo_plan *plan, octo_time_ns at)
+{
+    octo_time_ns least = OCTO_NEVER;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_line_is_wait(&plan->lines[i]) && plan->lines[i].at_ns <= at)
+            least = octo_min_u64(least, at - plan->lines[i].at_ns);
+    }
+    return least;
+}
+
+/* A line at the time of a wait comes with its event, and no shift moves it. */
 static octo_time_ns first_time(const struct octo_plan *plan)
 {
     octo_time_ns first = OCTO_NEVER;
 
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (plan->lines[i].timed)
-            first = octo_min_u64(first, plan->lines[i].at_ns);
+        const struct octo_plan_line *const line = &plan->lines[i];
+        if (line->timed && line->at_ns < first && since_wait(plan, line->at_ns) > 0)
+            first = line->at_ns;
     }
     return first;
 }
@@ -82,8 +96,9 @@ bool plan_has_times(const struct octo_plan *plan)
 
 bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t number)
 {
-    const struct shift shift = shift_of(plan, number);
     const octo_time_ns first = first_time(plan);
+    const struct shift shift =
+        shift_of(number, octo_min_u64(plan->quiet_ns, since_wait(plan, first)));
 
     if (!octo_plan_copy(try, plan))
         return false;

@@ -2,6 +2,7 @@
 #include "sim/plan/values.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/scenario/programs.h"
+#include "sim/plan/preemptions.h"
 
 #include <stdlib.h>
 
@@ -327,6 +328,9 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_FILE_FAULT:
         return form(V(SEED), NULL);
     case OCTO_DECIDE_PREEMPTION:
+        if (plan_key_names_function(&line->key))
+            return (struct plan_form){V(HOW) | V(STEPS) | V(DELAY) | V(IN) | V(CALLER) | V(FROM),
+                                      V(IN) | V(DELAY), "stall yield late store", false};
         return form(V(HOW) | V(STEPS) | V(DELAY), "stall yield late store");
     case OCTO_DECIDE_OPEN:
         return form(V(HOW), "refused unreadable");

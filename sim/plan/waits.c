@@ -2,6 +2,7 @@
 
 #include "sim/plan/parse.h"
 #include "sim/scenario/programs.h"
+#include "sim/plan/preemptions.h"
 
 const char *plan_line_text(const uint8_t *data, const struct octo_plan_line *line,
                            enum plan_value name, char text[PLAN_PATTERN_BYTES])
@@ -101,12 +102,27 @@ static bool losses_are_valid(const char *patterns)
     return true;
 }
 
+/* A run finds the hits of such a line by its key, which does not have the function. */
+static const char *function_flaw(const struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    if (line->key.actor != 0 || line->key.incarnation != 0 || line->none ||
+        !plan_line_has(line, VALUE_IN) || !plan_line_has(line, VALUE_DELAY))
+        return "a preemption in a function wants in= and delay=, and no by=, life= or none";
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (octo_key_hash(0, &plan->lines[i].key) == octo_key_hash(0, &line->key))
+            return "preemptions with equal what=, site= and nth= want different numbers in try=";
+    }
+    return NULL;
+}
+
 const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_line *line)
 {
     const struct octo_key *const key = &line->key;
     char text[PLAN_PATTERN_BYTES];
     struct trigger trigger;
 
+    if (plan_key_names_function(key))
+        return function_flaw(plan, line);
     if (!plan_line_is_wait(line) && !plan_line_floats(line) && !plan_line_has(line, VALUE_LOSES))
         return NULL;
     if (programs_of(&plan->options) == NULL)

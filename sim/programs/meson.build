@@ -29,7 +29,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',
     'linux/diagnosis_filter.c', 'linux/proc_process.c', 'linux/proc_system.c',
     'assertions.c', 'sdk_lines.c', 'linux/sdk_file.c',
-    'linux/preemptions.c', 'linux/sites.c', 'tracer/stacks.c',
+    'linux/named_sites.c', 'linux/preemptions.c', 'linux/sites.c', 'tracer/stacks.c',
     'repeat.c', 'linux/breakpoints.c', 'linux/generated.c', 'linux/loops.c', 'linux/stacks.c',
     'tracer/atomics.c', 'tracer/loops.c', 'tracer/rewind.c',
     'start.c', 'copier.c', 'linux/copies.c', 'tracer/copies.c', 'tracer/borrowed.c', 'tracer/memo.c',

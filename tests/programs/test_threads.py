@@ -74,6 +74,30 @@ class Short(Threads):
         self.assertIn(len(re.findall(r"(?m)^preemption ", told)), (1, 2), told)
         self.assertRegex(told, r"c1 thread \d+ \(thread-races\) is preempted for .* opposite_order \(thread-races\)")
 
+    def test_a_minimized_race_survives_a_rebuild(self):
+        def verify(program, words, plan="plan"):
+            (self.folder / "races").unlink(missing_ok=True)
+            shutil.copy(program, self.folder / "races")
+            (self.folder / "words").write_text(words)
+            return self.tool("octo-sim", "--verify", plan).stdout if plan else None
+
+        self.scenario(check="read w <$OCTO_FILES/words; exec $OCTO_FILES/races $w", time="100ms", recovery="5s")
+        verify(RACES, "check-then-act", plan=None)
+        self.run_seed("--record", "recorded", seed=self.search(200)[0]["seed"])
+        self.tool("octo-min", "recorded", "-q", "-o", "plan", "--for", "10m", status=0)
+        self.assertRegex((self.folder / "plan").read_text(), r'(?m)^preemption .*"check_then_act"')
+        self.assertIn("still fails", verify(f"{RACES}-moved", "check-then-act"))
+        self.assertIn(": fixed: ", verify(f"{RACES}-moved", "check-then-act corrected"))
+        self.build("strip", "-o", "stripped", RACES)
+        self.assertIn("cannot tell: the line never matched", verify(self.folder / "stripped", "check-then-act"))
+
+    def test_a_preemption_by_number_shows_no_fix(self):
+        self.checks(f"{RACES} split-update corrected")
+        for seed in self.seeds_until("a preemption that other schedules have too"):
+            self.run_seed("--record", "plan", seed=seed)
+            if "names no function" in self.tool("octo-sim", "--verify", "plan", "--tries", 1, status=4).stdout:
+                break
+
     def test_a_plan_without_preemptions_gets_none(self):
         self.checks(f"{RACES} split-update")
         self.run_seed("--record", "plan", seed=self.search(200)[0]["seed"])

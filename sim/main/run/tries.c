@@ -2,6 +2,7 @@
 
 #include "sim/decisions/table.h"
 #include "sim/main/isolation/supervisor.h"
+#include "sim/plan/preemptions.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -115,7 +116,12 @@ static bool faults_came(const struct run *run, const struct octo_plan *plan, str
 
     if (octo_world_stale(run->world, &line, why)) {
         plan_line_describe(plan, &plan->lines[line], text);
-        return miss(try, "%s (%s)", why, text);
+        return plan_line_is_wait(&plan->lines[line]) ? miss(try, "%s", why)
+                                                     : miss(try, "%s (%s)", why, text);
+    }
+    for (line = 0; line < plan->count; line++) {
+        if (plan_line_preempts_by_number(&plan->lines[line]))
+            return miss(try, "a preemption names no function, so it may now be somewhere else");
     }
     const struct observation *const step =
         observations_of(&run->outcome.observations, OBSERVED_MISSED_STEP, &count);

@@ -196,11 +196,8 @@ static void store_approach(struct thread *thread)
         thread->computer->credit -= STEP_COST;
 }
 
-static void thread_preempt(struct thread *thread, enum point point, uint64_t bits)
+static void thread_preempt(struct thread *thread, struct preemption preemption)
 {
-    struct preemption preemption = preemption_draw(thread, point, bits);
-
-    thread->process->space->threads.heat[point] += HEAT;
     for (uint64_t i = 0; i < preemption.steps && thread_execute(thread); i++) {
     }
     if (preemption.how == HOW_STORE)
@@ -219,6 +216,33 @@ static void thread_preempt(struct thread *thread, enum point point, uint64_t bit
         thread_delay(thread, preemption.delay);
     thread->call.kind = STOP_PREEMPTED;
     thread->call.address = tracer_address(thread->tracee);
+}
+
+static void preempt_by_key(struct thread *thread, enum point point, const struct octo_key *key,
+                           uint64_t bits)
+{
+    const struct preemption preemption = preemption_draw(thread, point, bits);
+
+    thread->process->space->threads.heat[point] += HEAT;
+    named_place_tell(thread, key);
+    thread_preempt(thread, preemption);
+    named_place_tell(thread, key);
+}
+
+static bool preempt_by_name(struct thread *thread, struct breakpoint *site)
+{
+    const struct octo_plan_line *const line = named_site_hit(thread, site);
+
+    if (line == NULL)
+        return false;
+    struct preemption given = {HOW_STALL, 0, plan_line_value(line, VALUE_DELAY)};
+    if (plan_line_has(line, VALUE_HOW))
+        given.how = (enum how)plan_line_value(line, VALUE_HOW);
+    if (plan_line_has(line, VALUE_STEPS))
+        given.steps = plan_line_value(line, VALUE_STEPS);
+    thread->held_at = site->address;
+    thread_preempt(thread, given);
+    return true;
 }
 
 /* ---- Where it happens ------------------------------------------------------------------------ */
@@ -243,7 +267,7 @@ bool preemption_at_start(struct thread *thread)
                                   : chance_ppm(model, 2 + thread->steps / 2, heat[POINT_START]);
     if (!world_chance(model->world, &key, ppm, false, &bits))
         return false;
-    thread_preempt(thread, POINT_START, bits);
+    preempt_by_key(thread, POINT_START, &key, bits);
     return true;
 }
 
@@ -282,6 +306,8 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
         site->weight = 1;
         breakpoint_disarm(thread, site, FOR_SCOUT);
     }
+    if ((site->owners & FOR_NAME) != 0 && preempt_by_name(thread, site))
+        return true;
     if ((site->owners & (FOR_SEED | FOR_PLAN)) == 0)
         return false;
     if ((site->owners & FOR_SEED) != 0) {
@@ -300,6 +326,6 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
         !world_chance(model_of(thread)->world, &key, ppm, false, &bits))
         return false;
     thread->held_at = site->address;
-    thread_preempt(thread, point, bits);
+    preempt_by_key(thread, point, &key, bits);
     return true;
 }

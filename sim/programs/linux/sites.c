@@ -148,6 +148,7 @@ static void sites_arm_planned(const struct thread *thread)
         site->last_planned = (uint32_t)octo_max_u64(site->last_planned, key->attempt);
         breakpoint_arm(thread, site, FOR_PLAN);
     }
+    named_sites_arm(thread, PERIOD_NS);
 }
 
 /* ---- Periods --------------------------------------------------------------------------------- */
@@ -175,8 +176,8 @@ static void period_begin(const struct thread *thread)
     memset(threads->contexts, 0, sizeof threads->contexts);
     for (uint32_t i = 0; i < space->breakpoint_count; i++) {
         struct breakpoint *const site = &space->breakpoints[i];
-        site->hits = site->last_planned = 0;
-        breakpoint_disarm(thread, site, FOR_PLAN);
+        site->hits = site->last_planned = site->named_hits = 0;
+        breakpoint_disarm(thread, site, FOR_PLAN | FOR_NAME);
     }
     generated_disarm(thread, FOR_SEED);
     if (model->world->plan != NULL)
@@ -242,7 +243,7 @@ void sites_forget(const struct thread *thread)
 
     for (uint32_t i = 0; i < space->breakpoint_count; i++)
         breakpoint_disarm(thread, &space->breakpoints[i],
-                          FOR_LOOP | FOR_SEED | FOR_PLAN | FOR_SCOUT);
+                          FOR_LOOP | FOR_SEED | FOR_PLAN | FOR_SCOUT | FOR_NAME);
     space->breakpoint_count = 0;
     thread->computer->credit = 0;
     memset(space->threads.contexts, 0, sizeof space->threads.contexts);

@@ -9,7 +9,7 @@
 
 /* ---- breakpoints.c --------------------------------------------------------------------------- */
 
-enum breakpoint_owner { FOR_LOOP = 1, FOR_SEED = 2, FOR_PLAN = 4, FOR_SCOUT = 8 };
+enum breakpoint_owner { FOR_LOOP = 1, FOR_SEED = 2, FOR_PLAN = 4, FOR_SCOUT = 8, FOR_NAME = 16 };
 
 #define WATCH_OF_LOOPS WATCHED_SITES /* the number of a debug register */
 #define WEIGHT_SHARED  4u
@@ -21,8 +21,8 @@ struct breakpoint {
     /* The rest is for a site. */
     bool is_generated; /* It needs a debug register, and is not armed if none is free. */
     uint8_t weight; /* 0 until a thread has reached it, then 1, and WEIGHT_SHARED after a second */
-    uint32_t visitor;            /* the latest thread or goroutine */
-    uint32_t hits, last_planned; /* in this period */
+    uint32_t visitor;                        /* the latest thread or goroutine */
+    uint32_t hits, last_planned, named_hits; /* in this period */
 };
 
 /* A pointer to a breakpoint is valid until its table changes. breakpoint_find returns NULL if there
@@ -83,6 +83,15 @@ void site_count(const struct thread *thread, struct breakpoint *site, uint64_t v
 uint64_t sites_afford_steps(struct computer *computer, uint64_t steps);
 /* sites_forget removes all breakpoints, and all that hits in the present stretch have changed. */
 void sites_forget(const struct thread *thread);
+
+/* ---- named_sites.c --------------------------------------------------------------------------- */
+
+/* named_sites_arm arms the functions that the plan names, for a period. named_site_hit follows a
+ * hit there, and returns the line that preempts the thread, or NULL. */
+void named_sites_arm(const struct thread *thread, octo_time_ns period_ns);
+const struct octo_plan_line *named_site_hit(const struct thread *thread, struct breakpoint *site);
+/* named_place_tell serves preemption_survey. */
+void named_place_tell(const struct thread *thread, const struct octo_key *key);
 
 /* ---- generated.c ----------------------------------------------------------------------------- */
 

@@ -194,6 +194,35 @@ bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
     return named;
 }
 
+const struct tracer_ranges *tracer_function_ranges(int handle, const char *name, size_t capacity)
+{
+    static const struct tracer_ranges none = {.count = 0};
+    struct tracer_ranges ranges = none;
+    struct stat facts;
+    char own[256];
+
+    octo_assert(capacity <= sizeof own);
+    if (fstat(handle, &facts) != 0)
+        return &none;
+    const uint64_t key =
+        octo_hash(name, strlen(name), scan_key(handle, &facts, SCAN_SYMBOLS) + capacity);
+    if (memo_find(key) != NULL)
+        return memo_find(key);
+    const struct file_view view = view_open(handle);
+    const struct symbols all = elf_symbols_list(view.bytes, view.size);
+    for (size_t i = 0; i < all.count && ranges.count < TRACER_RANGES_MAX; i++) {
+        const struct symbols one = {&all.items[i], 1};
+        if (!elf_function_name(view.bytes, &one, one.items->from, own, capacity) ||
+            strcmp(own, name) != 0)
+            continue;
+        ranges.from[ranges.count] = one.items->from;
+        ranges.to[ranges.count++] = one.items->to;
+    }
+    free(all.items);
+    view_close(view);
+    return memo_keep(key, &ranges, sizeof ranges);
+}
+
 static const struct scanned_file *file_scanned(int handle, const struct stat *facts)
 {
     const uint64_t key = scan_key(handle, facts, SCAN_PREEMPTION);

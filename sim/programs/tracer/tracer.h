@@ -178,6 +178,15 @@ void tracer_goroutine_yield(const struct tracee *tracee);
  * file has no name for it. */
 bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity);
 
+/* tracer_function_ranges is its reverse: it returns the offsets of the first functions that get
+ * this name within `capacity`, which is at most 256. They stay valid in this process. */
+#define TRACER_RANGES_MAX 32u
+struct tracer_ranges {
+    uint32_t count;
+    uint64_t from[TRACER_RANGES_MAX], to[TRACER_RANGES_MAX];
+};
+const struct tracer_ranges *tracer_function_ranges(int handle, const char *name, size_t capacity);
+
 /* ---- Processes ---- */
 
 #define TRACER_RANDOM_BYTES 16u /* A new program finds so many in its auxiliary vector. */

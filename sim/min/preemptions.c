@@ -1,0 +1,236 @@
+/* A recording names a preemption by an address or a count, which the next build changes. This
+ * replaces it by a line that names a function. The loosest forms come first: a line for every site
+ * and every hit still holds when the function has been edited. */
+#include "sim/plan/preemptions.h"
+#include "sim/min/follow.h"
+#include "sim/plan/tries.h"
+#include "sim/scenario/programs.h"
+
+#define FEW_PREEMPTIONS 4u
+#define SCHEDULES       5u
+#define NTH_MOST        4u
+#define EFFORT_RUNS     10u /* for each pass */
+#define LINES_MOST      16u
+#define DELAY_NS        (10 * OCTO_MS)
+#define LATE_NS         OCTO_SECOND    /* A later line gets `from=`, */
+#define LEAD_NS         (20 * OCTO_MS) /* which is so much earlier. */
+
+enum { HOW_STALL = 0, HOW_STORE = 3 }; /* among the words of `how=` */
+
+enum pass {
+    PASS_GUESS,     /* The loosest form of one line replaces all preemptions. */
+    PASS_GUESS_NTH, /* It does so with one of its first hits. */
+    PASS_ALONE,     /* Any form for every hit does. */
+    PASS_EACH,      /* Any form replaces its own line. */
+};
+
+struct form {
+    const struct code_place *place;
+    uint8_t detail;
+    uint64_t site, how, steps, nth;
+};
+
+struct naming {
+    struct min_search *search;
+    struct octo_plan_line line; /* that is replaced */
+    /* where it began, where the thread stopped, and the caller of that function */
+    struct code_place places[3];
+    uint32_t place_count;
+    struct octo_plan best, candidate;
+    uint32_t failures, failing; /* of `best`; the number of a try that fails */
+    uint32_t number;            /* of the candidate's next try */
+};
+
+static void place_take(void *context, const struct octo_key *key, const struct code_place *place)
+{
+    struct naming *const naming = context;
+
+    if (octo_key_hash(0, key) == octo_key_hash(0, &naming->line.key) && naming->place_count < 2)
+        naming->places[naming->place_count++] = *place;
+}
+
+static void places_find(struct naming *naming)
+{
+    const struct preemption_survey survey = {naming, place_take};
+    struct octo_sim_result result;
+
+    preemption_survey = &survey;
+    (void)min_run(&naming->search->best, naming->search->machine, UINT64_MAX, NULL, &result);
+    preemption_survey = NULL;
+    memcpy(naming->places[2].function, naming->places[1].caller, PLAN_FUNCTION_BYTES);
+}
+
+/* If it is `alone`, the new line also replaces the other preemptions by number. */
+static struct octo_plan candidate_make(const struct naming *naming, const struct form *form,
+                                       bool alone)
+{
+    const struct octo_plan_line *const old = &naming->line;
+    struct octo_plan plan = min_plan_copy(&naming->search->best);
+    struct octo_plan_line line = {.key = {.purpose = OCTO_DECIDE_PREEMPTION,
+                                          .detail = form->detail,
+                                          .identity = {form->site, form->nth}},
+                                  .at_ns = old->at_ns,
+                                  .readable = true};
+
+    min_text_set(&plan, &line, VALUE_IN, form->place->function);
+    if (form->place->caller[0] != '\0')
+        min_text_set(&plan, &line, VALUE_CALLER, form->place->caller);
+    plan_line_set(&line, VALUE_HOW, form->how);
+    plan_line_set(&line, VALUE_STEPS, form->steps);
+    plan_line_set(&line, VALUE_DELAY, octo_max_u64(plan_line_value(old, VALUE_DELAY), DELAY_NS));
+    if (old->at_ns > LATE_NS && old->key.actor < OCTO_ACTOR_CLIENT)
+        plan_line_set(&line, VALUE_FROM, old->at_ns - LEAD_NS);
+    for (uint32_t i = 0; i < plan.count; i++) {
+        if (plan_key_names_function(&plan.lines[i].key) &&
+            plan.lines[i].key.attempt >= line.key.attempt)
+            line.key.attempt = plan.lines[i].key.attempt + 1;
+    }
+    for (uint32_t i = 0; i < plan.count; i++) {
+        if (octo_key_hash(0, &plan.lines[i].key) == octo_key_hash(0, &old->key))
+            plan.lines[i] = line;
+    }
+    if (alone)
+        (void)min_lines_drop(&plan, plan_line_preempts_by_number);
+    return plan;
+}
+
+static bool try_make(void *context, uint32_t number, struct octo_plan *plan)
+{
+    const struct naming *const naming = context;
+
+    return number == 0 && plan_try_make(plan, &naming->candidate, naming->number);
+}
+
+static bool try_fails(struct naming *naming, uint32_t number)
+{
+    const struct min_search *const search = naming->search;
+    struct octo_plan plan = {.count = 0};
+    struct min_replay replay;
+
+    naming->number = number;
+    const bool failed = min_pool_first(search->pool, search->signature, min_bound(search), try_make,
+                                       naming, &plan, &replay) == 0;
+    octo_plan_free(&plan);
+    return failed;
+}
+
+/* A form has to fail under the plan's own schedule, or the next one. */
+static void form_try(struct naming *naming, const struct form *form, bool alone)
+{
+    uint32_t failures = 0, failing = 0;
+
+    if (naming->failures == SCHEDULES || form->place->function[0] == '\0' || min_stop ||
+        min_effort_is_spent(naming->search))
+        return;
+    naming->candidate = candidate_make(naming, form, alone);
+    for (uint32_t i = 0;
+         i < SCHEDULES && (i < 2 || failures > 0) && failures + SCHEDULES - i > naming->failures;
+         i++) {
+        if (try_fails(naming, i == 0 ? 0 : PLAN_TRY_CHOOSING + i) && failures++ == 0)
+            failing = naming->number;
+    }
+    min_progress(naming->search, "naming functions");
+    if (failures <= naming->failures) {
+        octo_plan_free(&naming->candidate);
+        return;
+    }
+    octo_plan_free(&naming->best);
+    naming->best = naming->candidate;
+    naming->failures = failures;
+    naming->failing = failing;
+}
+
+static void forms_try(struct naming *naming, uint64_t nth, bool alone)
+{
+    const struct code_place *const places = naming->places;
+    const uint8_t within = PLAN_PREEMPTION_IN_FUNCTION, call = PLAN_PREEMPTION_AT_CALL;
+
+    for (uint32_t i = places[0].site != 0 ? 0 : 1; i < 3; i++) {
+        const struct form forms[] = {{&places[i], within, 0, HOW_STALL, 0, nth},
+                                     {&places[i], within, 0, HOW_STALL, 1, nth},
+                                     {&places[i], within, 0, HOW_STORE, 1, nth},
+                                     {&places[i], call, 0, HOW_STALL, 0, nth},
+                                     {&places[i], call, 0, HOW_STORE, 0, nth}};
+        for (size_t k = 0; k < sizeof forms / sizeof forms[0]; k++)
+            form_try(naming, &forms[k], alone);
+    }
+    if (places[0].site != 0)
+        form_try(naming,
+                 &(struct form){&places[0], within, places[0].site,
+                                plan_line_value(&naming->line, VALUE_HOW),
+                                plan_line_value(&naming->line, VALUE_STEPS), nth},
+                 alone);
+}
+
+static void line_name(struct min_search *search, const struct octo_plan_line *line, enum pass pass)
+{
+    struct naming naming = {.search = search, .line = *line};
+    struct form loosest = {.place = naming.places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
+
+    places_find(&naming);
+    if (pass == PASS_GUESS)
+        form_try(&naming, &loosest, true);
+    while (pass == PASS_GUESS_NTH && ++loosest.nth <= NTH_MOST)
+        form_try(&naming, &loosest, true);
+    for (uint64_t nth = 0; pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) &&
+                           2 * naming.failures < SCHEDULES;
+         nth++)
+        forms_try(&naming, nth, pass == PASS_ALONE);
+    const uint64_t effort_ends = search->effort_ends;
+    search->effort_ends = 0;
+    naming.candidate = naming.best;
+    naming.number = naming.failing;
+    if (naming.failures > (pass == PASS_EACH ? 0 : SCHEDULES / 2))
+        (void)min_take_first(search, try_make, &naming, min_bound(search));
+    search->effort_ends = effort_ends;
+    octo_plan_free(&naming.best);
+}
+
+/* Lists the last ones first, and of those at one site only one. Returns how many it has listed. */
+static uint32_t lines_list(const struct octo_plan *plan, struct octo_plan_line lines[LINES_MOST])
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = plan->count; i-- > 0 && count < LINES_MOST;) {
+        const struct octo_key *const key = &plan->lines[i].key;
+        bool is_new = plan_line_preempts_by_number(&plan->lines[i]);
+        for (uint32_t k = 0; k < count && key->detail == PLAN_PREEMPTION_AT_SITE; k++)
+            is_new &= lines[k].key.identity[0] != key->identity[0];
+        if (is_new)
+            lines[count++] = plan->lines[i];
+    }
+    return count;
+}
+
+static void pass_make(struct min_search *search, enum pass pass)
+{
+    struct octo_plan_line lines[LINES_MOST], left[LINES_MOST];
+    const uint32_t count = lines_list(&search->best, lines);
+
+    if (pass == PASS_EACH && count > FEW_PREEMPTIONS)
+        return;
+    min_effort_bound(search, EFFORT_RUNS);
+    for (uint32_t i = 0; i < count && lines_list(&search->best, left) > 0 && !min_stop &&
+                         !min_effort_is_spent(search);
+         i++) {
+        if (pass >= PASS_ALONE || lines[i].key.detail == PLAN_PREEMPTION_AT_SITE)
+            line_name(search, &lines[i], pass);
+    }
+    search->effort_ends = 0;
+}
+
+void min_preemptions_guess(struct min_search *search)
+{
+    if (min_faults(&search->best) > 0 || programs_have_clients(programs_of(&search->best.options)))
+        return;
+    pass_make(search, PASS_GUESS);
+    pass_make(search, PASS_GUESS_NTH);
+}
+
+void min_preemptions_name(struct min_search *search)
+{
+    if (min_lines(&search->best) > LINES_MOST)
+        return;
+    pass_make(search, PASS_ALONE);
+    pass_make(search, PASS_EACH);
+}

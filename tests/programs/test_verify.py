@@ -1,0 +1,211 @@
+#!/usr/bin/env python3
+"""Tests octo-sim --verify, and what farms of programs call fixed.
+
+usage: test_verify.py BUILD
+"""
+import json
+import lzma
+import random
+import re
+import shutil
+import unittest
+
+from scenario import HERE, Case
+
+# A kill between the two lines leaves a file that the next start refuses.
+BUGGY = "[ -s busy ] && echo FATAL: busy && exit 1\nsleep 0.1\necho 1 >busy\necho compacting\nsleep 0.05\n: >busy\nexec sleep 1000\n"
+FIXED = BUGGY.replace("exit 1", ": >busy")
+STEP = 'steps:\n  - when n1 prints compacting restart it\n'
+
+# The client keeps the set itself. The file `server` decides about each add.
+CLIENT = r"""
+while read -r line; do
+    case $line in
+    *add*)
+        value=${line##*value\":} type=ok keeps=yes
+        value=${value%%[,\}]*}
+        . $OCTO_FILES/server
+        [ $keeps = yes ] && set="${set:+$set,}$value"
+        echo "{\"type\":\"$type\"}" ;;
+    *) echo "{\"type\":\"ok\",\"value\":[$set]}" ;;
+    esac
+done
+"""
+
+
+class Verify(Case):
+    def build(self, text):
+        (self.folder / "server").write_text(text)
+
+    def plan(self, lines="", name="a.plan"):
+        (self.folder / name).write_text(f"octo-plan 2\nscenario test.yaml\nrules 2\nquiet-ns 500000000\n{lines}")
+
+    def minimize(self, lines=""):
+        self.plan(lines, "given")
+        self.tool("octo-min", "given", "-q", "-o", "a.plan", "--for", 0, status=0)
+        return (self.folder / "a.plan").read_text()
+
+    def compaction(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="500ms", more=STEP)
+        self.build(BUGGY)
+
+    def verify(self, status, pattern, *words, plan="a.plan"):
+        output = self.tool("octo-sim", "--verify", plan, *words, status=status).stdout
+        self.assertRegex(output, pattern)
+        return output
+
+    def edit(self, old, new):
+        text, count = re.subn(old, new, (self.folder / "a.plan").read_text(), flags=re.M)
+        self.assertTrue(count, text)
+        (self.folder / "a.plan").write_text(text)
+
+    def test_the_answers(self):
+        self.compaction()
+        self.minimize("step of=1\n")
+        self.build("echo starting\nsleep 0.2\n" + BUGGY)
+        self.verify(1, r"^a.plan: still fails: .*\n  failure +crash.*\n.*\n  replay .* --replay a.plan.failed\n$")
+        self.assertNotIn("expects", self.tool("octo-sim", "--replay", "a.plan.failed", status=1).stderr)
+        self.build(FIXED)
+        self.verify(0, r"^a.plan: fixed: failed (\d+) of \1 before, and survived 10 of 10 now\n$")
+        self.verify(4, "cannot tell: 2 of 2 tries counted, and 10 have to", "--tries", 2)
+        self.build(BUGGY.replace("compacting", "merging"))
+        self.verify(4, "cannot tell: no node reached .*compacting.*none of 10 tries counted")
+        self.tool("octo-sim", "--replay", "a.plan", "--strict", status=5)
+
+        self.build(BUGGY.replace("exit 1", "echo octo: violated tidy"))
+        self.verify(1, "fails differently: .*\n  failure +always: tidy", "--record", "other")
+        self.assertIn("\nexpect always: tidy\n", (self.folder / "other").read_text())
+        (self.folder / "known").write_text("always: tidy\ncrash: *\n")
+        self.verify(4, "cannot tell: a known failure ended the run", "--known", "known", "--tries", 1)
+        self.build(BUGGY)
+        self.verify(0, "a.plan: known: ", "--known", "known")
+
+        self.build(FIXED)
+        for rate, needed in ("19/20", 11), ("10/20", 25), ("1/20", 273), ("1/1000", 13813), ("0/20", 0):
+            self.edit(r"^rate \S+", f"rate {rate}")
+            self.assertEqual(json.loads(self.verify(4, "cannot_tell", "--json", "--tries", 1))["needed"], needed)
+        self.build(BUGGY)
+        self.edit(r"^rate \S+", "rate 20/20")
+        self.edit(r"^step .*\n", "")
+        self.verify(4, "cannot tell: .*edited after its rate was measured")
+        self.edit(r"^rate .*\n", "")
+        self.verify(4, "cannot tell: .*no rate; 'octo-min PLAN' adds one", "--tries", 1)
+
+    def test_triggers_have_to_fire_in_order(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":",
+                      more="steps:\n" + "".join(f"  - when n1 prints {word} pause it for 1ms\n" for word in ("one", "two")))
+        self.plan("step of=1\nstep of=2\n")
+        for first, second, answer in ("one", "two", "survived 1 of 1"), ("two", "one", "step 2 came out of order"):
+            self.build(f"echo {first}; sleep 0.1; echo {second}; exec sleep 1000\n")
+            self.verify(4, answer, "--tries", 1)
+
+    def test_a_fault_at_a_time_is_also_tried_much_later(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":")
+        self.build(BUGGY.replace("0.1", "0.3"))
+        self.plan("crash by=n1 time=330ms fault=kill down=10ms\n", "given")
+        self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+        self.build(BUGGY.replace("0.1", "0.8"))
+        self.verify(1, "still fails: in a try with a wide shift", "--tries", 1)
+        self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
+
+    def test_the_cited_operations_have_to_run(self):
+        (self.folder / "client").write_text(CLIENT)
+        self.scenario(workload="set", invoke=". $OCTO_FILES/client", clients=1, time="500ms")
+        self.build('[ $value = 7 ] && [ "$six" ] && keeps=no\n[ $value = 6 ] && six=yes\n')
+        plan = self.minimize('op by=c1 time=100ms command="add 6"\nop by=c1 time=200ms command="add 7"\n')
+        self.assertIn("\ncites 2 begun on-time delivered written\n", plan)
+        self.build("[ $value = 7 ] && keeps=no type=fail\n")
+        self.verify(4, "cannot tell: a cited operation reached no node .*add 7", "--tries", 1)
+        self.build("[ $value = 6 ] && sleep 0.9\n")
+        self.verify(4, "cannot tell: a cited operation began late .*add 7", "--tries", 1)
+        self.build("")
+        self.verify(0, "fixed")
+
+    def test_the_property_has_to_be_judged(self):
+        self.scenario(client=". $OCTO_FILES/server", clients=1, check=":", time="100ms")
+        self.build("echo 0 :invoke :write 1; sleep 0.01; echo 0 :ok :write 1\n")
+        self.plan("expect linearizable: no order of the operations explains a read\n")
+        self.verify(4, "cannot tell: the property 'linearizable' was not judged", "--tries", 1)
+
+    def test_the_assertion_has_to_be_reached(self):
+        def asserts(**conditions):
+            lines = (json.dumps({"antithesis_assert": {"id": name, "message": name, "assert_type": "always", "hit": True,
+                                                       "must_hit": True, "condition": holds}})
+                     for name, holds in conditions.items())
+            self.build("".join(f"echo '{line}' >>$ANTITHESIS_SDK_LOCAL_OUTPUT\n" for line in lines))
+
+        self.scenario(check=". $OCTO_FILES/server", time="100ms")
+        asserts(sort=True, sorted_keys=True, sorted=False)
+        self.minimize()
+        asserts(sort=True, sorted_keys=True)
+        self.verify(4, "cannot tell: no program reached the assertion", "--tries", 1)
+        asserts(sorted=True)
+        self.verify(0, "fixed")
+
+    def test_a_folder_with_a_bundle_uses_the_programs_of_today(self):
+        self.compaction()
+        (self.folder / "plans").mkdir()
+        self.plan("step of=1\n", "given")
+        self.tool("octo-min", "given", "-q", "-o", "plans/a.plan", "--pack", "plans/b.bundle", status=0)
+        self.verify(1, "\n2 plans: 0 fixed, 2 still fails\n$", plan="plans")
+        self.build(FIXED)
+        self.tool("octo-sim", "--replay", "plans/b.bundle", status=1)
+        self.verify(0, "b.bundle: fixed: .*\n2 plans: 2 fixed\n$", plan="plans")
+        self.tool("octo-sim", "--seed", 1, "--ops", 10, "--record", "plans/0.plan", status=0)
+        self.verify(2, "0.plan: invalid: --verify is for plans of programs", "--tries", 1, plan="plans")
+
+    def test_bad_input(self):
+        self.compaction()
+        for header in ("rate 3/2", "rate 0/0", "rate 1/1001", "rate 1", "rate 1/2 plan", "rate 1/2 x=1", "cites 1",
+                       "rate 1/2\ncites 0", "rate 1/2\ncites 1 soon", "rate 1/2" + "\ncites 1" * 33):
+            self.plan(header + "\n")
+            self.verify(2, r"invalid: a.plan:\d+: (rate wants|cites follows)")
+        self.verify(2, "invalid: cannot read", plan="missing")
+        for words in ["--seed", 1], ["--trace", "t"], ["--record", "a.plan"], ["--replay", "a.plan"]:
+            self.assertIn("--verify", self.tool("octo-sim", "--verify", "a.plan", *words, status=2).stderr)
+        self.assertIn("--verify", self.tool("octo-sim", "--tries", 3, status=2).stderr)
+
+    def test_mutated_headers_are_read_or_refused(self):
+        self.compaction()
+        draw = random.Random(1)
+        for number in range(60):
+            words = re.findall(r"\w+|\W", "rate 1/2 succeeded=3 assertion=a plan=b\ncites 1 begun on-time\n")
+            for _ in range(2):
+                words[draw.randrange(len(words))] = draw.choice([*words, "", "9" * 30, "x" * 200])
+            self.plan("".join(words) + "\nthe end\n", f"{number}.plan")
+        self.verify(2, "60 plans: 0 fixed, 60 invalid", plan=".")
+
+    def farm(self, status, *words):
+        return self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..2", "--jobs", 1, *words, status=status).stdout
+
+    def test_a_farm_asks_the_plans(self):
+        self.compaction()
+        self.farm(1, "--db", "old.db", "--plans", "plans")
+        # Without the step, the seeds pass whether the bug is there or not. The plan has its own scenario.
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="500ms")
+        self.assertRegex(self.farm(0, "--baseline", "old.db"), r"\[unconfirmed\]\n +2 of its 2 runs.*\n.*--plans")
+        asks = ["--baseline", "old.db", "--plans", "plans"]
+        self.assertRegex(self.farm(1, *asks, "--junit", "xml", "--html", "html", "--markdown", "md", "--ndjson", "json"),
+                         r"\[open\]\n.*\n +plans/.*: still fails")
+        for report in "xml", "html", "md", "json":
+            self.assertIn(".plan: still fails", (self.folder / report).read_text())
+        self.build(FIXED)
+        self.assertRegex(self.farm(0, *asks, "--db", "new.db"), r"\[fixed\]\n.*\n.*survived 10 of 10")
+        self.build(BUGGY.replace("compacting", "merging"))
+        self.assertRegex(self.tool("octo-farm", "report", *asks, "new.db", status=0).stdout,
+                         r"\[unconfirmed\]\n.*\n.*cannot tell")
+
+    def test_a_database_of_an_earlier_release_is_a_baseline(self):
+        """Release 0.4.0 made it from seeds 1 and 2 of a scenario `test`, whose node is `exit 1`."""
+        (self.folder / "old.db").write_bytes(lzma.decompress((HERE / "farm-0.4.0.db.xz").read_bytes()))
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="100ms")
+        self.build("exit 1\n")
+        self.minimize()
+        (self.folder / "plans").mkdir()
+        shutil.move(self.folder / "a.plan", self.folder / "plans")
+        self.build("exec sleep 1000\n")
+        self.assertIn("[fixed]", self.farm(0, "--db", "old.db", "--mended", "--plans", "plans"))
+
+
+if __name__ == "__main__":
+    unittest.main()
