@@ -266,7 +266,8 @@ static int place_points(const struct clues *clues, const struct clue *clue)
     }
     for (uint32_t i = 0; i < choice->span_count; i++) {
         const struct span *const span = &choice->spans[i];
-        during |= span->node == clue->author && span->first < clue->line && clue->line < span->last;
+        during |= (span->asked & node_bit(clue)) > 1 && span->first < clue->line &&
+                  clue->line < span->last;
     }
     if (clue->line > choice->focus)
         return serves ? 0 : 4 * POINTS_UNRELATED;

@@ -26,7 +26,7 @@ void choice_tell(struct choice *choice, uint32_t line)
 /* A client may follow redirects, so the node that answers is the last that sends it data. */
 static void server_find(struct story *story, struct span *span, const char *client)
 {
-    uint32_t asked = 0, heard = 0; /* the nodes that have heard from the client, and then a peer */
+    uint32_t heard = 0; /* the nodes that have heard from a peer since they were asked */
 
     for (uint32_t line = span->first; line < span->last; line++) {
         struct parts parts = story_read(story, line);
@@ -34,12 +34,13 @@ static void server_find(struct story *story, struct span *span, const char *clie
         if (!text_among(text_word(&parts.detail), "data datagram"))
             continue;
         if (parts.what == WHAT_MESSAGE && text_is(peer, client)) {
-            asked |= 1u << parts.node;
+            span->asked |= 1u << parts.node;
         } else if (parts.what == WHAT_MESSAGE && text_node(peer) != 0) {
-            heard |= asked & 1u << parts.node;
+            heard |= span->asked & 1u << parts.node;
         } else if (parts.what == WHAT_SEND && text_is(peer, client)) {
             span->node = parts.node;
-            span->alone = ((asked & ~heard) >> parts.node & 1) != 0 && story->view->node_count > 1;
+            span->alone =
+                ((span->asked & ~heard) >> parts.node & 1) != 0 && story->view->node_count > 1;
         }
     }
 }
@@ -57,6 +58,7 @@ static void span_add(struct choice *choice, struct span span)
     (void)snprintf(client, sizeof client, "c%u", (unsigned)number);
     span.node = target;
     server_find(choice->story, &span, client);
+    span.asked |= 1u << target;
     span.moved = target != 0 && span.node != target;
     choice->spans[choice->span_count++] = span;
 }

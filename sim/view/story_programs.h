@@ -36,6 +36,7 @@ struct choice {
     /* the first and last lines of the operations that it cites, and the nodes that answered */
     struct span {
         uint32_t first, last;
+        uint32_t asked; /* all nodes that got the request, as bits */
         uint8_t node;
         bool moved; /* The client began on another node. */
         bool alone; /* The node answered without hearing from another one. */

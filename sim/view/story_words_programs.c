@@ -264,7 +264,8 @@ static void server_write(const struct choice *choice, uint32_t line, char *text)
 {
     for (uint32_t i = 0; i < choice->span_count; i++) {
         const struct span *const span = &choice->spans[i];
-        if (span->last == line && (span->moved || span->alone)) {
+        if (span->last == line && (span->moved || span->alone) &&
+            text_is(clients_status(story_read(choice->story, line).detail), "ok")) {
             story_add(text, " (n%u answers%s)", span->node,
                       span->alone ? " without hearing from a peer" : "");
             return;
