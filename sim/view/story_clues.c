@@ -30,7 +30,7 @@ enum points {
     POINTS_CLIENT = -2,
     POINTS_SUSPECT = 2,   /* A fault has hit its node, or the verdict cites that. */
     POINTS_DURING = 3,    /* Its node works on a cited operation, or is about to be hit. */
-    POINTS_START = 2,     /* It says in which state its node starts again. */
+    POINTS_START = 4,     /* It says in which state its node starts again. */
     POINTS_UNRELATED = -5 /* It follows no event of the story. */
 };
 
@@ -373,11 +373,12 @@ static int points_of(const struct clues *clues, const struct clue *clue)
     return clue->points + kind->topic + novelty + (clue->warns ? POINTS_WARNING : 0) - frequency;
 }
 
-/* A state is worth telling again for another node, or after another event. */
+/* A state is worth telling again for another node, or after another event. A warning is told once
+ * for a node. */
 static int repetition_points(const struct clues *clues, const struct clue *clue,
                              const struct clue *told)
 {
-    if (kind_of(clues, clue)->topic <= 0)
+    if (kind_of(clues, clue)->topic <= 0 || (clue->warns && clue->author == told->author))
         return 20;
     if (clue->author != told->author && has_answered(clues->choice, clue->author))
         return 1;
