@@ -436,6 +436,10 @@ exceptions.
 	If this is set to any value, the output is not colored. Color and progress
 	output are used only on a terminal.
 
+*OCTO_CACHE*
+	The folder for the unpacked layers of container images. The default is
+	*$XDG_CACHE_HOME/octo*, or *~/.cache/octo*.
+
 *OCTO_CPUID*
 	With the value *patch*, the instruction cpuid of unmodified programs is
 	patched, as on a processor that cannot trap it.

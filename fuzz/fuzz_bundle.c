@@ -60,13 +60,14 @@ static void file_try(const void *bytes, size_t size)
     free(second.at);
 }
 
-static struct bytes body_wrap(const void *body, size_t size)
+static struct bytes body_wrap(const void *body, size_t size, uint8_t version)
 {
     const size_t most = LZ4F_compressFrameBound(size, NULL);
     uint8_t *const file = malloc(HEAD_BYTES + most + CHECKSUM_BYTES);
 
     octo_assert(file != NULL);
     memcpy(file, HEAD, HEAD_BYTES);
+    file[sizeof BUNDLE_MAGIC - 1] = version;
     const size_t end = HEAD_BYTES + LZ4F_compressFrame(file + HEAD_BYTES, most, body, size, NULL);
     (void)crypto_generichash(file + end, CHECKSUM_BYTES, file, end, NULL, 0);
     return (struct bytes){(char *)file, end + CHECKSUM_BYTES};
@@ -76,10 +77,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
         return 0;
-    const struct bytes file = body_wrap(data, size);
     file_try(data, size);
-    file_try(file.at, file.size);
-    free(file.at);
+    for (uint8_t version = 1; version <= BUNDLE_VERSION; version++) {
+        const struct bytes file = body_wrap(data, size, version);
+        file_try(file.at, file.size);
+        free(file.at);
+    }
     return 0;
 }
 
@@ -101,7 +104,7 @@ void fuzz_seeds(const char *directory)
         ENTRY("\4", "/d/e", "\0\0", "\0", "\0\0\0\x80")
         WIDE("\3") "abc";
     /* clang-format on */
-    const struct bytes file = body_wrap(body, sizeof body - 1);
+    const struct bytes file = body_wrap(body, sizeof body - 1, 1);
     const struct bytes written = bytes_write(bytes_read(file.at, file.size));
 
     SEED_TEXT(directory, "body", body);

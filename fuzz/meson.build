@@ -33,7 +33,8 @@ if host_machine.system() == 'linux'
   fuzzers += {'diagnosis': files('fuzz_diagnosis.c', 'replay.c', '../sim/programs/linux/diagnosis_filter.c')}
 endif
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c'), 'code': files('fuzz_code.c', 'replay.c')}
+  fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c'), 'code': files('fuzz_code.c', 'replay.c'),
+    'layer': files('fuzz_layer.c', 'replay.c')}
   fuzzers += {'compose': files('fuzz_compose.c', 'replay.c', 'scenarios.c')}
   fuzz_needs += programs_engine
 endif

@@ -378,6 +378,8 @@ test('programs-bundles', python, args: [runner, files('programs/test_bundles.py'
   depends: [octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('programs-images', python, args: [runner, files('programs/test_images.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-entries', python, args: [runner, files('programs/test_entries.py'), meson.project_build_root(), 'Redis'],
+  depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
 test('programs-containers', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-damage', python, args: [runner, files('programs/test_damage.py'), meson.project_build_root(),

@@ -42,10 +42,11 @@ def layer(*entries):
 def host_files(*paths):
     """Returns the members for files and folders of the host, and for the libraries of the programs among them."""
     named = [pathlib.Path(path) for path in paths]
-    libraries = execute("ldd", *(path for path in named if path.is_file())).stdout
+    libraries = execute("ldd", *(path for path in named if path.is_file() and path.read_bytes()[:4] == b"\x7fELF")).stdout
     files = {file for path in named for file in (path.rglob("*") if path.is_dir() else [path]) if file.is_file()}
     files |= set(map(pathlib.Path, re.findall(r"(/\S+) \(0x", libraries)))
-    return [entry(str(file)[1:], file.read_bytes(), mode=file.stat().st_mode & 0o777) for file in sorted(files)]
+    return [entry(str(file)[1:], file.read_bytes(), mode=file.stat().st_mode & 0o777, mtime=int(file.stat().st_mtime))
+            for file in sorted(files)]
 
 
 @functools.cache

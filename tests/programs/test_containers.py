@@ -7,7 +7,7 @@ import re
 import shutil
 import unittest
 
-from layouts import ImageCase, entry, hard_link, symlink
+from layouts import ImageCase, entry, hard_link, host_files, symlink
 from scenario import HERE
 
 RESTART = ["at 1s restart n1"]
@@ -97,6 +97,28 @@ class Files(ImageCase):
             self.assertEqual(self.after_losing_all(), wanted)
             self.assertEqual((self.folder / "kept/reader1.log").read_text(), "unsynced\n/b\n")
 
+    def test_nodes_meet_in_a_shared_volume(self):
+        (self.folder / "meet.py").write_text("""if 1:
+            import ctypes, fcntl, os, socket, time
+            lock, end = open("lock", "w"), socket.socket(socket.AF_UNIX)
+            if os.environ["OCTO_NODE"] == "1":
+                fcntl.flock(lock, fcntl.LOCK_EX), end.bind("socket"), end.listen(), time.sleep(1)
+                os.mkfifo("pipe"), time.sleep(0.5), os.mkdir("unlocks"), lock.close()
+                print("piped", file=open("pipe", "w")), time.sleep(9)
+            time.sleep(0.5)
+            events = ctypes.CDLL(None).inotify_init()
+            ctypes.CDLL(None).inotify_add_watch(events, b".", 0x100)
+            created = os.read(events, 99)[16:20].decode()
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            print(created, os.path.exists("unlocks"), open("pipe").read(), flush=True)
+            end.connect("socket")""")
+        self.roles(app={"count": 2, "image": None, "volumes": ["v:/v"], "folder": "/v",
+                        "command": "/usr/bin/python3 -S /octo/files/meet.py"})
+        run = self.run_seed("--keep", "kept")
+        self.assertEqual((self.folder / "kept/app2.log").read_text().split(), ["pipe", "True", "piped"])
+        self.assertEqual(run["verdict"], "undecided")
+        self.assertIn("uses a Unix socket of app1", run["why"])
+
     def test_an_upgrade_renews_the_root_and_a_wipe_the_volumes_too(self):
         for name in "image", "next":
             self.image(entry("version", name), name=name, Volumes={"/data/": {}}, Env=[f"NAME={name}"])
@@ -154,10 +176,12 @@ class Tools(ImageCase):
         self.tool("octo-min", "run.plan", "-o", "small.plan", "--pack", "small.bundle", "--jobs", 1, status=0)
         small = json.loads(self.tool("octo-sim", "--replay", "small.plan", "--json", "--strict", status=1).stdout)
         self.assertEqual(small["signature"], run["signature"])
+        self.tool("octo-sim", "--verify", "small.plan", status=1)
 
         self.store("sync")
         done = self.tool("octo-sim", "--replay", "small.plan")
         self.assertIn("/octo/images/app.json has changed", done.stdout + done.stderr)
+        self.tool("octo-sim", "--verify", "small.plan", status=0)
 
         for folder in "image", "cache":
             shutil.rmtree(self.folder / folder)
@@ -165,6 +189,15 @@ class Tools(ImageCase):
         self.assertIn("docker save", self.tool("octo-sim", "--replay", "small.plan", status=2).stderr)
         packed = json.loads(self.tool("octo-sim", "--replay", "small.bundle", "--json", status=1).stdout)
         self.assertEqual(packed["hash"], small["hash"])
+
+    def test_a_stopped_run_can_be_examined(self):
+        self.needs("gdb")
+        self.image(*host_files("/usr/bin/tail"), entry("file", "text\n"), User="app")
+        self.roles(app={"command": "/usr/bin/tail -f /file"})
+        for words, wanted in [(["--exec", "n1: id -un; cat file"], "app\ntext\n"), (["--stacks"], "poll"),
+                              (["--gdb", "n1", "--", "-batch", "-ex", "bt"], "poll")]:
+            done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--until", "1s", *words)
+            self.assertIn(wanted, done.stdout + done.stderr)
 
     def test_checkpoints_change_no_run(self):
         self.store("[ $((i += 1)) != 6 ] || echo late >> /data/same")

@@ -61,6 +61,7 @@ def programs(scope: Scope) -> None:
                 *((case, scope.new_seeds(count)) for case in ["Power", "Workloads", *["Serializable"] * parts])]
     scope.report.in_parallel(
         [Check("programs: dead peers on the real Linux", test("network", "Native")),
+         Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),
          Check("programs: bugs in the shim", test("shim_bugs", "Hunt"), show=True),
          Check("programs: endless allocation, and Go's race detector", test("sanitizers", "Long"), may_skip=True)] +
         [Check(f"programs: {case}, seeds {seeds}", test("pairs", seeds, case)) for case, seeds in examples] +

@@ -1,5 +1,4 @@
-/* This finds the user of a container in its own /etc/passwd and /etc/group, by the rules of `User`
- * in the OCI Image Format Specification. */
+/* This finds the user of a container in its own /etc/passwd and /etc/group. */
 #include "sim/programs/linux/container.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -73,8 +72,10 @@ static const struct row *table_read(struct computer *computer, const char *path)
 
 static const struct row *row_find(const struct row *row, const char *name_or_id)
 {
-    while (row != NULL && strcmp(row->fields[FIELD_NAME], name_or_id) != 0 &&
-           id_of(row->fields[FIELD_ID]) != id_of(name_or_id))
+    const uint32_t id = id_of(name_or_id);
+
+    while (row != NULL && (id != NO_ID ? id_of(row->fields[FIELD_ID]) != id
+                                       : strcmp(row->fields[FIELD_NAME], name_or_id) != 0))
         row = row->next;
     return row;
 }

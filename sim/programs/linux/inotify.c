@@ -210,7 +210,7 @@ int64_t call_inotify_rm_watch(struct thread *thread, int descriptor, int id)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-static void watchers_tell(struct computer *computer, const struct inode *inode,
+static void computer_tell(const struct computer *computer, const struct inode *inode,
                           struct notice notice)
 {
     for (struct notifier *notifier = computer->notifiers; notifier != NULL;
@@ -226,6 +226,18 @@ static void watchers_tell(struct computer *computer, const struct inode *inode,
     }
 }
 
+/* Containers may share a volume. */
+static void watchers_tell(const struct computer *computer, const struct inode *inode,
+                          struct notice notice)
+{
+    computer_tell(computer, inode, notice);
+    for (octo_node_id id = 1; computer->container != NULL && id <= LINUX_CLIENT; id++) {
+        const struct computer *const other = computer->model->computers[id];
+        if (other != NULL && other != computer)
+            computer_tell(other, inode, notice);
+    }
+}
+
 static uint32_t type_bit(const struct inode *inode)
 {
     return S_ISDIR(inode->mode) ? IN_ISDIR : 0u;
@@ -235,7 +247,7 @@ void notify_use(struct computer *computer, const struct inode *inode, uint32_t e
 {
     struct notice notice = {.mask = event | type_bit(inode)};
 
-    if (computer->notifiers == NULL)
+    if (computer->notifiers == NULL && computer->model->shared_volumes == NULL)
         return;
     if (inode->node != NULL && inode->node->entry != NULL)
         watchers_tell(computer, inode_parent(inode),

@@ -32,10 +32,10 @@ static int name_check(struct address *address)
 }
 
 /* Each type of socket has its own abstract names. */
-static struct endpoint *named_find(const struct endpoint *like, const struct inode *inode,
-                                   const struct address *address)
+static struct endpoint *named_find(const struct computer *computer, const struct endpoint *like,
+                                   const struct inode *inode, const struct address *address)
 {
-    struct endpoint *socket = like->file.computer->named_sockets;
+    struct endpoint *socket = computer->named_sockets;
 
     while (socket != NULL &&
            (socket->name != inode ||
@@ -44,6 +44,20 @@ static struct endpoint *named_find(const struct endpoint *like, const struct ino
               memcmp(socket->local.as.bytes, address->as.bytes, address->size) != 0))))
         socket = socket->next_named;
     return socket;
+}
+
+/* Real containers would connect through a shared volume, so a refusal must not count. */
+static void foreign_check(const struct thread *thread, const struct endpoint *socket,
+                          const struct inode *inode)
+{
+    for (octo_node_id id = 1; thread->computer->container != NULL && id <= LINUX_CLIENT; id++) {
+        const struct computer *const other = model_of(thread)->computers[id];
+        if (other != NULL && other != thread->computer &&
+            named_find(other, socket, inode, NULL) != NULL)
+            (void)model_undecided(
+                thread, "uses a Unix socket of %s, which is not simulated: connect nodes by TCP",
+                other->name);
+    }
 }
 
 static int target_find(const struct thread *thread, const struct endpoint *socket,
@@ -62,8 +76,9 @@ static int target_find(const struct thread *thread, const struct endpoint *socke
         if (S_ISSOCK(place.inode->mode) ? !inode_permits(&thread->user, place.inode, W_OK)
                                         : (place.inode->mode & S_IWUSR) == 0)
             return -EACCES;
+        foreign_check(thread, socket, place.inode);
     }
-    if ((*target = named_find(socket, place.inode, address)) == NULL)
+    if ((*target = named_find(socket->file.computer, socket, place.inode, address)) == NULL)
         return -ECONNREFUSED;
     return (*target)->type == socket->type ? 0 : -EPROTOTYPE;
 }
@@ -90,7 +105,7 @@ static void autobind(struct endpoint *socket)
     model_random(socket->file.computer, (uint8_t *)&number, sizeof number);
     do {
         (void)snprintf(address.as.local.sun_path + 1, 6, "%05x", number++ % AUTOBIND_NAMES);
-    } while (named_find(socket, NULL, &address) != NULL);
+    } while (named_find(socket->file.computer, socket, NULL, &address) != NULL);
     name_set(socket, NULL, &address);
 }
 
@@ -112,7 +127,7 @@ static int unix_bind(struct thread *thread, struct endpoint *socket, struct addr
         return -EADDRINUSE;
     if (socket->named)
         return -EINVAL;
-    if (is_abstract(address) && named_find(socket, NULL, address) != NULL)
+    if (is_abstract(address) && named_find(socket->file.computer, socket, NULL, address) != NULL)
         return -EADDRINUSE;
     if (!is_abstract(address) && (error = place_create(thread, &place, S_IFSOCK | 0777, NULL)) != 0)
         return error;
