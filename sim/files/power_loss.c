@@ -305,18 +305,33 @@ static struct judge judge_draw(struct fs_volume *volume, const struct octo_key *
                           false};
 }
 
+void simfs_volumes_lose(struct fs_volume *const *volumes, uint32_t count)
+{
+    struct octo_world *const world = volumes[0]->world;
+    const char *const loses = volumes[0]->loses;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_FILE_KEPT,
+                                 .actor = (uint8_t)volumes[0]->host->id,
+                                 .incarnation = volumes[0]->host->incarnation};
+    struct octo_key others = key;
+    bool unsynced = false;
+
+    for (uint32_t i = 0; i < count; i++) {
+        simfs_advance(&volumes[i]->fs, world->now);
+        unsynced |= volumes[i]->fs.all.count > 0;
+    }
+    others.detail = FS_DETAIL_OTHERS;
+    const bool keeps_others = loses != NULL || (unsynced && listed(world, &others, true));
+    for (uint32_t i = 0; i < count; i++) {
+        struct judge judge = judge_draw(volumes[i], &key);
+        judge.keeps_others = keeps_others;
+        volumes[i]->loses = loses;
+        simfs_power_loss(&volumes[i]->fs, &(struct fs_judge){&judge, ask, report});
+        volumes[i]->aimed = 0;
+        volumes[i]->loses = NULL;
+    }
+}
+
 void simfs_files_lose(struct fs_volume *volume)
 {
-    struct octo_key key = {.purpose = OCTO_DECIDE_FILE_KEPT,
-                           .actor = (uint8_t)volume->host->id,
-                           .incarnation = volume->host->incarnation};
-
-    simfs_advance(&volume->fs, volume->world->now);
-    struct judge judge = judge_draw(volume, &key);
-    key.detail = FS_DETAIL_OTHERS;
-    judge.keeps_others =
-        volume->loses != NULL || (volume->fs.all.count > 0 && listed(volume->world, &key, true));
-    simfs_power_loss(&volume->fs, &(struct fs_judge){&judge, ask, report});
-    volume->aimed = 0;
-    volume->loses = NULL;
+    simfs_volumes_lose(&volume, 1);
 }

@@ -98,8 +98,10 @@ struct fs_survey {
 };
 extern _Thread_local const struct fs_survey *simfs_survey;
 
-/* simfs_files_lose decides what a power loss leaves. */
+/* simfs_files_lose decides what a power loss leaves. simfs_volumes_lose does so for several volumes
+ * of one host, with the `loses` of the first. */
 void simfs_files_lose(struct fs_volume *volume);
+void simfs_volumes_lose(struct fs_volume *const *volumes, uint32_t count);
 
 /* ---- Rot (rot.c) ----------------------------------------------------------------------------- */
 

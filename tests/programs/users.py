@@ -105,7 +105,7 @@ assert struct.unpack("3i", listener.accept()[0].getsockopt(socket.SOL_SOCKET, so
 sets = prints("setpriv --reuid 7 --regid 7 --clear-groups --inh-caps=-all,+kill --ambient-caps=+kill "
               "--bounding-set=-all,+kill,+chown --securebits=+noroot grep ^Cap /proc/self/status").split()
 assert [int(word, 16) for word in sets[1::2]] == [0x20, 0x20, 0x20, 0x21, 0x20], sets
-assert ",setuid," in prints("setpriv --dump")
+assert ",setuid," in subprocess.run(["setpriv", "--dump"], capture_output=True, text=True).stdout
 assert prints("/usr/sbin/chroot --userspec=7:8 / id -g") == "8\n"
 os.chown("id", 7, -1)
 assert os.stat("id").st_mode & 0o7777 == 0o755

@@ -493,11 +493,18 @@ static void cache_refill(struct inode *inode, uint64_t horizon)
         contents_load(inode);
 }
 
-void disk_lose(struct disk *disk)
+void disks_lose(struct disk *const *disks, uint32_t count)
 {
-    inodes_visit(disk, stores_take, 0);
-    simfs_files_lose(&disk->volume);
-    simfs_repair(&disk->volume.fs);
-    inodes_release(disk->computer->model);
-    inodes_visit(disk, cache_refill, 0);
+    struct fs_volume *volumes[DISKS_MAX] = {NULL};
+
+    for (uint32_t i = 0; i < count; i++) {
+        inodes_visit(disks[i], stores_take, 0);
+        volumes[i] = &disks[i]->volume;
+    }
+    simfs_volumes_lose(volumes, count);
+    for (uint32_t i = 0; i < count; i++) {
+        simfs_repair(&disks[i]->volume.fs);
+        inodes_release(disks[i]->computer->model);
+        inodes_visit(disks[i], cache_refill, 0);
+    }
 }

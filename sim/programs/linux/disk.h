@@ -3,6 +3,7 @@
 #define OCTO_SIM_PROGRAMS_LINUX_DISK_H
 
 #include "sim/programs/linux/files.h"
+#include "sim/scenario/service.h"
 
 struct disk {
     struct fs_volume volume;
@@ -20,8 +21,9 @@ struct disk *disk_next(struct computer *computer, const struct disk *disk);
     for (struct disk * (name) = (computer)->disk; (name) != NULL; \
          (name) = disk_next(computer, name))
 
-/* disk_lose applies a power loss to the files of a disk. */
-void disk_lose(struct disk *disk);
+/* disks_lose applies one power loss to a node's own disk, and to the shared ones that follow it. */
+#define DISKS_MAX (1 + SERVICE_VOLUMES_MAX)
+void disks_lose(struct disk *const *disks, uint32_t count);
 /* After power_cut, no thread of the computer runs again, so none sees the result of its call. */
 void power_cut(struct computer *computer, const struct fs_crash *crash);
 

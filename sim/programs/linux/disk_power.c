@@ -95,6 +95,8 @@ static bool has_power(const struct disk *disk)
 void linux_power_off(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
+    struct disk *lost[DISKS_MAX] = {NULL};
+    uint32_t count = 0;
 
     octo_assert(computer->processes == NULL && computer->disk != NULL);
     for (enum mount mount = MOUNT_TMP; mount <= MOUNT_SHM; mount++)
@@ -102,8 +104,9 @@ void linux_power_off(struct linux_model *model, uint32_t number)
     FOR_DISKS (disk, computer) {
         disk->nodes &= ~(1u << number);
         if (!has_power(disk))
-            disk_lose(disk);
+            lost[count++] = disk;
     }
+    disks_lose(lost, count);
     segments_drop(computer);
     semaphores_drop(computer);
     computer_halt(computer);
