@@ -380,8 +380,10 @@ test('programs-images', python, args: [runner, files('programs/test_images.py'),
   depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-entries', python, args: [runner, files('programs/test_entries.py'), meson.project_build_root(), 'Redis'],
   depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
-test('programs-containers', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-containers', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root(),
+  'Files', 'Users'], depends: octo_sim, suite: 'cli', kwargs: usual)
+test('programs-container-tools', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root(),
+  'Tools'], depends: [octo_sim, octo_min], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-damage', python, args: [runner, files('programs/test_damage.py'), meson.project_build_root(),
   'Steps', 'Random'], depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-suite', python, args: [runner, files('programs/test_suite.py'), meson.project_build_root()],

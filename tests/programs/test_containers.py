@@ -22,14 +22,14 @@ def starts(first, later):
 
 
 class Files(ImageCase):
-    def after_losing_all(self, computer="app1"):
-        """Replays the steps by a plan in which no unsynced change survives."""
+    def replayed(self, lines=""):
+        """Replays the steps by a plan in which no unsynced change survives, unless `lines` say so."""
         self.run_seed("--record", "run.plan")
         plan = self.folder / "run.plan"
-        plan.write_text(re.sub(r"(?m)^file-kept .*\n", "", plan.read_text()))
+        plan.write_text(re.sub(r"(?m)^file-kept .*\n", "", plan.read_text()) + lines)
         shutil.rmtree(self.folder / "kept", ignore_errors=True)
         self.tool("octo-sim", "--replay", "run.plan", "--keep", "kept", status=0)
-        return (self.folder / "kept" / f"{computer}.log").read_text().split()
+        return (self.folder / "kept/app1.log").read_text().split()
 
     def test_the_root_survives_a_kill_and_loses_unsynced_data_with_the_power(self):
         self.image(*(entry(f"d/{name}", f"{name}\n") for name in ("changed", "removed", "moved", "synced", "sub/file")))
@@ -42,7 +42,7 @@ class Files(ImageCase):
         self.assertCountEqual([str(path.relative_to(kept)) for path in kept.rglob("*") if not path.is_dir()],
                               ["d/changed", "d/synced", "tmp/file", "etc/mtab"])
         self.roles(steps=POWER_LOSS, more=DISK, app={"folder": "/d", "script": script})
-        self.assertEqual(self.after_losing_all(), "changed moved removed sub synced changed synced durable".split())
+        self.assertEqual(self.replayed(), "changed moved removed sub synced changed synced durable".split())
 
     def test_files_of_the_image_behave_as_any_others(self):
         self.image(entry("a/one", "1\n"), hard_link("b/two", "a/one"), hard_link("c/three", "a/one"), entry("full/x", "x\n"),
@@ -94,8 +94,15 @@ class Files(ImageCase):
                               (["at 1s kill n2", "at 1400ms power off n1"], ["synced", "unsynced"]),
                               (["at 1s power off n2", "at 1400ms power off n1"], ["synced"])]:
             self.roles(steps=[*steps, "at 2s start"], more=DISK, app=writer, reader=reader, job=job)
-            self.assertEqual(self.after_losing_all(), wanted)
+            self.assertEqual(self.replayed(), wanted)
             self.assertEqual((self.folder / "kept/reader1.log").read_text(), "unsynced\n/b\n")
+
+    def test_a_plan_names_what_a_shared_volume_loses(self):
+        self.image()
+        self.roles(more=DISK, app={"count": 2, "volumes": ["v:/v"],
+                                   "script": starts("echo kept > /v/a; echo lost > /v/b", "cat /v/*")})
+        self.assertEqual(self.replayed("".join(
+            f'crash by=n{node} time=1s fault=power-loss down=1s loses="write b"\n' for node in (1, 2))), ["kept"])
 
     def test_nodes_meet_in_a_shared_volume(self):
         (self.folder / "meet.py").write_text("""if 1:
@@ -169,7 +176,7 @@ class Tools(ImageCase):
         self.store(":")
         (self.folder / "pause").write_text("0.2")
         check = ('n=$(grep -c acknowledged); [ $n -le $(grep -c x /data/same) ] || '
-                 '[ $n -le $(cat /shared/$OCTO_NODE | grep -c x) ]')
+                 '[ $n -le $(cat /shared/$OCTO_NODE 2>/dev/null | grep -c x) ]')
         self.roles({"check": None, "check-node": check, "time": "1s"}, "faults:\n  power-loss: on\ndisk:\n  file-system: prefix\n",
                    app={"count": 2, "volumes": ["v:/shared", "./pause:/pause:ro"]})
         run = self.failing_run("always.*", "--record", "run.plan")

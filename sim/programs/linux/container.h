@@ -39,6 +39,14 @@ struct container {
 __attribute__((format(printf, 2, 3))) bool container_fails(const struct computer *computer,
                                                            const char *format, ...);
 
+/* ---- tree.c ---- */
+
+/* These are as in inputs/inputs.h, but a lack of the answer makes the run undecided. input_examine
+ * returns whether the key exists. input_number returns the inode number for a name. */
+bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts);
+int input_open(struct linux_model *model, const char *key);
+uint64_t input_number(const struct inode *directory, const void *name, size_t size);
+
 /* ---- overlay.c ---- */
 
 /* overlay_graft gives an inode a durable name in a writable directory. overlay_add does so for a

@@ -413,12 +413,6 @@ void directory_add(struct linux_model *model, struct inode *directory, const cha
 void directory_remove(struct linux_model *model, struct inode *directory, const char *name);
 void directory_empty(struct linux_model *model, struct inode *directory);
 
-/* These are as in inputs/inputs.h, but a lack of the answer makes the run undecided. input_examine
- * returns whether the key exists. input_number returns the inode number for a name. */
-bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts);
-int input_open(struct linux_model *model, const char *key);
-uint64_t input_number(const struct inode *directory, const void *name, size_t size);
-
 /* ---- container.c, overlay.c ---- */
 
 /* container_create makes a computer one. container_home returns the home of its user. */
