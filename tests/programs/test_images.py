@@ -135,6 +135,9 @@ class Refusals(ImageCase):
         layout = self.only()
         (self.folder / "all.tar").write_bytes(layout.tag("other", layout.manifest(layer())).archive())
         self.refused("`docker save -o all.tar db:16`", "db:16", images="all.tar")
+        self.refused("`docker save -o all.tar db:16`", "db:16@" + digest(b""), images="all.tar")
+        self.refused("`docker save -o FILE quay.io/organization/database@sha256:[0-9a-f]{64}`",
+                     "quay.io/organization/database@" + digest(b""))
         self.refused("several images")
         self.refused("use 'root'", "./image/blobs")
 

@@ -149,26 +149,35 @@ static const struct container_image *path_ask(const struct programs *programs, c
     return image;
 }
 
+/* An image that is saved by its digest loses its tag, and may get another digest. */
+static const char *saved_name(const char *text, char name[IMAGE_ERROR_BYTES])
+{
+    const size_t size = strcspn(text, "@");
+
+    (void)snprintf(name, IMAGE_ERROR_BYTES, "%.*s", (int)size, text);
+    return strchr(name, ':') != NULL ? name : text;
+}
+
 /* `docker save` replaces its file, so the command has to name every image. */
 static void missing_report(const struct programs *programs, const char *text, char *error)
 {
     char *const *const stores = programs->images_paths;
     const bool stated = stores != NULL && stores[0] != NULL;
     const char *const store = stated ? stores[0] : "images.tar";
-    char *names = NULL;
+    char *names = NULL, name[IMAGE_ERROR_BYTES];
 
     for (uint32_t i = 0; i < 2 * OCTO_SIM_NODES_MAX; i++) {
         const char *const other = image_text(programs, 1 + i / 2, i % 2 != 0);
         if (other != NULL && !is_path(other))
-            programs_add_line(&names, other);
+            programs_add_line(&names, saved_name(other, name));
     }
     octo_assert(names != NULL);
     for (char *at = names; (at = strchr(at, '\n')) != NULL;)
         *at = at[1] != '\0' ? ' ' : '\0';
     error[0] = '\0';
     if (strlen(names) + strlen(store) > IMAGE_ERROR_BYTES / 2 || !is_path(store))
-        (void)image_fail(
-            error, "it is missing; run `docker save -o FILE %s`, and add FILE to 'images'", text);
+        (void)image_fail(error, "missing; run `docker save -o FILE %s` for the key 'images'",
+                         saved_name(text, name));
     else
         (void)image_fail(error, "it is missing; pull or build it, and run `docker save -o %s %s`%s",
                          store, names, stated ? "" : " for the key 'images'");
