@@ -106,6 +106,15 @@ class Page(unittest.TestCase):
         self.assertEqual(picture.count(">rw<"), 2, "each arrow has its label")
         self.assertTrue(self.sight()[0] < 500e3 < self.sight()[1] < 1300e3, "it opens at the cycle, not at the verdict")
 
+    def test_the_times_of_a_stretched_axis_ascend(self):
+        trace = pathlib.Path(self.folder.name) / "bursts.trace"
+        times = [begin + 10 * at for begin in (1_411_000, 2_411_000, 3_411_000) for at in range(50)]
+        trace.write_text("".join(f"{event:8} {time:13}.000 n1 F    0 timer    clock=1\n" for event, time in enumerate(times, 1)))
+        self.open(self.make(trace, "--whole"))
+        labels = [float(time) for time in re.findall(r">([\d.]+) s<", self.browser.run("page.svg(1200, 540)"))]
+        self.assertGreater(len(labels), 4)
+        self.assertEqual(labels, sorted(set(labels)))
+
     def open_programs(self):
         """20 s with 2000 operations and as many log lines. The add of 800 takes 5 ms, is lost, and a read shows that."""
         rows = [(0, "--", "programs nodes=2 clients=1"), (0, "n1", "boot     incarnation=1"), (0, "n2", "boot     incarnation=1"),

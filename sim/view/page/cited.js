@@ -32,14 +32,17 @@ function drawCitedEdge(sheet, at, right) {
     const target = citedBox(sheet, to - 1);
     const middle = (from.x + from.end) / 2;
     const aim = (target.x + target.end) / 2;
+    const bow = Math.max(right + 2, Math.min(right + CITED_BOW, frame.right - 4));
     const points = to > at + 1 ? [[middle, from.y + 6], [aim, target.y - 6]] :
-        [[from.end, from.y], [right + CITED_BOW, from.y], [right + CITED_BOW, target.y], [target.end, target.y]];
+        [[from.end, from.y], [bow, from.y], [bow, target.y], [target.end, target.y]];
     const [before, last] = points.slice(-2);
     pen.start();
     points.forEach(([x, y], point) => point === 0 ? pen.move(x, y) : pen.to(x, y));
     pen.stroke(colors.bad, 1.5);
     drawHead(sheet, last[0], last[1], last[0] - before[0], last[1] - before[1], colors.bad, 8);
-    drawWords(sheet, (to > at + 1 ? (middle + aim) / 2 : right + CITED_BOW) + 6, (from.y + target.y) / 2, edge, colors.bad, 11, true);
+    const width = textWidth(edge, 11) * BOLD + 8;
+    const beside = bow + width > frame.right ? bow - width : bow + 6;
+    drawWords(sheet, to > at + 1 ? (middle + aim) / 2 + 6 : beside, (from.y + target.y) / 2, edge, colors.bad, 11, true);
 }
 
 /**

@@ -24,7 +24,8 @@ function drawAxis({frame, pen, colors}) {
     for (let place = Math.max(0, Math.ceil(frame.begin / step) * step); place <= Math.min(1, frame.begin + frame.span); place += step) {
         const time = frame.clock.time(place);
         const x = frame.x(time);
-        const fine = 10 ** Math.floor(Math.log10(Math.max(1e-3, frame.clock.time(place + step) - time)));
+        const gap = Math.min(frame.clock.time(place + step) - time, time - frame.clock.time(place - step));
+        const fine = 10 ** Math.floor(Math.log10(Math.max(1e-3, gap)));
         pen.start();
         pen.move(x, 18);
         pen.to(x, frame.foot);
