@@ -222,7 +222,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	*4.2s*. Programs also stop at a trigger such as *'n2 prints "TEXT"'*
 	(@manual@/docs/debugging.md). If no property has been violated by then, the
 	verdict is *ok* up to that event. One of Octo's own servers first finishes its
-	turn, which may take a few more events.
+	turn, which may take a few more events. For an anomaly in the history of programs,
+	*failure* is where the wrong operation completes, and the report covers the whole run.
 
 *--exec* '_NODE_: _COMMAND_'
 	For programs: run a command on that computer at the stop, or at the end of the

@@ -2,6 +2,7 @@
 #include "sim/history/judge.h"
 #include "sim/history/finding.h"
 #include "sim/history/lost_append.h"
+#include "sim/programs/debug/debug.h"
 #include "sim/programs/state.h"
 #include "sim/world/survey.h"
 
@@ -60,6 +61,14 @@ static void operation_cite(const struct octo_world *world, const struct history_
     operation_cite_as(world, source, "");
 }
 
+/* `answered` is the offset of the completion at which --until failure stops. */
+static void answer_blame(const struct octo_world *world, uint32_t answered)
+{
+    const struct printed_history *const history = &run_of(world)->history;
+
+    until_blame(world, (size_t)(event_at(history, answered) - history->events) + 1);
+}
+
 /* ---- Registers ------------------------------------------------------------------------------- */
 
 /* Returns false if no append is lost. The search may be blocked by an innocent operation, which is
@@ -77,6 +86,7 @@ static bool loss_report(struct octo_world *world, const struct history *history,
         operation_cite(world, &history->sources[cited[i]]);
         (void)operation_say(run_of(world), &history->sources[cited[i]], texts[i]);
     }
+    answer_blame(world, history->sources[lost.read].answered);
     const bool seen = lost.witness != lost.append;
     world_break(world, OCTO_PROPERTY_LINEARIZABLE,
                 "no order of the operations explains " SAY_CAUSE("a read")
@@ -123,6 +133,7 @@ static void violation_report(struct octo_world *world, const struct history *his
     if (newer != NULL)
         operation_cite(world, newer);
     operation_cite(world, &history->sources[judgement->blocked]);
+    answer_blame(world, history->sources[judgement->blocked].answered);
     world_break(world, OCTO_PROPERTY_LINEARIZABLE,
                 "no order of the operations explains %s; it is %s%s%s", kinds[blocked->kind],
                 operation_say(run_of(world), &history->sources[judgement->blocked], first),
@@ -229,6 +240,23 @@ static void evidence_keep(struct programs_run *run, const struct history *histor
     free(text);
 }
 
+/* The last cited operation that succeeds shows the anomaly. Others may time out much later. */
+static void anomaly_blame(const struct octo_world *world, const struct history *history,
+                          const struct octo_ops_finding *finding)
+{
+    const struct printed_history *const printed = &run_of(world)->history;
+    uint32_t last = 0;
+
+    for (uint32_t i = 0; i < finding->citation_count; i++) {
+        const uint32_t at =
+            event_at(printed, history->sources[finding->citations[i].op].answered)->at;
+        if (at > last && strncmp(strchr(printed->text + at, ':'), ":ok ", 4) == 0)
+            last = at;
+    }
+    if (last != 0)
+        answer_blame(world, last);
+}
+
 static void anomaly_report(struct octo_world *world, const struct history *history,
                            const struct octo_ops_finding *finding)
 {
@@ -248,6 +276,7 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
     }
     check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
     evidence_keep(run_of(world), history, finding);
+    anomaly_blame(world, history, finding);
     world_break(
         world, OCTO_PROPERTY_CONSISTENCY, SAY_NAME("%s") "; %s%s", finding->anomaly, finding->why,
         prompt > 0 ? "; note that operations were printed together with their completions, "

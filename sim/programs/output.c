@@ -61,7 +61,8 @@ void output_keep(struct octo_world *world)
     char path[PATH_MAX];
 
     for (uint32_t computer = 0; computer < LINUX_COMPUTERS; computer++) {
-        if (run->computers[computer].log != NULL && fclose(run->computers[computer].log) != 0)
+        if (run->computers[computer].log != NULL && fclose(run->computers[computer].log) != 0 &&
+            programs_inspection.keep != NULL)
             inspection_fail(kept_path(linux_name(run->model, computer), ".log", path), errno);
     }
     if (programs_inspection.keep == NULL)

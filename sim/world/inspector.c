@@ -4,7 +4,7 @@
 
 const struct inspector *programs_inspector;
 
-bool until_run(struct octo_world *world, const struct until *until)
+bool until_run(struct octo_world *world, struct until *until)
 {
     if (world->options.host == OCTO_SIM_HOST_PROGRAMS)
         return programs_inspector->run(world, until);

@@ -11,9 +11,12 @@
 #define INSPECTION_COMMANDS_MAX 16u
 
 struct until {
-    enum { UNTIL_END = 0, UNTIL_EVENT, UNTIL_TIME, UNTIL_FAILURE, UNTIL_TRIGGER } kind;
-    uint64_t value; /* the event, or the virtual time in nanoseconds */
+    enum { UNTIL_END = 0, UNTIL_EVENT, UNTIL_TIME, UNTIL_FAILURE, UNTIL_TRIGGER, UNTIL_LINE } kind;
+    uint64_t
+        value; /* the event, the virtual time in nanoseconds, or a line of the history from 1 */
     struct trigger trigger;
+    uint64_t line_event; /* These two say when that line was printed. */
+    octo_time_ns line_time;
 };
 
 /* This is "COMPUTERS: TEXT" on the command line. */
@@ -45,7 +48,7 @@ struct inspection {
 enum inspected { INSPECTED = 0, INSPECTION_REFUSED, INSPECTION_FAILED };
 
 struct inspector {
-    bool (*run)(struct octo_world *world, const struct until *until); /* as until_run */
+    bool (*run)(struct octo_world *world, struct until *until); /* as until_run */
     /* This sets *status to the result of `run`, and then looks at the stop if there was one. It
      * prints its errors. The process must have no children. */
     enum inspected (*inspect)(const struct inspection *inspection, int *status);
@@ -53,7 +56,8 @@ struct inspector {
 extern const struct inspector *programs_inspector;
 
 /* until_run runs a world to its stop, after which it must not be stepped again. False: the run has
- * ended before, without a failure. */
-bool until_run(struct octo_world *world, const struct until *until);
+ * ended before, without a failure. An anomaly in the history of programs is found only after its
+ * stop. Then *until changes from UNTIL_FAILURE to UNTIL_LINE, which stops another world there. */
+bool until_run(struct octo_world *world, struct until *until);
 
 #endif

@@ -87,6 +87,30 @@ class Until(Debugging):
             self.assertEqual({path.name: path.read_text() for path in (self.folder / "kept/n1").iterdir()}, files, until)
             shutil.rmtree(self.folder / "kept")
 
+    def anomaly(self, model, before, after):
+        """The client prints some lines of a history at the node's third tick, and the others at its sixth."""
+        first, second = ("".join(f"echo '{line}'; sleep 0.001; " for line in lines) for lines in (before, after))
+        self.scenario(node=COUNTER.replace("while :", "while [ $i != 6 ]") + "; exec sleep 1000", clients=1, model=model,
+                      time="1500ms", client=f"sleep 0.45; {first}sleep 0.6; {second}exec sleep 1000")
+
+    def test_an_anomaly_stops_where_the_wrong_operation_completes(self):
+        for model, before, after in [
+                ("cas-register", ["1 :invoke :write 2", "0 :invoke :read nil", "0 :ok :read 7"], ["1 :ok :write 2"]),
+                ("list-append", ["1 :invoke :txn [[:append 1 7]]", "0 :invoke :txn [[:r 1 nil]]", "0 :ok :txn [[:r 1 [7]]]"],
+                 ["1 :fail :txn [[:append 1 7]]"])]:
+            self.anomaly(model, before, after)
+            text = self.sim("--until", "failure", "--stacks", "--exec", "n1: cat count", status=1)
+            self.assert_in_order(text, f"trace hash {self.run_seed()['hash']}", r"c1 process .*\n.*stopped here", "cat count\n3\n",
+                                 r"the stop is event \d+ at 0\.[45]\d+s")
+
+    def test_files_are_kept_as_they_were_at_an_anomaly(self):
+        self.anomaly("cas-register", ["0 :invoke :read nil", "0 :ok :read 7"], ["0 :invoke :write 2", "0 :ok :write 2"])
+        self.sim("--until", "failure", "--dump", 1, "--keep", "kept", "--history", "history", status=1)
+        self.assertEqual([(self.folder / "kept" / name).read_text() for name in ("n1/count", "n1.log")],
+                         ["3\n", "tick 1\ntick 2\ntick 3\n"])
+        self.assertEqual(len(list(self.folder.glob("kept/n1.sleep.*.core"))), 1)
+        self.assertIn(":write", (self.folder / "history").read_text())
+
     def test_a_time_stops_octos_own_nodes(self):
         def trace(*words):
             lines = self.tool("octo-sim", "--seed", 1, "--ops", 20, "--trace", "-", *words, status=0).stdout.splitlines()

@@ -16,6 +16,7 @@
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 
 static void dump_line(void *context, uint64_t event, const char *text)
@@ -151,6 +152,41 @@ static struct octo_world *world_make(void *context)
                                    program->machine);
 }
 
+/* A world that has passed its stop writes its history, but leaves --keep to stop_revisit. */
+static void world_discard(struct octo_world *world)
+{
+    const char *const keep = programs_inspection.keep;
+
+    programs_inspection.keep = NULL;
+    octo_world_destroy(world);
+    programs_inspection.keep = keep;
+}
+
+/* --dump and --keep need a world that stands at the stop. False: an error has been printed. */
+static bool stop_revisit(struct single *single, struct until *until)
+{
+    const struct sim_program *const program = single->program;
+
+    (void)fflush(program->out);
+    sim_complain(program,
+                 "note: the stop is event %" PRIu64 " at %" PRIu64 ".%06" PRIu64
+                 "s, where the wrong operation completes",
+                 until->line_event, (uint64_t)(until->line_time / OCTO_SECOND),
+                 (uint64_t)(until->line_time % OCTO_SECOND / 1000));
+    if (program->arguments.dump == 0 && program->arguments.keep == NULL)
+        return true;
+    programs_inspection.history = NULL;
+    struct octo_world *const world = world_make(single);
+    const bool reached = world != NULL && until_run(world, until);
+    if (!reached)
+        sim_complain(program, "the run cannot be repeated up to its stop");
+    else if (program->arguments.dump != 0)
+        dump(program, world);
+    if (world != NULL)
+        octo_world_destroy(world);
+    return reached;
+}
+
 /* Returns an enum sim_exit. */
 static int run(void *context)
 {
@@ -171,8 +207,11 @@ static int run(void *context)
         return SIM_EXIT_HARNESS;
     }
     sim_watching_begin(watching, world, plan);
-    const bool reached = until_run(world, &single->inspection->until);
-    if (arguments->dump == 0)
+    struct until until = single->inspection->until;
+    const bool reached = until_run(world, &until), passed = until.kind == UNTIL_LINE;
+    if (passed)
+        world_discard(world);
+    else if (arguments->dump == 0)
         octo_world_destroy(world);
     const uint64_t wall_ns = sim_clock_ns() - begin;
     octo_world_watch(world, NULL);
@@ -195,9 +234,11 @@ static int run(void *context)
         sim_replay_notes(program, plan);
     if (plan != NULL && !arguments->branches)
         plan_report(program, world, plan, &outcome);
-    if (arguments->dump != 0)
+    if (arguments->dump != 0 && !passed)
         dump(program, world);
     octo_world_destroy(world);
+    if (passed && !stop_revisit(single, &until))
+        return SIM_EXIT_HARNESS;
     if (arguments->pack != NULL &&
         !sim_pack_end(program->name, recording, outcome.result.hash, single->bundle,
                       arguments->json ? stderr : program->out))
@@ -210,8 +251,7 @@ static int run(void *context)
         sim_crash_raise(signal);
     const enum sim_exit status =
         sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
-    return (int)(reached ? status
-                         : sim_inspection_missed(program, &single->inspection->until, status));
+    return (int)(reached ? status : sim_inspection_missed(program, &until, status));
 }
 
 static enum sim_exit run_compared(const struct sim_program *program, const struct sim_block *block)

@@ -5,8 +5,8 @@
  *
  * The first pass finds the mark of --until, and gives the report. Everything after it is a *job*: a
  * new runner (sim/world/holder.h) repeats the run from the nearest checkpoint, does its work, and
- * exits. So a job may change its run freely, and can stop before an exit that only later turned out
- * to be the failure. Jobs and their owner exchange data through timeline_share.
+ * exits. So a job may change its run freely, and can stop at an exit or an answer that only later
+ * turned out to be the failure. Jobs and their owner exchange data through timeline_share.
  *
  *     follow.c     numbers the marks, and passes them to a listener
  *     until.c      the first pass
@@ -63,7 +63,10 @@ void follow_exit(const struct octo_world *world, const struct linux_exit *exit);
 /* ---- until.c --------------------------------------------------------------------------------- */
 
 /* until_follow is until_run. If that returns true, *stop is the mark to look at. */
-bool until_follow(struct octo_world *world, const struct until *until, struct mark *stop);
+bool until_follow(struct octo_world *world, struct until *until, struct mark *stop);
+/* until_blame precedes a verdict on the history of any world. The wrong operation completes in that
+ * line, from 1. */
+void until_blame(const struct octo_world *world, size_t line);
 
 /* ---- timeline.c ------------------------------------------------------------------------------ */
 

@@ -7,12 +7,14 @@ static struct {
     struct command_job command; /* Without a command, the job prints the stacks. */
 } * shared;
 
-static bool run(struct octo_world *world, const struct until *until)
+static bool run(struct octo_world *world, struct until *until)
 {
     struct mark stop;
 
-    if (shared != NULL || until->kind != UNTIL_END)
-        return until_follow(world, until, shared != NULL ? &shared->stop : &stop);
+    if (shared != NULL && until->kind != UNTIL_LINE) /* That repeats a known stop. */
+        return until_follow(world, until, &shared->stop);
+    if (until->kind != UNTIL_END)
+        return until_follow(world, until, &stop);
     octo_world_run(world, UINT64_MAX);
     return true;
 }

@@ -1,8 +1,10 @@
 /* The first pass stops the run, and chooses the mark to look at. If the stop is the end of a
- * process, that is the last mark at which it lives. */
+ * process, that is the last mark at which it lives. For an anomaly in the history, it is the first
+ * mark after the wrong operation. */
 #include "sim/programs/debug/debug.h"
 #include "sim/programs/state.h"
 
+#include <stdlib.h>
 #include <sys/wait.h>
 
 #define RELAY_NS (10 * OCTO_MS) /* A shell passes the end of its child on within this time. */
@@ -18,7 +20,29 @@ static struct {
         int code;
     } exits[LINUX_COMPUTERS];            /* the latest of each */
     struct mark panics[LINUX_COMPUTERS]; /* where each has printed its latest panic */
+    struct mark *lines;                  /* the first mark after each line of the history */
+    size_t line_count, line_capacity;
+    size_t blamed; /* as for until_blame, or 0 */
 } own;
+
+static void lines_note(size_t count)
+{
+    if (count > own.line_capacity) {
+        own.line_capacity = 2 * count;
+        struct mark *const lines = realloc(own.lines, own.line_capacity * sizeof *lines);
+        octo_assert(lines != NULL);
+        own.lines = lines;
+    }
+    while (own.line_count < count)
+        own.lines[own.line_count++] = followed.mark;
+}
+
+/* A line that has no mark yet belongs to the verdict's own moment. */
+void until_blame(const struct octo_world *world, size_t line)
+{
+    if (world == followed.world && !world->over && line <= own.line_count)
+        own.blamed = line;
+}
 
 static void panic_note(const struct mark *mark)
 {
@@ -90,9 +114,13 @@ static void mark_judge(void)
 {
     struct octo_world *const world = followed.world;
     const uint32_t computer = own.exited;
+    const size_t lines = run_of(world)->history.event_count;
 
     own.exited = 0;
     panic_note(&followed.mark);
+    if (own.until.kind == UNTIL_FAILURE)
+        lines_note(lines);
+    own.fired |= own.until.kind == UNTIL_LINE && lines >= own.until.value;
     own.fired |= own.until.kind == UNTIL_EVENT && world->events >= own.until.value;
     own.fired |= world->over && (own.until.kind == UNTIL_END || has_failed(world));
     if (own.until.kind == UNTIL_TIME && followed.mark.moment == 0 && !world->over &&
@@ -110,7 +138,7 @@ static void mark_judge(void)
         follow_stop();
 }
 
-bool until_follow(struct octo_world *world, const struct until *until, struct mark *stop)
+bool until_follow(struct octo_world *world, struct until *until, struct mark *stop)
 {
     static const struct listener plain = {mark_judge, NULL, exited},
                                  triggered = {mark_judge, event_match, exited};
@@ -119,6 +147,14 @@ bool until_follow(struct octo_world *world, const struct until *until, struct ma
     own.until = *until;
     followed.listener = until->kind == UNTIL_TRIGGER ? &triggered : &plain;
     follow_run(world);
+    timeline_leave();
     *stop = own.stop;
+    if (own.blamed != 0) {
+        const struct history_event *const line = &run_of(world)->history.events[own.blamed - 1];
+        *stop = own.lines[own.blamed - 1];
+        *until = (struct until){UNTIL_LINE, own.blamed, .line_event = line->event,
+                                .line_time = line->time};
+    }
+    free(own.lines);
     return own.fired;
 }
