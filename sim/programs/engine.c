@@ -229,7 +229,8 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
 
 static bool label(const struct octo_world *world, octo_node_id id, struct text_line *line)
 {
-    const bool leads = run_of(world)->leader == id;
+    const struct programs_run *const run = run_of(world);
+    const bool leads = run->leader == id && run->leader_incarnation == world->hosts[id].incarnation;
 
     if (world->hosts[id].up)
         text_add(line, "%c%5u", leads ? 'L' : 'F', 0u);

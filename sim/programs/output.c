@@ -114,11 +114,15 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     const char *const words = run->programs->texts[PROGRAMS_LEADER];
 
     if (words == NULL || computer > LINUX_CLIENT || strstr(text, words) == NULL ||
-        computer == run->leader)
+        (computer == run->leader && world->hosts[computer].incarnation == run->leader_incarnation))
         return;
+    const bool changes = computer != run->leader;
     run->leader = computer;
-    world->elections++;
+    run->leader_incarnation = world->hosts[computer].incarnation;
     output_trace(world, computer, "leader", "is the leader");
+    if (!changes) /* For faults and plans, it has remained the leader. */
+        return;
+    world->elections++;
     event_tell(world, &(struct node_event){.kind = EVENT_LEADER, .node = computer});
 }
 

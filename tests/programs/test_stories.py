@@ -46,6 +46,14 @@ class Stories(Case):
                          r"(?s)the trigger of step 1: n2 prints 'compacts'.* separates n2 from n3 until 16\d\d ms\n"
                          r".* separates n1 from n2 and n3 until 2000 ms\n")
 
+    def test_a_restarted_leader_is_shown_as_one_only_when_it_says_so_again(self):
+        self.scenario(node="echo starts; echo wins; echo wins; exec sleep 99", leader="wins", check="true", time="3s",
+                      more="faults:\n  kill: on\n")
+        (self.folder / "plan").write_text(KILL)
+        rows = [line.split() for line in self.tool("octo-sim", "--replay", "plan", "--trace", "-", "-q", status=0).stdout.splitlines()]
+        self.assertEqual([f"{row[3]} {row[5]}" for row in rows if row[5] in ("boot", "log", "leader")],
+                         ["F boot", "F log", "F log", "L leader", "L log"] * 2)
+
     def test_a_wide_interval_is_not_marked_as_a_point(self):
         """Long after the last event that the search can try, the order of processes decides."""
         self.scenario(node="sleep 0.5; order=$(for n in 1 2 3 4 5; do echo -n $n & done; wait); echo order $order; "
