@@ -104,6 +104,9 @@ static const struct min_event *rarest_before(const struct anchors *anchors,
         const struct min_event *const one = &events->items[i];
         if (one->at + REACH_NS < fault->at_ns || one->at < start)
             break;
+        if (one->event.kind == EVENT_LINE && one->event.node != fault->key.actor &&
+            one->at + NEAR_NS < fault->at_ns)
+            continue;
         if (!precedes(one, fault) || is_among(seen, count, one) ||
             !min_trigger_of(&one->event, &seen[count]))
             continue;

@@ -20,7 +20,10 @@ enum {
     FORM_GENERATED = 1u << 9, /* The operations are generated, and so go on during a wait. */
     FORM_LONGER = 1u << 10,   /* Each outage lasts a second longer. */
     FORM_PEERS = 1u << 11,    /* A short crash also hits the node that has no fault. */
-    FORM_NO_SMALL = 1u << 12,
+    FORM_NO_SMALL = 1u << 12, /* No message or thread has a fault. */
+    FORM_SHORTER = 1u << 13,  /* Each outage ends sooner, as before the others have timed out. */
+    FORM_PROMPT = 1u << 14,   /* The last cited operation goes to a new leader at once. */
+    EARLIER_WAITS = ANCHOR_EARLIER | ANCHOR_ELECTIONS,
 };
 
 struct contest {
@@ -51,6 +54,16 @@ static void outages_lengthen(struct octo_plan *plan)
     plan->quiet_ns += OCTO_SECOND / 2;
 }
 
+static void outages_shorten(struct octo_plan *plan)
+{
+    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
+        const octo_time_ns end = octo_min_u64(min_line_end(line), plan->quiet_ns);
+        if (line->timed && min_is_fault(line) && end >= line->at_ns + OUTAGE_NS)
+            plan_line_set(line, plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN,
+                          (end - line->at_ns) / 2 / OCTO_MS * OCTO_MS);
+    }
+}
+
 /* If one of two peers restarts, the failure may need that one to win the next election. */
 static void peer_add(struct octo_plan *plan)
 {
@@ -75,22 +88,64 @@ static void peer_add(struct octo_plan *plan)
     min_line_insert(plan, &twin);
 }
 
+/* An operation that spans an election reaches the new leader when its client happens to retry. */
+static void operation_prompt(struct octo_plan *plan, const struct min_events *events)
+{
+    const uint32_t count = plan->count;
+    const octo_time_ns faults = plan->lines[min_fault_at(plan, 0)].at_ns;
+    uint32_t cited = count;
+    size_t next = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (min_is_operation(&plan->lines[i]) &&
+            min_citations_of(&events->cited, &plan->lines[i]) > 0)
+            cited = i;
+    }
+    if (cited == count)
+        return;
+    struct octo_plan_line moved = plan->lines[cited];
+    while (next < events->count &&
+           (events->items[next].event.kind != EVENT_LEADER || events->items[next].at < moved.at_ns))
+        next++;
+    if (next == events->count)
+        return;
+    moved.at_ns = events->items[next].at + 1;
+    plan_line_set(&moved, VALUE_NODE, events->items[next].event.node);
+    plan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct octo_plan_line line = plan->lines[i];
+        if (i != cited && (!min_is_operation(&line) || line.at_ns < faults ||
+                           min_citations_of(&events->cited, &line) > 0))
+            plan->lines[plan->count++] = line;
+    }
+    plan->lines[plan->count++] = moved;
+}
+
+static bool is_counted(const struct octo_plan_line *line)
+{
+    return min_is_small(line) && !min_is_outcome(line) && line->key.purpose != OCTO_DECIDE_CLOCK;
+}
+
 static struct octo_plan form_make(const struct contest *contest, uint32_t form)
 {
     struct octo_plan plan = min_plan_copy(&contest->given);
 
     (void)min_lines_drop(&plan, min_is_luck);
     min_start_anchor(&plan, contest->search->events);
+    if ((form & FORM_PROMPT) != 0 && min_faults(&plan) > 0)
+        operation_prompt(&plan, contest->search->events);
     if ((form & FORM_OWN_WAITS) == 0)
         min_anchors_set(&plan, contest->search->events, form);
     if (min_faults(&plan) == 0)
         return plan;
     if ((form & FORM_NO_SMALL) != 0)
-        (void)min_lines_drop(&plan, min_is_small);
+        (void)min_lines_drop(&plan, is_counted);
     if ((form & FORM_GENERATED) != 0 && min_lines_drop(&plan, min_is_operation))
         plan.options.tuning.engine_values[PROGRAMS_CLIENTS] = contest->clients;
     if ((form & FORM_LONGER) != 0)
         outages_lengthen(&plan);
+    if ((form & FORM_SHORTER) != 0)
+        outages_shorten(&plan);
     if ((form & FORM_PEERS) != 0)
         peer_add(&plan);
     return plan;
@@ -149,19 +204,24 @@ static void form_enter(struct contest *contest, uint32_t form, uint32_t least)
 /* Each change applies to the best form so far. */
 static void forms_try(struct contest *contest)
 {
-    static const uint32_t changes[] = {FORM_GENERATED,
-                                       ANCHOR_EARLIER | ANCHOR_ELECTIONS,
-                                       FORM_PEERS,
-                                       FORM_GENERATED | FORM_LONGER | ANCHOR_EARLIER |
-                                           ANCHOR_ELECTIONS,
-                                       ANCHOR_RARE | ANCHOR_EARLIER,
-                                       ANCHOR_NEAR,
-                                       FORM_LONGER,
-                                       ANCHOR_ANSWER | ANCHOR_RARE,
-                                       FORM_OWN_WAITS,
-                                       FORM_PEERS | ANCHOR_EARLIER | ANCHOR_ELECTIONS,
-                                       ANCHOR_ELECTIONS,
-                                       FORM_NO_SMALL};
+    static const uint32_t changes[] = {
+        FORM_NO_SMALL,
+        FORM_PROMPT,
+        FORM_GENERATED,
+        EARLIER_WAITS,
+        FORM_PEERS,
+        FORM_SHORTER,
+        FORM_SHORTER | EARLIER_WAITS | ANCHOR_RARE,
+        FORM_GENERATED | FORM_LONGER | EARLIER_WAITS,
+        FORM_PEERS | EARLIER_WAITS,
+        FORM_PEERS | FORM_PROMPT,
+        ANCHOR_RARE | ANCHOR_EARLIER,
+        ANCHOR_NEAR,
+        FORM_LONGER,
+        ANCHOR_ANSWER | ANCHOR_RARE,
+        FORM_OWN_WAITS,
+        ANCHOR_ELECTIONS,
+    };
     const struct entrant *const best = &contest->best;
 
     if (plan_operations(&contest->given) > MIN_MANY_OPERATIONS)
@@ -193,7 +253,7 @@ void min_most_failing(struct min_search *search, uint64_t clients)
     struct contest contest = {.search = search,
                               .given = min_plan_copy(&search->best),
                               .clients = clients,
-                              .best.form = ANCHOR_RARE | ANCHOR_EARLIER | ANCHOR_ELECTIONS};
+                              .best.form = ANCHOR_RARE | EARLIER_WAITS | FORM_NO_SMALL};
     min_anchors_probe(search, MIN_FEW_FAULTS);
     min_effort_bound(search, FORMS_RUNS);
     forms_try(&contest);

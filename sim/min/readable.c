@@ -64,6 +64,27 @@ static bool is_anchored(const struct octo_plan *plan, const struct octo_plan_lin
     return anchored;
 }
 
+/* Rounding must not move a line of programs to the edge of the window in which it works. So the
+ * grain is small beside a length, and beside the distance to the next line. */
+static uint32_t grain_for(const struct octo_plan *plan, uint32_t place, uint32_t grain)
+{
+    const struct octo_plan_line *const line = &plan->lines[place / PLACES];
+    const bool begins = place % PLACES == OCTO_PLAN_LINE_VALUES;
+    octo_time_ns room = begins ? OCTO_NEVER : line->values[place % PLACES];
+
+    if (plan->options.host != OCTO_SIM_HOST_PROGRAMS || plan->count > LINES_ROUNDED_MAX ||
+        min_faults(plan) == 0)
+        return grain;
+    for (uint32_t i = 0; begins && i < plan->count; i++) {
+        const octo_time_ns at = plan->lines[i].at_ns;
+        if (plan->lines[i].timed && at != line->at_ns)
+            room = octo_min_u64(room, at > line->at_ns ? at - line->at_ns : line->at_ns - at);
+    }
+    while (grain + 1 < GRAINS && grains[grain] > room / 4)
+        grain++;
+    return grain;
+}
+
 struct rounding {
     const struct min_search *search;
     uint32_t from, to; /* places, counted through all lines */
@@ -78,7 +99,7 @@ static bool rounded(void *context, uint32_t grain, struct octo_plan *plan)
     for (uint32_t i = rounding->from; i < rounding->to; i++) {
         uint64_t *time = time_at(&plan->lines[i / PLACES], i % PLACES);
         if (time != NULL && !is_anchored(plan, &plan->lines[i / PLACES], time))
-            time_round(time, grain);
+            time_round(time, grain_for(&rounding->search->best, i, grain));
     }
     return true;
 }

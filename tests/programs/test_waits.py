@@ -114,5 +114,61 @@ class Waits(Plans):
             self.assertIn(words, self.tool("octo-sim", "--replay", "plan", status=2).stderr)
 
 
+class Minimized(Plans):
+    def minimize(self, *lines):
+        """Returns the first word of each line that is left. The plan must fail under every other schedule."""
+        self.plan(*lines)
+        self.tool("octo-min", "plan", "-o", "small", "--for", "1h", status=0)
+        self.small = (self.folder / "small").read_text()
+        self.assertRegex(self.small, r"\nrate (\d+)/\1 ")
+        return re.findall(r"(?m)^(wait|crash\S*|pause|message\S*|file-(?:kept|lost)|op) ", self.small)
+
+    def compacts(self):
+        """A crash is fatal for half a millisecond. That comes at a random time, and with a file that has a random name."""
+        self.nodes("[ -e busy ] && echo octo: violated x y; n=$(($(od -An -N1 -tu1 /dev/urandom) + 100)); sleep 2.$n; "
+                   f": > busy; sync . busy; : > $n.seg; sleep 0.0005; rm busy; {IDLE}", more=DISKS)
+        lines = ["quiet-ns 4000000000", *(f"crash by=n1 time=1.{n}s fault=kill down=10ms" for n in (1, 2, 3))]
+        self.replay(*lines)
+        return lines, *re.search(r"([\d.]+) n1 .* open (\d+.seg)", (self.folder / "trace").read_text()).groups()
+
+    def test_a_kill_in_a_narrow_window_follows_its_event(self):
+        lines, time, _ = self.compacts()
+        self.assertEqual(self.minimize(*lines, f"crash by=n1 time={float(time) + 200:.0f}us fault=kill down=10ms"), ["wait", "crash"])
+        self.assertIn(" fault=kill ", self.small)
+
+    def test_a_numbered_file_becomes_a_pattern(self):
+        lines, _, name = self.compacts()
+        left = self.minimize(*lines, f"crash-at-io by=n1 life=4 what=open path={name} nth=1 how=after down=10ms")
+        self.assertEqual(left, ["wait", "crash"])
+        self.assertIn("when any node creates '*.seg'", self.small)
+
+    def test_the_power_still_fails_after_the_missing_sync_is_added(self):
+        self.scenario(node=". $OCTO_FILES/save", time="100ms", more=DISKS.replace("power-loss: on", "kill: off"),
+                      **{"check-node": "! read line || test -e saved"})
+        (self.folder / "save").write_text(": > saved; echo done")
+        self.assertEqual(self.minimize("crash-at-io by=n1 life=1 what=ack nth=1 down=10ms")[-2:], ["wait", "crash"])
+        (self.folder / "save").write_text(": > saved; sync . saved; echo done")
+        self.tool("octo-sim", "--replay", "small", "--strict", "--trace", "trace", status=0)
+        self.assertRegex((self.folder / "trace").read_text(), r"log +done\n.*trigger.*\n.*fault +power-loss")
+
+    def test_a_torn_write_is_named_by_a_pattern(self):
+        self.nodes(f"[ -s 1.log ] && ! grep -q 3000 1.log && echo octo: violated x y; {ONCE}; sync .; seq 3000 > /tmp/a; "
+                   f"dd if=/tmp/a of=1.log bs=1M status=none; {IDLE}", setup=": > 1.log", more=DISKS.replace("btrfs", "posix"))
+        left = self.minimize("crash by=n1 time=2s fault=power-loss down=10ms",
+                             "file-kept by=n1 life=1 what=write path=1.log nth=1 how=zeros seed=0")
+        self.assertEqual(left, ["crash"])
+        self.assertIn('loses="zeros:0 *.log"', self.small)
+
+    def test_no_operation_stays_to_count_messages(self):
+        """The client gives up on a late answer, and says that the operation has failed."""
+        (self.folder / "client").write_text(
+            "exec 3<>/dev/tcp/n1/7000 || exit; while read -r op; do echo $op >&3; "
+            """read -rt 0.1 answer <&3 || { read <&3; answer='{"type":"fail"}'; }; echo "$answer"; done""")
+        self.served(invoke="exec bash $OCTO_FILES/client", time="2s", more="faults:\n  message-lost: on\n")
+        adds = [f'op by=c1 time={700 + 50 * n}ms command="add {n}"' for n in range(1, 13)]
+        left = self.minimize("message-lost by=c0 to=n1 life=1 what=dialed nth=11", *adds)
+        self.assertEqual(left, ["wait", "message-lost", "op"])
+
+
 if __name__ == "__main__":
     unittest.main()
