@@ -323,7 +323,7 @@ void min_start_anchor(struct octo_plan *plan, const struct min_events *events)
     line.at_ns = events->items[index].at;
     for (const struct octo_plan_line *other = plan->lines; other < plan->lines + plan->count;
          other++) {
-        if (other->timed && other->at_ns == line.at_ns)
+        if (plan_line_is_wait(other) || (other->timed && other->at_ns == line.at_ns))
             return;
         needed |= other->timed && other->at_ns > line.at_ns;
     }

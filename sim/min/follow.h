@@ -61,7 +61,7 @@ enum min_anchor {
     ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger relies on an earlier fault. */
 };
 
-/* min_start_anchor makes the plan wait for the cluster's start, which leaves its run as it is.
+/* min_start_anchor gives a plan without waits one for the cluster's start. Its run stays the same.
  * min_anchors_set replaces all other waits. A `crash-at-io` line that gets one becomes timed. */
 void min_start_anchor(struct octo_plan *plan, const struct min_events *events);
 void min_anchors_set(struct octo_plan *plan, const struct min_events *events, uint32_t anchors);

@@ -131,6 +131,8 @@ static struct octo_plan form_make(const struct contest *contest, uint32_t form)
     struct octo_plan plan = min_plan_copy(&contest->given);
 
     (void)min_lines_drop(&plan, min_is_luck);
+    if ((form & FORM_OWN_WAITS) == 0)
+        (void)min_lines_drop(&plan, min_is_anchor);
     min_start_anchor(&plan, contest->search->events);
     if ((form & FORM_PROMPT) != 0 && min_faults(&plan) > 0)
         operation_prompt(&plan, contest->search->events);

@@ -248,7 +248,7 @@ class Searches(Checkpoints):
             "crash-at-io by=n1 life=4 what=unlink path=busy nth=1 how=before down=10ms\n")
         plan = self.tool("octo-min", "long.plan", status=0).stdout
         self.assertEqual(re.findall(r"(?m)^crash.* fault=(\S+)", plan), ["power-loss"])
-        self.assertIn("n1 is about to delete busy, and loses power\n", plan)
+        self.assertRegex(plan, r"before n1 deletes 'busy'\n.* n1 loses power\n")
 
     def test_a_power_loss_loses_only_the_change_that_matters(self):
         self.one_loss_is_left("faults:\n  power-loss: on\n", "crash by=n1 time=1s fault=power-loss down=10ms\n")
