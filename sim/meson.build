@@ -315,6 +315,7 @@ min_sources = files(
   'min/shrink.c',
   'min/story.c',
   'min/variables.c',
+  'min/victim.c',
   'min/waiting.c',
   'min/workload.c',
 )

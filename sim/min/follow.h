@@ -120,6 +120,12 @@ void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_ev
 void min_preemptions_guess(struct min_search *search);
 void min_preemptions_name(struct min_search *search);
 
+/* ---- victim.c -------------------------------------------------------------------------------- */
+
+/* min_victim_guess tries only the last crashes of one node, if many faults end in a `crash`. The
+ * events must be those of the best plan up to its last fault. */
+void min_victim_guess(struct min_search *search);
+
 /* ---- rates.c --------------------------------------------------------------------------------- */
 
 /* `clients` is their number in the given run. */

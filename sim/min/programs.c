@@ -315,6 +315,7 @@ void min_programs(struct min_search *search)
     search->tries = 1;
     min_start_anchor(&search->best, search->events);
     min_tail_cut(search);
+    min_victim_guess(search);
     permanent_sooner(search);
     if (!min_is_short(search))
         time_shorten(search, 3);

@@ -1,0 +1,98 @@
+/* A node that does not start again has often been harmed by only its own last crashes. In a long
+ * run, every cut changes what those find on the disk. So this guesses the whole answer instead. */
+#include "sim/min/follow.h"
+
+#define CRASHES_MOST 2u
+#define DAMAGES_MOST 2u
+#define WARM_NS      OCTO_SECOND     /* The first crash comes so long after the cluster serves, */
+#define TAIL_NS      (500 * OCTO_MS) /* and the faults end so long after the last. */
+
+static bool is_crash(const struct octo_plan_line *line)
+{
+    return !line->none && (line->key.purpose == OCTO_DECIDE_CRASH_AT_IO ||
+                           (line->key.purpose == OCTO_DECIDE_CRASH && line->timed));
+}
+
+/* A pattern for a lost rename also loses the renames that survived, and one for damage, such as
+ * "zeros:1f *.log", hides a later one for that file. So each damage is tried alone, the last first.
+ * This frees the plan. */
+static bool losses_try(struct min_search *search, struct octo_plan *plan)
+{
+    const uint32_t last = min_last_fault(plan);
+    char list[PLAN_PATTERN_BYTES + 2] = ", ";
+    uint32_t tried = 0;
+    bool taken = false;
+
+    (void)plan_line_text(plan->data, &plan->lines[last], VALUE_LOSES, list + 2);
+    for (char *comma; !taken && tried < DAMAGES_MOST && (comma = strrchr(list, ',')) != NULL;
+         *comma = '\0') {
+        const char *const pattern = comma + 2;
+        if (pattern[strcspn(pattern, ": ")] != ':')
+            continue;
+        struct octo_plan one = min_plan_copy(plan);
+        min_text_set(&one, &one.lines[last], VALUE_LOSES, pattern);
+        taken = min_try(search, &one, 1, "guessing");
+        tried++;
+    }
+    return min_try(search, plan, !taken, "guessing") || taken;
+}
+
+/* Adds a crash as a timed line. Only the last one loses anything. */
+static void crash_add(struct octo_plan *plan, struct octo_plan_line line, bool last,
+                      const struct min_events *events)
+{
+    if (!line.timed)
+        min_crash_time(&line);
+    plan_line_unset(&line, VALUE_AIM);
+    plan_line_unset(&line, VALUE_LEADER);
+    plan->lines[plan->count++] = line;
+    if (line.fault != OCTO_FAULT_POWER_LOSS)
+        return;
+    if (last)
+        min_losses_name(plan, plan->count - 1, events);
+    else
+        min_text_set(plan, &plan->lines[plan->count - 1], VALUE_LOSES, "");
+}
+
+/* Tries the crashes of one node from the line `first` on. The operations keep their times. */
+static bool crashes_try(struct min_search *search, uint32_t first)
+{
+    const struct octo_plan *const best = &search->best;
+    const uint32_t last = min_last_fault(best);
+    const octo_time_ns from = best->lines[first].at_ns;
+    const octo_time_ns sooner = from - octo_min_u64(from, min_start_end(search) + WARM_NS);
+    struct octo_plan plan = min_plan_copy(best);
+
+    plan.count = 0;
+    plan.quiet_ns = best->lines[last].at_ns - sooner + TAIL_NS;
+    for (uint32_t i = 0; i < best->count; i++) {
+        const struct octo_plan_line *const line = &best->lines[i];
+        if (i >= first && is_crash(line) && line->key.actor == best->lines[last].key.actor) {
+            crash_add(&plan, *line, i == last, search->events);
+            plan.lines[plan.count - 1].at_ns -= sooner;
+        } else if ((min_is_operation(line) || (plan_line_is_wait(line) && !min_is_anchor(line))) &&
+                   line->at_ns < plan.quiet_ns) {
+            plan.lines[plan.count++] = *line;
+        }
+    }
+    return losses_try(search, &plan);
+}
+
+void min_victim_guess(struct min_search *search)
+{
+    const struct octo_plan *const best = &search->best;
+
+    if (min_faults(best) <= MIN_FEW_FAULTS || strncmp(search->signature, "crash:", 6) != 0)
+        return;
+    const uint32_t last = min_last_fault(best);
+    for (uint32_t i = last + 1, tried = 0;
+         is_crash(&best->lines[last]) && i-- > 0 && tried < CRASHES_MOST;) {
+        if (!is_crash(&best->lines[i]) || best->lines[i].key.actor != best->lines[last].key.actor)
+            continue;
+        tried++;
+        if (crashes_try(search, i)) {
+            (void)min_events_update(search);
+            return;
+        }
+    }
+}
