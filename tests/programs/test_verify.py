@@ -99,6 +99,15 @@ class Verify(Case):
             self.build(f"echo {first}; sleep 0.1; echo {second}; exec sleep 1000\n")
             self.verify(4, answer, "--tries", 1)
 
+    def test_a_change_that_is_synced_now_need_not_be_lost(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":", more="steps:\n  - when n1 prints saved power off it for 10ms\n")
+        self.build("echo 1 >data; echo 1 >log8; sync data .; echo saved; exec sleep 1000\n")
+        for change, answer in (("life=1 what=write path=data", "survived 1 of 1"),
+                               ("life=2 what=write path=data", "never matched"),
+                               ("life=1 what=write path=log7", "never matched")):
+            self.plan(f"step of=1\nfile-kept by=n1 life=1 what=others\nfile-lost by=n1 {change} nth=1\n")
+            self.verify(4, answer, "--tries", 1)
+
     def test_a_fault_at_a_time_is_also_tried_much_later(self):
         self.scenario(node=". $OCTO_FILES/server", check=":")
         self.build(BUGGY.replace("0.1", "0.3"))

@@ -2,6 +2,7 @@
 
 #include "sim/decisions/table.h"
 #include "sim/main/isolation/supervisor.h"
+#include "sim/plan/file_words.h"
 #include "sim/plan/preemptions.h"
 
 #include <stdarg.h>
@@ -109,11 +110,34 @@ static bool steps_came(const struct run *run, struct sim_try *try)
     return true;
 }
 
+/* A fix may sync a change, so that a power loss no longer finds it. Its line is excused if the node
+ * did go down, and had no such change at all. A name with a number may only have changed. */
+static bool change_is_synced(const struct octo_world *world, struct octo_key key)
+{
+    const octo_node_id id = plan_node(world->plan, key.actor);
+    char tag[FS_TAG_BYTES];
+
+    if ((key.purpose != OCTO_DECIDE_FILE_KEPT && key.purpose != OCTO_DECIDE_FILE_LOST) ||
+        id > world->options.node_count || world->hosts[id].incarnation <= key.incarnation)
+        return false;
+    if (key.detail == FS_DETAIL_OTHERS)
+        return true;
+    const char *const path = simfs_tag_text(key.identity[0], tag);
+    key.identity[1] = 1;
+    const struct plan_slot *const first = plan_slot_of(world->plan, &key);
+    return path != NULL && strpbrk(path, "0123456789") == NULL && first->name != 0 &&
+           first->matched_ns == 0;
+}
+
 static bool faults_came(const struct run *run, const struct octo_plan *plan, struct sim_try *try)
 {
     char why[OCTO_PLAN_ERROR_BYTES], text[OCTO_PLAN_LINE_BYTES];
     uint32_t line, count;
 
+    for (line = 0; line < plan->count; line++) {
+        if (change_is_synced(run->world, plan->lines[line].key))
+            plan_slot_of(run->world->plan, &plan->lines[line].key)->matched = true;
+    }
     if (octo_world_stale(run->world, &line, why)) {
         plan_line_describe(plan, &plan->lines[line], text);
         return plan_line_is_wait(&plan->lines[line]) ? miss(try, "%s", why)
