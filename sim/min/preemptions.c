@@ -18,10 +18,9 @@
 enum { HOW_STALL = 0, HOW_STORE = 3 }; /* among the words of `how=` */
 
 enum pass {
-    PASS_GUESS,     /* The loosest form of one line replaces all preemptions. */
-    PASS_GUESS_NTH, /* It does so with one of its first hits. */
-    PASS_ALONE,     /* Any form for every hit does. */
-    PASS_EACH,      /* Any form replaces its own line. */
+    PASS_GUESS, /* The loosest form of one line replaces all preemptions. */
+    PASS_ALONE, /* Any form for every hit does. */
+    PASS_EACH,  /* Any form replaces its own line. */
 };
 
 struct form {
@@ -165,12 +164,10 @@ static void forms_try(struct naming *naming, uint64_t nth, bool alone)
 static void line_name(struct min_search *search, const struct octo_plan_line *line, enum pass pass)
 {
     struct naming naming = {.search = search, .line = *line};
-    struct form loosest = {.place = naming.places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
+    const struct form loosest = {.place = naming.places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
 
     places_find(&naming);
     if (pass == PASS_GUESS)
-        form_try(&naming, &loosest, true);
-    while (pass == PASS_GUESS_NTH && ++loosest.nth <= NTH_MOST)
         form_try(&naming, &loosest, true);
     for (uint64_t nth = 0; pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) &&
                            2 * naming.failures < SCHEDULES;
@@ -224,7 +221,6 @@ void min_preemptions_guess(struct min_search *search)
     if (min_faults(&search->best) > 0 || programs_have_clients(programs_of(&search->best.options)))
         return;
     pass_make(search, PASS_GUESS);
-    pass_make(search, PASS_GUESS_NTH);
 }
 
 void min_preemptions_name(struct min_search *search)

@@ -6,6 +6,7 @@
 #include "sim/programs/linux/threads.h"
 
 #define EVERY_HITS  64u   /* A line without `nth=` preempts at so many hits. */
+#define WHOLE_HITS  4u    /* The first ones get the whole delay. */
 #define PERIOD_HITS 1000u /* at one address, which may be a lock that other callers take too */
 #define FRAMES_MAX  16u
 
@@ -159,7 +160,19 @@ static void line_record(const struct octo_world *world, const struct octo_plan_l
         plan_record_text(VALUE_CALLER, plan_line_text(world->plan->data, line, VALUE_CALLER, name));
 }
 
-const struct octo_plan_line *named_site_hit(const struct thread *thread, struct breakpoint *site)
+/* Threads that are always delayed alike would keep their order. */
+static octo_time_ns delay_of(const struct octo_plan *plan, const struct octo_plan_line *line,
+                             uint32_t hit)
+{
+    const octo_time_ns delay = plan_line_value(line, VALUE_DELAY);
+
+    if (line->key.identity[1] != 0 || hit <= WHOLE_HITS)
+        return delay;
+    return delay >> octo_range(octo_mix(octo_mix(plan->luck) + hit), 6);
+}
+
+const struct octo_plan_line *named_site_hit(const struct thread *thread, struct breakpoint *site,
+                                            octo_time_ns *delay)
 {
     const struct octo_world *const world = model_of(thread)->world;
     const struct octo_plan *const plan = &world->plan->source;
@@ -180,6 +193,7 @@ const struct octo_plan_line *named_site_hit(const struct thread *thread, struct 
             line_record(world, line);
         slot->matched = true;
         taken = line;
+        *delay = delay_of(plan, line, slot->hits);
     }
     if (!wanted || ++site->named_hits >= PERIOD_HITS)
         breakpoint_disarm(thread, site, FOR_NAME);

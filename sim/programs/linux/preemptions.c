@@ -231,11 +231,11 @@ static void preempt_by_key(struct thread *thread, enum point point, const struct
 
 static bool preempt_by_name(struct thread *thread, struct breakpoint *site)
 {
-    const struct octo_plan_line *const line = named_site_hit(thread, site);
+    struct preemption given = {HOW_STALL, 0, 0};
+    const struct octo_plan_line *const line = named_site_hit(thread, site, &given.delay);
 
     if (line == NULL)
         return false;
-    struct preemption given = {HOW_STALL, 0, plan_line_value(line, VALUE_DELAY)};
     if (plan_line_has(line, VALUE_HOW))
         given.how = (enum how)plan_line_value(line, VALUE_HOW);
     if (plan_line_has(line, VALUE_STEPS))

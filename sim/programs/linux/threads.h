@@ -87,9 +87,10 @@ void sites_forget(const struct thread *thread);
 /* ---- named_sites.c --------------------------------------------------------------------------- */
 
 /* named_sites_arm arms the functions that the plan names, for a period. named_site_hit follows a
- * hit there, and returns the line that preempts the thread, or NULL. */
+ * hit there, and returns the line that preempts the thread, or NULL. It then sets *delay. */
 void named_sites_arm(const struct thread *thread, octo_time_ns period_ns);
-const struct octo_plan_line *named_site_hit(const struct thread *thread, struct breakpoint *site);
+const struct octo_plan_line *named_site_hit(const struct thread *thread, struct breakpoint *site,
+                                            octo_time_ns *delay);
 /* named_place_tell serves preemption_survey. */
 void named_place_tell(const struct thread *thread, const struct octo_key *key);
 
