@@ -2,7 +2,8 @@
  * the faults and operations that overlapped still do. */
 #include "sim/plan/tries.h"
 
-#include "sim/plan/values.h"
+#include "sim/plan/parse.h"
+#include "sim/plan/waits.h"
 
 #define DELAY_MOST_NS (20 * OCTO_MS)
 #define DELAY_SHARE   50u /* It is at most this part of the run, and of the time since a wait. */
@@ -27,8 +28,8 @@ static struct shift shift_of(uint32_t number, octo_time_ns span_ns)
     const uint64_t bits = octo_mix(number);
     const octo_time_ns most = octo_min_u64(DELAY_MOST_NS, span_ns / DELAY_SHARE);
 
-    if (number >= PLAN_TRY_WIDE)
-        return wide[(number - PLAN_TRY_WIDE) % PLAN_WIDE_TRIES];
+    if (number >= PLAN_TRY_WIDE && number < PLAN_TRY_ANY_FILE)
+        return wide[number - PLAN_TRY_WIDE];
     return (struct shift){octo_range(bits, most / 1000 + 1) * 1000,
                           WHOLE - STRETCH_MOST + octo_range(octo_mix(bits), 2 * STRETCH_MOST + 1)};
 }
@@ -89,9 +90,33 @@ static octo_time_ns first_time(const struct octo_plan *plan)
     return first;
 }
 
-bool plan_has_times(const struct octo_plan *plan)
+static bool is_outcome(const struct octo_plan_line *line)
 {
-    return first_time(plan) != OCTO_NEVER;
+    return line->key.purpose == OCTO_DECIDE_FILE_KEPT || line->key.purpose == OCTO_DECIDE_FILE_LOST;
+}
+
+bool plan_try_applies(const struct octo_plan *plan, uint32_t number)
+{
+    if (number < PLAN_TRY_ANY_FILE)
+        return first_time(plan) != OCTO_NEVER;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_line_has(&plan->lines[i], VALUE_LOSES) ||
+            (number == PLAN_TRY_ALL_LOST && is_outcome(&plan->lines[i])))
+            return true;
+    }
+    return false;
+}
+
+/* "write *.log, rename new" becomes "write *,rename *", which is never longer. */
+static bool patterns_widen(struct octo_plan *try, struct octo_plan_line *line)
+{
+    char given[PLAN_PATTERN_BYTES], list[PLAN_PATTERN_BYTES];
+    struct plan_text text = {list, sizeof list, 0};
+
+    for (const char *at = plan_line_text(try->data, line, VALUE_LOSES, given);
+         *(at += strspn(at, ", ")) != '\0'; at += strcspn(at, ","))
+        plan_put(&text, "%s%.*s *", text.used > 0 ? "," : "", (int)strcspn(at, " "), at);
+    return text.used == 0 || plan_line_set_bytes(try, line, VALUE_LOSES, list, (uint32_t)text.used);
 }
 
 bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t number)
@@ -110,10 +135,18 @@ bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t
     try->stage_ns = time_shift(shift, first, plan->stage_ns);
     try->count = 0;
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (plan_line_is_branch(&plan->lines[i], PLAN_BRANCH_NO_RETURN))
+        if (plan_line_is_branch(&plan->lines[i], PLAN_BRANCH_NO_RETURN) ||
+            (number == PLAN_TRY_ALL_LOST && is_outcome(&plan->lines[i])))
             continue;
-        try->lines[try->count] = plan->lines[i];
-        line_shift(&try->lines[try->count++], shift, first);
+        struct octo_plan_line *const line = &try->lines[try->count++];
+        *line = plan->lines[i];
+        line_shift(line, shift, first);
+        if (number == PLAN_TRY_ALL_LOST)
+            plan_line_unset(line, VALUE_LOSES);
+        if (number == PLAN_TRY_ANY_FILE && !patterns_widen(try, line)) {
+            octo_plan_free(try);
+            return false;
+        }
     }
     return true;
 }

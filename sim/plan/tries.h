@@ -14,14 +14,18 @@
 #define PLAN_TRY_CHOOSING (1u << 20)
 #define PLAN_TRY_WIDE     (1u << 30)
 #define PLAN_WIDE_TRIES   6u
+/* These two are for a file that has got another name. In the first, each pattern of `loses=`
+ * matches all files. In the second, each power loss loses all that is not synced. */
+#define PLAN_TRY_ANY_FILE (PLAN_TRY_WIDE + PLAN_WIDE_TRIES)
+#define PLAN_TRY_ALL_LOST (PLAN_TRY_ANY_FILE + 1)
 
 /* plan_try_make overwrites *try with a plan that the caller frees. Its lines keep their order in
  * time. It returns false if memory is exhausted. */
 bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan,
                    uint32_t number) OCTO_MUST_USE;
 
-/* plan_has_times says whether the wide tries would move any line. */
-bool plan_has_times(const struct octo_plan *plan);
+/* plan_try_applies says whether a try from PLAN_TRY_WIDE on would change any line. */
+bool plan_try_applies(const struct octo_plan *plan, uint32_t number);
 
 /* ---- rate.c ---- */
 

@@ -108,6 +108,28 @@ class Verify(Case):
             self.plan(f"step of=1\nfile-kept by=n1 life=1 what=others\nfile-lost by=n1 {change} nth=1\n")
             self.verify(4, answer, "--tries", 1)
 
+    def test_a_file_with_another_name_is_lost_too(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":", more="faults:\n  power-loss: on\ndisk:\n  file-system: xfs\n")
+        server = "[ -e data -a ! -s data ] && exit 1\necho 1 >data; echo saved; exec sleep 1000\n"
+        self.build(server)
+        self.plan('wait by=n1 time=5ms trigger="when any node prints saved"\n'
+                  'crash by=n1 time=5ms fault=power-loss down=10ms loses="rename *.new, write data"\n', "given")
+        self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+        self.build(server.replace("data", "store"))
+        self.verify(1, "still fails: in a try that loses more changes", "--tries", 1)
+        self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
+        self.build("exec sleep 1000\n")
+        self.verify(4, 'cannot tell: no node reached "when any node prints', "--tries", 1)
+
+    def test_the_last_crashes_of_a_node_are_tried_alone(self):
+        """The failure needs a short life, and no or ten long ones before the first of its two crashes."""
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="4s", more="schedule:\n  from: 1ms\n")
+        self.build(": >>starts; read n <starts; echo $((n += 1)) >starts\n"
+                   "[ -s young -a $((n % 10)) = 3 ] && exit 1\necho 1 >young; sleep 0.1; : >young; exec sleep 1000\n")
+        crashes = "".join(f"crash by=n1 time={ms}ms fault=kill down=10ms\n" for ms in [*range(1000, 3200, 200), 3050])
+        plan = self.minimize(f"quiet-ns 4000000000\n{crashes}")
+        self.assertEqual(plan.count("\ncrash "), 2, plan)
+
     def test_a_fault_at_a_time_is_also_tried_much_later(self):
         self.scenario(node=". $OCTO_FILES/server", check=":")
         self.build(BUGGY.replace("0.1", "0.3"))

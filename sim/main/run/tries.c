@@ -250,7 +250,7 @@ bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machin
         octo_sim_signature(&run->outcome.result.verdict, try->signature);
         (void)snprintf(try->why, sizeof try->why, "%s", run->outcome.result.verdict.why);
         memcpy(try->faults, run->outcome.result.faults, sizeof try->faults);
-    } else if (run_counts(run, plan, try)) {
+    } else if (number < PLAN_TRY_WIDE && run_counts(run, plan, try)) {
         try->ending = TRY_SURVIVES;
     }
     run_release(run);

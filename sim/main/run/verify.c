@@ -63,7 +63,8 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
     else if (number < PLAN_TRY_WIDE)
         answer(result, given, "in try %u", number);
     else
-        answer(result, given, "in a try with a wide shift");
+        answer(result, given, "in a try %s",
+               number < PLAN_TRY_ANY_FILE ? "with a wide shift" : "that loses more changes");
     if (!known)
         failure_save(verifier, number);
 }
@@ -84,6 +85,13 @@ static bool try_make(struct verifier *verifier, uint32_t number)
                        sim_known_lists(request->known, try.signature, &run);
     verifier->result->tries += ordinary;
     verifier->result->survived += ordinary && try.ending == TRY_SURVIVES;
+    /* The plan may spare some changes just to get past another defect. */
+    if (try.ending == TRY_FAILS_DIFFERENTLY && number >= PLAN_TRY_ANY_FILE && !known) {
+        (void)snprintf(verifier->result->note, sizeof verifier->result->note,
+                       "a power loss that loses more than the plan says shows another failure: %s",
+                       try.signature);
+        return true;
+    }
     if (try.ending == TRY_FAILS || (try.ending == TRY_FAILS_DIFFERENTLY && !known)) {
         failure_take(verifier, &try, number, known);
         return false;
@@ -152,8 +160,8 @@ static void tries_make(struct verifier *verifier)
     bool open = try_make(verifier, 0);
     while (open && wants_try(verifier))
         open = try_make(verifier, result->tries + 1);
-    for (uint32_t i = 0; open && i < PLAN_WIDE_TRIES && plan_has_times(&verifier->plan); i++)
-        open = try_make(verifier, PLAN_TRY_WIDE + i);
+    for (uint32_t number = PLAN_TRY_WIDE; open && number <= PLAN_TRY_ALL_LOST; number++)
+        open = !plan_try_applies(&verifier->plan, number) || try_make(verifier, number);
     if (open)
         conclude(verifier);
 }
