@@ -23,7 +23,6 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 FOLDER = ROOT / "examples/programs/findings"
 TRIES = 10
 BATCH = 10
-TEMPORARY = r"1\.[0-9a-f]{1,8}\b(?= nth=| to data\.db)"
 
 
 def cpu_minutes():
@@ -51,27 +50,11 @@ class Finding:
         shows = run["signature"] == self.expect
         return shows, shows and not run["stale"] and "since the plan was made" not in notes
 
-    def renamed(self):
-        """Berkeley DB names a temporary file by the clock. This yields the plan with the names of today's run."""
-        trace, edited = self.found.with_name("trace"), self.found.with_name("edited.plan")
-        for luck in range(TRIES):
-            text = re.sub(r"(?m)^base calm\n(luck .*\n)?", f"base calm\nluck {luck}\n", self.path.read_text())
-            edited.write_text(text)
-            if not re.search(TEMPORARY, text):
-                return
-            self.sim("--replay", edited, "--trace", trace)
-            for name in sorted(set(re.findall(TEMPORARY, trace.read_text()))):
-                edited.write_text(re.sub(TEMPORARY, name, text))
-                yield edited
-
     def search(self, minutes):
         """Records a run with the failure, and returns where it was found."""
         end = cpu_minutes() + minutes
         if self.sim("--replay", self.path, "--near", TRIES, "--record", self.found)[0][0]["showed"]:
             return "near the old plan"
-        for plan in self.renamed():
-            if self.sim("--replay", plan, "--record", self.found)[0][0]["signature"] == self.expect:
-                return "in the old plan, with another temporary name"
         flags = "--scenario", self.scenario, "--file-system", self.profile
         batches = (f"{first}..{first + BATCH - 1}" for first in itertools.count(1, BATCH))
         for seeds in itertools.takewhile(lambda _: cpu_minutes() < end,
