@@ -18,12 +18,10 @@ static bool is_of_system(const char *path)
     return false;
 }
 
-/* Returns where an input has come from. Its key stands for that in an image or a bundle. */
-static char *origin_of(const struct programs *programs, const struct bundle_entry *entry,
-                       bool in_image)
+/* Returns where an input has come from. Its key stands for that in a bundle. */
+static char *origin_of(const struct programs *programs, const struct bundle_entry *entry)
 {
-    char *const path =
-        programs->bundle == NULL && !in_image ? host_path(programs, entry->path) : NULL;
+    char *const path = programs->bundle == NULL ? host_path(programs, entry->path) : NULL;
     char *const real = path != NULL && entry->result >= 0 ? realpath(path, NULL) : NULL;
     char *const origin = strdup(real != NULL ? real : path != NULL ? path : entry->path);
 
@@ -33,26 +31,27 @@ static char *origin_of(const struct programs *programs, const struct bundle_entr
     return origin;
 }
 
-static void text_print(const char *text, FILE *out)
+static void text_print(const char *text, size_t size, FILE *out)
 {
-    for (; *text != '\0'; text++)
+    for (; size > 0; text++, size--)
         fputc((unsigned char)*text < ' ' || *text == 0x7f ? '?' : *text, out);
-    fputc('\n', out);
 }
 
 struct tally {
-    uint32_t listed, of_roots, examined;
+    uint32_t listed, of_roots, of_images, examined;
 };
 
 static void entry_print(const struct programs *programs, const struct bundle_entry *entry,
                         struct tally *tally, FILE *out)
 {
-    const char *within;
-    const char *root = image_split(programs, entry->path, &within);
-    char *const origin = origin_of(programs, entry, root != NULL);
+    const char *within, *root = NULL;
 
-    if (root == NULL)
-        within = host_split(programs, entry->path, &root);
+    if (image_split(programs, entry->path, &within) != NULL) {
+        tally->of_images += S_ISREG(entry->mode) && entry->result >= 0;
+        return;
+    }
+    char *const origin = origin_of(programs, entry);
+    within = host_split(programs, entry->path, &root);
     if (root != NULL && is_of_system(within)) {
         tally->of_roots += S_ISREG(entry->mode) && entry->result >= 0;
     } else if (root != NULL || !is_of_system(origin)) {
@@ -63,11 +62,35 @@ static void entry_print(const struct programs *programs, const struct bundle_ent
                 fprintf(out, "  %16s  ", "the names in");
             else
                 fprintf(out, "  %10" PRIu64 " bytes  ", entry->size);
-            text_print(origin, out);
+            text_print(origin, strlen(origin), out);
+            fputc('\n', out);
             tally->listed++;
         }
     }
     free(origin);
+}
+
+/* The values may have come from `.env` or from the shell, so the scenario does not show them. */
+static void variables_print(const struct programs_cluster *cluster, FILE *out)
+{
+    bool told = false;
+
+    for (uint32_t i = 0; i < cluster->role_count; i++) {
+        const struct service *const service = &cluster->roles[i].service;
+        if (service->stated && !told)
+            fputs("It also has the commands and variables of all services, with any passwords in "
+                  "them.\n",
+                  out);
+        told |= service->stated;
+        if (service->environment == NULL || service->environment[0] == NULL)
+            continue;
+        fprintf(out, "  %16s ", cluster->roles[i].name);
+        for (char **item = service->environment; *item != NULL; item++) {
+            fputc(' ', out);
+            text_print(*item, strcspn(*item, "="), out);
+        }
+        fputc('\n', out);
+    }
 }
 
 void private_files_print(const struct programs *programs, const struct bundle *bundle, FILE *out)
@@ -83,9 +106,13 @@ void private_files_print(const struct programs *programs, const struct bundle *b
             entry_print(programs, &bundle->entries[i], &tally, out);
     }
     if (tally.of_roots > 0)
-        fprintf(out, "  %10u files  from those folders of a 'root' or an image\n", tally.of_roots);
+        fprintf(out, "  %10u files  from those folders of a 'root'\n", tally.of_roots);
+    if (tally.of_images > 0)
+        fprintf(out, "  %10u files  from any folder of the images, with their code and any keys\n",
+                tally.of_images);
     if (tally.examined > 0)
         fprintf(out, "  %10u names  with their sizes and modes, but no content\n", tally.examined);
-    if (tally.listed + tally.of_roots + tally.examined == 0)
+    if (tally.listed + tally.of_roots + tally.of_images + tally.examined == 0)
         fputs("  nothing\n", out);
+    variables_print(&programs->cluster, out);
 }
