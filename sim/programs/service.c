@@ -149,6 +149,48 @@ static void operator_observe(const struct octo_world *world, struct observations
     }
 }
 
+static bool node_mounts(const struct octo_world *world, octo_node_id id, const char *source)
+{
+    const struct service *const service = service_of(world, id);
+    bool mounts = false;
+
+    for (uint32_t i = 0; i < service->volume_count; i++)
+        mounts |=
+            service->volumes[i].source != NULL && strcmp(service->volumes[i].source, source) == 0;
+    return mounts;
+}
+
+static bool writes_volume_of(const struct octo_world *world, octo_node_id id, octo_node_id other)
+{
+    const struct service *const service = service_of(world, id);
+    bool writes = false;
+
+    for (uint32_t i = 0; i < service->volume_count; i++) {
+        const struct service_volume *const volume = &service->volumes[i];
+        writes |= volume->source != NULL && !volume->read_only &&
+                  node_mounts(world, other, volume->source);
+    }
+    return writes;
+}
+
+/* A spared node keeps the unsynced data of a volume through the power losses of its writer. */
+static void volumes_observe(const struct octo_world *world, struct observations *out)
+{
+    for (uint32_t rest = programs_spared(&world->options) & roles_in_service(world); rest != 0;
+         rest &= rest - 1) {
+        const octo_node_id spared = nodes_nth(rest, 0);
+        if (service_of(world, spared)->job || node_of(world, spared)->power_lost_at != 0)
+            continue;
+        for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+            if (node_of(world, id)->power_lost_at != 0 && writes_volume_of(world, id, spared)) {
+                observations_add(out, OBSERVED_MISSING_EVIDENCE,
+                                 "a power loss of a spared node's volume", 1);
+                return;
+            }
+        }
+    }
+}
+
 /* A run that ends early has had no time to use every computer and fault. */
 void service_observe(const struct octo_world *world, struct observations *out)
 {
@@ -164,6 +206,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
     if (run->phase != PHASE_DONE)
         return;
     census_observe(world, out);
+    volumes_observe(world, out);
     for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
         if (!run->computers[i].served && run->computers[i].operates)
             computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);

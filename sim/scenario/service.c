@@ -237,6 +237,10 @@ static bool volume_parse(char *text, struct service_volume *volume)
         volume->source = volume->target;
         volume->target = strsep(&text, ":");
         volume->kind = strspn(volume->source, "./") > 0 ? VOLUME_BIND : VOLUME_NAMED;
+        /* Nodes share a bind mount if its source has the same text. */
+        for (size_t size = strlen(volume->source);
+             volume->kind == VOLUME_BIND && size > 1 && volume->source[size - 1] == '/'; size--)
+            volume->source[size - 1] = '\0';
     }
     for (const char *option; (option = strsep(&text, ",")) != NULL;) {
         if (strcmp(option, "ro") == 0)

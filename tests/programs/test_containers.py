@@ -97,6 +97,13 @@ class Files(ImageCase):
             self.assertEqual(self.replayed(), wanted)
             self.assertEqual((self.folder / "kept/reader1.log").read_text(), "unsynced\n/b\n")
 
+    def test_a_spared_node_that_keeps_a_volume_is_a_warning(self):
+        self.image()
+        for source, warns in ("./data/", True), ("./other", False):
+            self.roles(steps=POWER_LOSS, more=DISK, app={"volumes": ["./data:/a"], "script": ":"},
+                       backup={"volumes": [f"{source}:/a:ro"], "script": ":", "faults": "off"})
+            self.assertEqual("a power loss of a spared node's volume" in json.dumps(self.run_seed()), warns)
+
     def test_a_plan_names_what_a_shared_volume_loses(self):
         self.image()
         self.roles(more=DISK, app={"count": 2, "volumes": ["v:/v"],
