@@ -250,6 +250,15 @@ static bool root_check(const struct apply *apply)
            entries_refuse(apply->entries, apply->entry->line, "%s", error);
 }
 
+static bool is_restart_policy(const char *text)
+{
+    int size = 0;
+
+    (void)sscanf(text, "on-failure:%*9[0123456789]%n", &size);
+    return (size > 0 && text[size] == '\0') || strcmp(text, "on-failure") == 0 ||
+           strcmp(text, "always") == 0 || strcmp(text, "no") == 0;
+}
+
 bool programs_text_read(const struct apply *apply, enum programs_text number, char **to)
 {
     struct programs *const programs = programs_of(&apply->scenario->options);
@@ -261,9 +270,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return false;
     if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
         return false;
-    if (number == PROGRAMS_RESTART && strcmp(text, "always") != 0 &&
-        strcmp(text, "on-failure") != 0 && strcmp(text, "no") != 0)
-        return value_refuse(apply, "always, on-failure or no");
+    if (number == PROGRAMS_RESTART && !is_restart_policy(text))
+        return value_refuse(apply, "always, on-failure or no, or a limit such as on-failure:3");
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
         return false;
     if (number == PROGRAMS_PREEMPTION && !value_switch(apply, &programs->preempts))

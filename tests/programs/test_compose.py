@@ -27,20 +27,38 @@ class Translation(Compose):
                                    "absent": {"condition": "service_started", "required": False}}},
             "db_init": {"command": ["echo", "fills"], "depends_on": {"db": {"condition": "service_healthy"}}},
             "db": shell("test -e /tmp/a || { : >/tmp/a; exit 1; }", restart="on-failure:3", privileged=False,
-                        healthcheck={"test": ["CMD-SHELL", "test -e /tmp/a"], "interval": "1m30s",
+                        healthcheck={"test": ["CMD-SHELL", "test -e /tmp/a"], "interval": "1m30s", "retries": 3,
                                      "start_period": "1m0s", "start_interval": "1.5s"})},
             roles={"app": {"environment": {"B": "scenario"}}}, steps=["at 100ms terminate app"])
         self.traced()
         self.assertEqual([detail for *_, detail in self.seen("log")][:3], ["fills", "a$b scenario unset", "quits"])
         self.assertAlmostEqual(self.first("health", "passes"), 1700, delta=110)
         self.assertAlmostEqual(self.first("exit", "killed") - self.first("log", "quits"), 550, delta=60)
-        self.assertIn("have no effect: ports\n", self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1).stderr)
+        self.assertIn("have no effect: ports, healthcheck.retries\n",
+                      self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1).stderr)
+
+    def test_limit_of_restarts(self):
+        fails_twice = "echo >>/tmp/starts; [ $(($(wc -l </tmp/starts) % 3)) = 0 ] || exit 1"
+        for keys, verdict in [({"restart": "on-failure:2"}, "ok"), ({"restart": "on-failure:1"}, "broken"),
+                              ({"deploy": {"restart_policy": {"condition": "on-failure", "max_attempts": 1}}}, "broken")]:
+            self.compose({"app": shell(fails_twice, **keys)}, steps=["at 800ms restart app"])
+            self.traced(verdict=verdict)
+            self.assertEqual(len(self.seen("exit", "given up")), 4 if verdict == "ok" else 1)
+        self.compose({"app": shell("true", restart="on-failure:x")})
+        self.assertIn("such as on-failure:3", self.refusal())
+
+    def test_service_that_ends(self):
+        self.compose({"db": {"command": SLEEPS}, "buckets": {"command": ["true"]}})
+        self.assertIn("give the role 'buckets' the key 'job: on'",
+                      self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=1).stdout)
+        self.compose({"db": {"command": SLEEPS}, "buckets": {"command": ["true"], "deploy": {"mode": "replicated-job"}}})
+        self.traced()
 
     def test_names(self):
         names = ["n1", "1st", "My_DB", "c1", "leader", "my-db", "my.db", "x" * 63]
         others = ["box", "nick", "inner", "linked", "demo-leader-1", "z"]
         self.compose({name: shell("uname -n") for name in reversed(names)} | {
-            "y": shell("uname -n", container_name="box", hostname="inner", networks={"a": {"aliases": ["nick"]}}),
+            "y": shell("uname -n", container_name="box", hostname="inner", networks={"default": {"aliases": ["nick"]}}),
             "z": {"command": SLEEPS, "deploy": {"replicas": 2}, "links": ["y:linked"]},
             "none": {"command": SLEEPS, "scale": 0}},
             {"check": f"getent hosts {' '.join(names + others)}".replace(" c1", "")},
@@ -114,7 +132,10 @@ class Images(Compose, ImageCase):
         self.assertEqual([self.logs(f"n{i}")[:2] for i in range(1, 5)],
                          [["/bin/one usual a b", "stops"], ["/bin/one own c"], ["/bin/one a b"], ["/bin/two a b"]])
         self.assertEqual([(time // 1000, node) for time, node, _ in self.seen("health", "passes")], [(2, "n1"), (4, "n2")])
-        run = self.run_seed("--pack", "run.bundle")
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--json", "--pack", "run.bundle")
+        self.assertRegex(done.stderr, r"(?s)files  from any folder of the images.*passwords.* cmd  A B\n")
+        self.assertNotIn("/octo/images", done.stderr)
+        run = json.loads(done.stdout)
         shutil.rmtree(self.folder / "images")
         self.assertEqual(json.loads(self.tool("octo-sim", "--replay", "run.bundle", "--json").stdout)["hash"], run["hash"])
 
@@ -125,16 +146,31 @@ class Mistakes(Compose):
                 "platform": "linux/arm64", "post_start": [{"command": "x"}], "env_file": "a", "user": [1],
                 "networks.ipv4_address": {"a": {"ipv4_address": "10.0.0.9"}}, "ulimits.nofile": {"nofile": 64},
                 "deploy.limits": {"resources": {"limits": {"cpus": 1}}}, "configs.content": [{"source": "text"}],
-                "extra_hosts": ["a=host-gateway"], "healthcheck.interval": {"interval": "soon"}}
+                "extra_hosts": ["a=host-gateway"], "tmpfs.size": ["/a:rw,size=1m"],
+                "deploy.delay": {"restart_policy": {"delay": "9s"}}, "networks.enable_ipv6": {"six": None},
+                "deploy.max_attempts": {"restart_policy": {"max_attempts": 1}},
+                "healthcheck.interval": {"interval": "soon"}}
         cases = {name: {name.split(".")[0]: value} for name, value in keys.items()}
         cases["/run/app.sock"] = {"volumes": [{"type": "bind", "source": "/run/app.sock", "target": "/s"}]}
-        top = {"configs": {"text": {"content": "a"}}}
+        top = {"configs": {"text": {"content": "a"}}, "networks": {"six": {"enable_ipv6": True}}}
         service = {"command": SLEEPS}
         for name, case in cases.items():
             self.compose({"app": {"command": SLEEPS, **case}}, top=top)
             self.assertIn(f"does not support '{name}' of app;", self.refusal())
             service |= case
         self.compose({"app": service}, {"compose-ignore": list(cases)}, top=top)
+        self.traced()
+
+    def test_networks_that_separate(self):
+        def networks(db, web, **programs):
+            self.compose({"db": {"command": SLEEPS, "networks": db}, "web": {"command": SLEEPS, "networks": web}}, programs)
+
+        for db, web in (["back"], None), ({"back": {"aliases": ["pg"]}, "front": None}, {"front": None}):
+            networks(db, web)
+            self.assertIn("'networks.separation' of db", self.refusal())
+        networks(["back"], ["front"], **{"compose-ignore": "networks.separation"})
+        self.traced()
+        networks({"back": {"aliases": ["pg"]}}, ["front", "back"])
         self.traced()
 
     def test_misspelt_service(self):

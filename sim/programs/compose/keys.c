@@ -216,8 +216,6 @@ static void restart_set(const struct key *key, const char *policy)
 {
     if (is_among(policy, " always unless-stopped any "))
         policy = "always";
-    else if (strncmp(policy, "on-failure:", strlen("on-failure:")) == 0)
-        policy = "on-failure";
     role_set(key->role, "restart", json_string(strcmp(policy, "none") == 0 ? "no" : policy));
 }
 
@@ -227,9 +225,24 @@ static void restart_translate(const struct key *key)
         restart_set(key, json_string_value(key->value));
 }
 
+static void policy_translate(const struct key *key, json_t *policy)
+{
+    const char *const condition = text_at(policy, "condition");
+    const json_t *const attempts = json_object_get(policy, "max_attempts");
+
+    parts_check(key, policy, " condition max_attempts ");
+    restart_set(key, *condition != '\0' ? condition : "any");
+    if (json_is_integer(attempts) && strcmp(condition, "on-failure") == 0)
+        role_set(key->role, "restart",
+                 json_sprintf("on-failure:%" JSON_INTEGER_FORMAT, json_integer_value(attempts)));
+    else if (attempts != NULL)
+        refuse(key, "max_attempts");
+}
+
 static void deploy_translate(const struct key *key)
 {
-    const json_t *const policy = json_object_get(key->value, "restart_policy");
+    const char *const mode = text_at(key->value, "mode");
+    json_t *const policy = json_object_get(key->value, "restart_policy");
     json_t *const resources = json_object_get(key->value, "resources");
 
     parts_check(key, key->value,
@@ -238,8 +251,9 @@ static void deploy_translate(const struct key *key)
     parts_check(key, resources, " reservations ");
     parts_check(key, json_object_get(resources, "reservations"), " cpus memory ");
     if (policy != NULL)
-        restart_set(key,
-                    *text_at(policy, "condition") != '\0' ? text_at(policy, "condition") : "any");
+        policy_translate(key, policy);
+    if (is_among(mode, " replicated-job global-job "))
+        role_set(key->role, "job", json_string("on"));
 }
 
 /* Only the first start is checked, which is when `start_interval` applies. */
@@ -254,6 +268,8 @@ static void health_translate(const struct key *key)
 
     parts_check(key, key->value,
                 " test disable interval timeout retries start_period start_interval ");
+    if (json_object_get(key->value, "retries") != NULL)
+        role_set(key->translation->ignored, "healthcheck.retries", json_null());
     duration_set(key, "health-interval", interval != 0 ? interval : usual);
     duration_set(key, "health-timeout", duration_at(key, "timeout"));
     if (json_is_true(json_object_get(key->value, "disable")) || strcmp(kind, "NONE") == 0)
@@ -314,7 +330,13 @@ static void networks_translate(const struct key *key)
 
     json_object_foreach (key->value, name, network) {
         const json_t *const aliases = json_object_get(network, "aliases");
+        json_t *const definition =
+            json_object_get(json_object_get(key->translation->project, "networks"), name);
+        const char *const driver = text_at(definition, "driver");
         parts_check(key, network, " aliases priority gw_priority ");
+        parts_check(key, definition, " name labels driver attachable internal external ");
+        if (*driver != '\0' && !is_among(driver, " bridge overlay "))
+            refuse(key, "driver");
         for (size_t i = 0; i < json_array_size(aliases); i++)
             role_append(key->role, "aliases", scalar_of(key, json_array_get(aliases, i)));
     }
@@ -412,7 +434,7 @@ static void volume_translate(const struct key *key)
 
     octo_assert(rest != NULL);
     parts_check(key, key->value, " type source target read_only consistency bind volume tmpfs ");
-    parts_check(key, options, " nocopy labels create_host_path selinux propagation size mode ");
+    parts_check(key, options, " nocopy labels create_host_path selinux propagation ");
     if (strcmp(type, "bind") == 0)
         bind_add(key, source, json_string_value(rest));
     else if (strcmp(type, "volume") == 0)
@@ -421,8 +443,6 @@ static void volume_translate(const struct key *key)
         role_append(key->role, "tmpfs", json_incref(rest));
     else
         refuse(key, "type");
-    if (strcmp(type, "tmpfs") == 0 && json_object_size(options) > 0)
-        role_set(key->translation->ignored, "the options of tmpfs", json_null());
     json_decref(rest);
 }
 
@@ -431,8 +451,14 @@ static void tmpfs_translate(const struct key *key)
     const char *const text = json_string_value(key->value);
 
     role_append(key->role, "tmpfs", json_stringn(text, strcspn(text, ":")));
-    if (strchr(text, ':') != NULL)
-        role_set(key->translation->ignored, "the options of tmpfs", json_null());
+    for (const char *at = strchr(text, ':'); at != NULL; at = strchr(at + 1, ',')) {
+        char option[ENTRY_KEY_BYTES];
+        (void)snprintf(option, sizeof option, "%.*s", (int)strcspn(at + 1, ","), at + 1);
+        if (is_among(option, " rw exec suid nodev mode=1777 "))
+            continue;
+        option[strcspn(option, "=")] = '\0';
+        refuse(key, option);
+    }
 }
 
 /* A secret or a config is a bind mount, as in Compose, where its owner and mode have no effect. */

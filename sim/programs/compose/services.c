@@ -134,6 +134,45 @@ static void group_join(struct translation *translation, const char *service)
     json_decref(origin);
 }
 
+/* ---- Networks -------------------------------------------------------------------------------- */
+
+/* Returns a new object that has the networks of a service as its keys. */
+static json_t *networks_of(const struct translation *translation, const char *service)
+{
+    json_t *const given = json_object_get(service_at(translation, service), "networks");
+    json_t *const networks = json_is_object(given) ? json_copy(given) : json_object();
+
+    for (size_t i = 0; i < json_array_size(given); i++) {
+        const char *const name = json_string_value(json_array_get(given, i));
+        role_set(networks, name != NULL ? name : "", json_null());
+    }
+    if (json_object_size(networks) == 0)
+        role_set(networks, "default", json_null());
+    return networks;
+}
+
+/* The simulation has one network, so it can hide neither a service nor an alias from another. */
+static void separation_check(struct translation *translation, const char *service,
+                             const char *other)
+{
+    json_t *const own = networks_of(translation, service);
+    json_t *const others = networks_of(translation, other);
+    bool reachable = false, hides_alias = false;
+    const char *name;
+    json_t *network;
+
+    json_object_foreach (own, name, network) {
+        if (json_object_get(others, name) != NULL)
+            reachable = true;
+        else
+            hides_alias |= json_array_size(json_object_get(network, "aliases")) > 0;
+    }
+    if (!reachable || hides_alias)
+        key_unsupported(translation, service, "networks.separation");
+    json_decref(own);
+    json_decref(others);
+}
+
 /* ---- The project ----------------------------------------------------------------------------- */
 
 static void top_keys_check(struct translation *translation)
@@ -150,8 +189,6 @@ static void top_keys_check(struct translation *translation)
         if (!is_known)
             key_unsupported(translation, "the file", key);
     }
-    if (json_object_size(json_object_get(translation->project, "networks")) > 1)
-        role_set(translation->ignored, "the separation of networks", json_null());
 }
 
 static bool refusals_report(const struct translation *translation)
@@ -211,6 +248,8 @@ bool services_translate(struct translation *translation)
     for (size_t i = 0; i < count; i++) {
         keys_translate(translation, services[i]);
         group_join(translation, services[i]);
+        for (size_t other = 0; other < count; other++)
+            separation_check(translation, services[i], services[other]);
     }
     return refusals_report(translation);
 }

@@ -3,6 +3,7 @@
 #include "sim/programs/supervisor.h"
 
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 
 #define PANIC_NS (5 * OCTO_SECOND) /* An exit is due to a panic this long before it. */
@@ -70,6 +71,16 @@ void exits_listen(struct octo_world *world, octo_node_id id, const char *line)
     }
 }
 
+/* Says whether a node has had all restarts of `on-failure:N`. As in Docker, 0 is no limit. */
+static bool restarts_are_spent(const struct octo_world *world, octo_node_id id)
+{
+    const char *const restart = programs_text(run_of(world)->programs, id, PROGRAMS_RESTART);
+    const char *const colon = restart != NULL ? strchr(restart, ':') : NULL;
+    const unsigned long limit = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
+
+    return limit != 0 && node_of(world, id)->restarts >= limit;
+}
+
 /* A supervisor gives up when `recovery` ends. A rotten disk explains a panic at any time. */
 static enum exit_context context_of(const struct octo_world *world, octo_node_id id,
                                     enum ending ending)
@@ -97,7 +108,8 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
         return EXIT_IN_REMOVAL;
     if (is_rotten(world, id))
         return EXIT_ROTTEN_DISK;
-    if (restart == NULL || !supervised || strcmp(restart, "no") == 0)
+    if (restart == NULL || !supervised || strcmp(restart, "no") == 0 ||
+        restarts_are_spent(world, id))
         return EXIT_UNASKED;
     return strcmp(restart, "always") == 0 ? EXIT_RESTART_ALWAYS : EXIT_RESTART_ON_FAILURE;
 }
@@ -183,6 +195,10 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
                 run_of(world)->evidence, PROGRAMS_EVIDENCE_BYTES,
                 "  hint      if it is meant to end, give the role '%s' the key 'job: on'\n",
                 programs_role(run_of(world)->programs, id)->name);
+        else if (restarts_are_spent(world, id))
+            (void)snprintf(run_of(world)->evidence, PROGRAMS_EVIDENCE_BYTES,
+                           "  hint      it has reached the limit of 'restart: on-failure:%u'\n",
+                           node->restarts);
         exit_break(world, exit, ruling == CRASH ? OCTO_PROPERTY_CRASH : OCTO_PROPERTY_ALWAYS,
                    ending >= ENDS_BY_ABORT ? exit->name : command_name(world, id));
         return false;

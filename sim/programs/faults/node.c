@@ -113,6 +113,7 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     struct node *const node = node_of(world, id);
 
     node->state = NODE_DOWN;
+    node->restarts = 0;
     if (power_loss || node->computer == COMPUTER_FAILING) {
         linux_unplug(run_of(world)->model, id);
         node->computer = COMPUTER_OFF;
@@ -290,6 +291,7 @@ static void supervisor_restart(struct octo_world *world, octo_node_id id)
 {
     struct programs_run *const run = run_of(world);
     struct node *const node = node_of(world, id);
+    const uint32_t restarts = node->restarts + (node->excuse == EXIT_RESTART_ON_FAILURE);
     char name[OBSERVATION_NAME_BYTES];
 
     if (node->excuse == EXIT_ANNOUNCED)
@@ -301,6 +303,7 @@ static void supervisor_restart(struct octo_world *world, octo_node_id id)
     (void)snprintf(name, sizeof name, "restarts of %s", linux_name(run->model, id));
     observations_add(&run->reached, OBSERVED_EXCUSE, name, 1);
     node_stopped(world, id, 0, "it has given up");
+    node->restarts = restarts;
     node->waits_until = world->now + node->back_off_ns;
     world_at(world, node->waits_until, OCTO_ITEM_START, id, world->hosts[id].incarnation);
 }

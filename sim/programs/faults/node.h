@@ -58,6 +58,7 @@ struct node {
     octo_time_ns announced_at, panicked_at;
     enum exit_context excuse; /* of its latest exit */
     octo_time_ns back_off_ns; /* Its supervisor has last waited this long. */
+    uint32_t restarts;        /* by `on-failure`, since anything else has taken it down */
 
     bool reached[SERVICE_CONDITIONS]; /* Each stays true for the rest of the run. */
     bool health_runs;
