@@ -18,12 +18,16 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-# The other files of sim/farm/ and sim/min/, and the other folders, are older than this check.
-CHECKED = re.compile(r"(common|kernel|server|vfs|oracle|sim(?!/farm/|/min/)|shim|tests/unit|tools/(load|octod|octoctl))/|"
-                     r"sim/farm/\w+/(baseline|coverage_gaps|cpus|markdown|merge|pairs|plans|progress|schedule)\.c|"
-                     r"sim/min/(crashes|fewer|losses|no_return|operations|perturb|programs|readable|repeat|reseed)\.c|"
-                     r"sim/min/(search|settings|story|waiting)\.c|"
-                     r"fuzz/fuzz_plan\.c|tests/cli/min_machine\.c")
+CHECKED = re.compile(r"(common|kernel|server|vfs|oracle|sim|shim|tests/unit|tools/(load|octod|octoctl))/|"
+                     r"fuzz/(fuzz_(compose|gdb|layer|plan)|scenarios)\.c|tests/cli/min_machine\.c")
+# These files, and the other folders, are older than this check.
+OLDER = {
+    "sim/farm": "arguments farm",
+    "sim/farm/database": "assertions cases counts inputs known observations requirements rows signatures store summary variation",
+    "sim/farm/report": "formats html junit markup ndjson page_coverage page_plots page_style page_tables report",
+    "sim/farm/run": "backlog minimize pool",
+    "sim/min": "arguments changes commands cuts main output picture pool progress replay report shrink variables workload",
+}
 # The static analyzer chases pointers through a large heap, and is a fifth faster with huge pages.
 ENVIRONMENT = {**os.environ, "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
@@ -40,7 +44,8 @@ def main() -> int:
     commands: dict[pathlib.Path, dict[str, str]] = {}
     for command in json.loads((build / "compile_commands.json").read_text()):
         source = pathlib.Path(command["directory"], command["file"]).resolve()
-        if CHECKED.match(os.path.relpath(source, ROOT)):
+        path = os.path.relpath(source, ROOT)
+        if CHECKED.match(path) and source.stem not in OLDER.get(os.path.dirname(path), "").split():
             commands.setdefault(source, command)
     with tempfile.TemporaryDirectory() as folder, \
             concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
