@@ -211,7 +211,7 @@ void serving_look(struct octo_world *world)
         run->awaited_since = world->now;
         linux_kill(run->model, FIRST_CLIENT);
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);
-    } else if (overdue) {
+    } else if (overdue || (!run->services_up && supervisor_gives_up(world))) {
         serving_fail(world);
     } else if (!run->services_up) {
         supervisor_look(world);

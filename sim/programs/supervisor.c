@@ -12,6 +12,7 @@
 #define IMAGE_INTERVAL_NS (30 * OCTO_SECOND) /* These three are Docker's defaults. */
 #define START_INTERVAL_NS (5 * OCTO_SECOND)
 #define TIMEOUT_NS        (30 * OCTO_SECOND)
+#define PATIENCE_NS       (3600 * OCTO_SECOND) /* Retries prolong a start by at most this. */
 
 static const struct image_config *image_of(const struct octo_world *world, octo_node_id id)
 {
@@ -148,14 +149,44 @@ static octo_time_ns first_given(octo_time_ns own, octo_time_ns image, octo_time_
     return own != 0 ? own : image != 0 ? octo_min_u64(image, 3600 * OCTO_SECOND) : usual;
 }
 
-static octo_time_ns health_interval(const struct octo_world *world, octo_node_id id)
+static bool is_in_start_period(const struct octo_world *world, octo_node_id id, octo_time_ns time)
+{
+    return time < run_of(world)->computers[id].started +
+                      first_given(service_of(world, id)->health.start_period_ns,
+                                  image_of(world, id)->health_start_period_ns, 0);
+}
+
+/* Returns 0 if neither the role nor its image has a limit. */
+static uint64_t health_retries(const struct octo_world *world, octo_node_id id)
+{
+    const uint32_t own = service_of(world, id)->health.retries;
+
+    return own != 0 ? own : image_of(world, id)->health_retries;
+}
+
+/* Says whether the settings of its health check still give a node time. One that exits gets none.
+ */
+static bool health_is_patient(const struct octo_world *world, octo_node_id id)
+{
+    const struct node *const node = node_of(world, id);
+
+    if (!has_health(world, id) || node->reached[SERVICE_HEALTHY] || node->back_off_ns != 0)
+        return false;
+    return node->health_since == 0 || is_in_start_period(world, id, world->now) ||
+           (node->health_failures < health_retries(world, id) &&
+            world->now < run_of(world)->computers[id].started + PATIENCE_NS);
+}
+
+/* Returns the length of a pause that begins at `since`. */
+static octo_time_ns health_interval(const struct octo_world *world, octo_node_id id,
+                                    octo_time_ns since)
 {
     const struct service_health *const own = &service_of(world, id)->health;
     const struct image_config *const image = image_of(world, id);
 
-    return first_given(own->interval_ns,
-                       image->health_start_period_ns != 0 ? START_INTERVAL_NS
-                                                          : image->health_interval_ns,
+    if (is_in_start_period(world, id, since))
+        return first_given(own->start_interval_ns, 0, START_INTERVAL_NS);
+    return first_given(own->interval_ns, image->health_interval_ns,
                        own->command != NULL ? INTERVAL_NS : IMAGE_INTERVAL_NS);
 }
 
@@ -189,6 +220,8 @@ static void health_ended(struct octo_world *world, octo_node_id id, const char *
 {
     struct node *const node = node_of(world, id);
 
+    node->health_failures +=
+        !node->reached[SERVICE_HEALTHY] && !is_in_start_period(world, id, node->health_since);
     node->health_runs = false;
     node->health_since = world->now;
     if (node->health_line[0] == '\0')
@@ -225,7 +258,8 @@ static void health_poll(struct octo_world *world, octo_node_id id)
     linux_kill_guests(run_of(world)->model, id, LINUX_HEALTH + id);
     if (node->health_runs)
         health_ended(world, id, "times out");
-    else if (!node->reached[SERVICE_HEALTHY] && world->now >= since + health_interval(world, id))
+    else if (!node->reached[SERVICE_HEALTHY] &&
+             world->now >= since + health_interval(world, id, since))
         health_begin(world, id);
 }
 
@@ -284,7 +318,7 @@ static void dependencies_check(struct octo_world *world, octo_node_id id)
     }
 }
 
-/* The time that the cluster has to serve counts from the first health check of its latest node. */
+/* The time that the cluster has to serve counts from when no health check gives more. */
 void supervisor_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
@@ -295,9 +329,7 @@ void supervisor_look(struct octo_world *world)
         const bool waited = node->state == NODE_WAITING;
         dependencies_check(world, id);
         node_proceed(world, id);
-        if (node->state == NODE_RUNNING &&
-            (waited ||
-             (has_health(world, id) && node->health_since == 0 && node->back_off_ns == 0)))
+        if (node->state == NODE_RUNNING && (waited || health_is_patient(world, id)))
             run->awaited_since = world->now;
         health_poll(world, id);
         up &= !is_pending(world, id, goal_of(world, id));
@@ -305,19 +337,46 @@ void supervisor_look(struct octo_world *world)
     run->services_up = up && !world->over;
 }
 
+/* Returns a node that has used up its retries while another waits for its health, or 0. */
+static octo_node_id unhealthy_find(const struct octo_world *world)
+{
+    uint32_t awaited = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (node_of(world, id)->state == NODE_WAITING)
+            awaited |= service_of(world, id)->awaited[SERVICE_HEALTHY];
+    }
+    for (; awaited != 0; awaited &= awaited - 1) {
+        const octo_node_id id = nodes_nth(awaited, 0);
+        const uint64_t retries = health_retries(world, id);
+        if (retries != 0 && node_of(world, id)->health_failures >= retries &&
+            is_pending(world, id, SERVICE_HEALTHY))
+            return id;
+    }
+    return 0;
+}
+
+bool supervisor_gives_up(const struct octo_world *world)
+{
+    return unhealthy_find(world) != 0;
+}
+
 void supervisor_explain(const struct octo_world *world, char *text, size_t size)
 {
     const struct programs_run *const run = run_of(world);
+    const octo_node_id unhealthy = unhealthy_find(world);
 
     (void)snprintf(text, size, "a dependency is not met");
     for (octo_node_id id = world->options.node_count; id >= 1; id--) {
         const struct node *const node = node_of(world, id);
         const bool job = service_of(world, id)->job;
-        if (node->state == NODE_WAITING || !is_pending(world, id, goal_of(world, id)))
+        if (node->state == NODE_WAITING || !is_pending(world, id, goal_of(world, id)) ||
+            (unhealthy != 0 && id != unhealthy))
             continue;
         const char *const line = run->computers[id].last_line;
-        (void)snprintf(text, size, "the %s of %s has not passed%s%s%s%.120s",
+        (void)snprintf(text, size, "the %s of %s has not passed%s%s%s%s%.120s",
                        job ? "job" : "health check", linux_name(run->model, id),
+                       unhealthy != 0 ? " within its retries" : "",
                        node->health_line[0] != '\0' ? "; " : "", node->health_line,
                        line[0] != '\0' ? "; the node's last line: " : "", line);
     }

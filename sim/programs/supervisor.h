@@ -25,6 +25,8 @@ bool supervisor_holds(const struct octo_world *world, octo_node_id id);
  * supervisor_explain writes what it waits for. */
 void supervisor_look(struct octo_world *world);
 void supervisor_explain(const struct octo_world *world, char *text, size_t size);
+/* supervisor_gives_up says whether a node waits for one that has used up its `health-retries`. */
+bool supervisor_gives_up(const struct octo_world *world);
 
 /* These take the lines and the exits of owners above LINUX_HEALTH. */
 void health_line(struct octo_world *world, uint32_t owner, const char *text);

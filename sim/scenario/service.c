@@ -19,6 +19,8 @@
     K(COMMAND, "command") K(ENVIRONMENT, "environment") K(HOSTNAME, "hostname") \
     K(ALIASES, "aliases") K(EXTRA_HOSTS, "extra-hosts") K(FAULT_GROUP, "fault-group") \
     K(HEALTH, "health") K(HEALTH_INTERVAL, "health-interval") K(HEALTH_TIMEOUT, "health-timeout") \
+    K(HEALTH_RETRIES, "health-retries") K(HEALTH_START_PERIOD, "health-start-period") \
+    K(HEALTH_START_INTERVAL, "health-start-interval") \
     K(DEPENDS_ON, "depends-on") K(JOB, "job") K(STOP_SIGNAL, "stop-signal") \
     K(STOP_TIMEOUT, "stop-timeout")
 /* clang-format on */
@@ -360,6 +362,12 @@ bool service_key_read(const struct apply *apply, size_t number, struct service *
         return time_read(apply, &service->health.interval_ns);
     case KEY_HEALTH_TIMEOUT:
         return time_read(apply, &service->health.timeout_ns);
+    case KEY_HEALTH_RETRIES:
+        return value_small_number(apply, UNIT_COUNT, 0, INT32_MAX, &service->health.retries);
+    case KEY_HEALTH_START_PERIOD:
+        return time_read(apply, &service->health.start_period_ns);
+    case KEY_HEALTH_START_INTERVAL:
+        return time_read(apply, &service->health.start_interval_ns);
     case KEY_DEPENDS_ON: /* services_link reads it, when all roles are known. */
         return true;
     case KEY_JOB:

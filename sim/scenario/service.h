@@ -29,7 +29,8 @@ struct service_volume {
 /* A number is 0 if it is not given. */
 struct service_health {
     char **command; /* Empty: there is no check, even if the image has one. */
-    octo_time_ns interval_ns, timeout_ns;
+    octo_time_ns interval_ns, timeout_ns, start_period_ns, start_interval_ns;
+    uint32_t retries;
 };
 
 /* What a role waits for before its first start. */

@@ -34,8 +34,7 @@ class Translation(Compose):
         self.assertEqual([detail for *_, detail in self.seen("log")][:3], ["fills", "a$b scenario unset", "quits"])
         self.assertAlmostEqual(self.first("health", "passes"), 1700, delta=110)
         self.assertAlmostEqual(self.first("exit", "killed") - self.first("log", "quits"), 550, delta=60)
-        self.assertIn("have no effect: ports, healthcheck.retries\n",
-                      self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1).stderr)
+        self.assertIn("have no effect: ports\n", self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1).stderr)
 
     def test_limit_of_restarts(self):
         fails_twice = "echo >>/tmp/starts; [ $(($(wc -l </tmp/starts) % 3)) = 0 ] || exit 1"
@@ -46,6 +45,19 @@ class Translation(Compose):
             self.assertEqual(len(self.seen("exit", "given up")), 4 if verdict == "ok" else 1)
         self.compose({"app": shell("true", restart="on-failure:x")})
         self.assertIn("such as on-failure:3", self.refusal())
+
+    def test_retries_of_a_health_check(self):
+        for seconds, keys, condition, verdict in [
+                (250, {"retries": 5}, "healthy", "ok"), (250, {"retries": 4}, "healthy", "broken"),
+                (70, {"retries": 1}, "started", "ok"),
+                (250, {"retries": 2, "start_period": "200s", "start_interval": "40s"}, "healthy", "ok")]:
+            with self.subTest(keys):
+                check = {"test": ["CMD", "test", "-e", "/tmp/up"], "interval": "1m", **keys}
+                self.compose({"db": shell(f"sleep {seconds}; : >/tmp/up", healthcheck=check),
+                              "web": {"command": SLEEPS, "depends_on": {"db": {"condition": f"service_{condition}"}}}})
+                run = self.traced(verdict=verdict)
+                if verdict == "broken":
+                    self.assertIn("check of db has not passed within its retries", run["why"])
 
     def test_service_that_ends(self):
         self.compose({"db": {"command": SLEEPS}, "buckets": {"command": ["true"]}})

@@ -256,20 +256,21 @@ static void deploy_translate(const struct key *key)
         role_set(key->role, "job", json_string("on"));
 }
 
-/* Only the first start is checked, which is when `start_interval` applies. */
 static void health_translate(const struct key *key)
 {
     json_t *const test = json_object_get(key->value, "test");
     const char *const first = json_string_value(json_array_get(test, 0));
     const char *const kind = first != NULL ? first : "";
-    const bool starts = duration_at(key, "start_period") != 0;
-    const uint64_t interval = duration_at(key, starts ? "start_interval" : "interval");
-    const uint64_t usual = starts ? 5 * OCTO_SECOND : test != NULL ? 30 * OCTO_SECOND : 0;
+    json_t *const retries = json_object_get(key->value, "retries");
+    const uint64_t interval = duration_at(key, "interval");
+    const uint64_t usual = test != NULL ? 30 * OCTO_SECOND : 0;
 
     parts_check(key, key->value,
                 " test disable interval timeout retries start_period start_interval ");
-    if (json_object_get(key->value, "retries") != NULL)
-        role_set(key->translation->ignored, "healthcheck.retries", json_null());
+    if (retries != NULL)
+        role_set(key->role, "health-retries", scalar_of(key, retries));
+    duration_set(key, "health-start-period", duration_at(key, "start_period"));
+    duration_set(key, "health-start-interval", duration_at(key, "start_interval"));
     duration_set(key, "health-interval", interval != 0 ? interval : usual);
     duration_set(key, "health-timeout", duration_at(key, "timeout"));
     if (json_is_true(json_object_get(key->value, "disable")) || strcmp(kind, "NONE") == 0)

@@ -58,6 +58,7 @@ static void command_begin(struct octo_world *world, octo_node_id id, enum node_s
     node->state = state;
     node->reached[SERVICE_STARTED] |= state == NODE_RUNNING;
     node->health_runs = false;
+    node->health_failures = 0;
     node->announced_at = node->panicked_at = 0;
     if (state != NODE_FINISHED && state != NODE_WAITING)
         command_start(world, id, commands[state]);

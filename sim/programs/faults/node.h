@@ -62,6 +62,7 @@ struct node {
 
     bool reached[SERVICE_CONDITIONS]; /* Each stays true for the rest of the run. */
     bool health_runs;
+    uint32_t health_failures;  /* since the start period of its present command */
     octo_time_ns health_since; /* Its latest health check has begun or ended then. */
     char health_line[160];     /* what that has last printed, or how it has ended */
 };
