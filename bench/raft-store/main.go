@@ -61,7 +61,7 @@ func main() {
 	node, err := raft.NewRaft(raftConfig(id), state, log, log, snapshots, newTransport(id))
 	must(err)
 
-	s := &server{id: id, hosts: hosts, raft: node, state: state}
+	s := &server{id: id, hosts: hosts, raft: node, state: state, failedTransfers: map[raft.ServerID]uint64{}}
 	go s.followLeadership()
 	go s.stayMember(*joins)
 	go s.takeSnapshots()

@@ -103,12 +103,23 @@ func (s *server) admit(id raft.ServerID) error {
 	return s.raft.AddVoter(id, raft.ServerAddress(id), 0, networkTimeout).Error()
 }
 
+// transfer tries each member once in a term. In hashicorp/raft 1.7.3, a transfer that times out can
+// leave its request queued for the member's replication. The next one blocks behind that, for good
+// if the term ends meanwhile, and the node then refuses all proposals whenever it leads.
 func (s *server) transfer(host string) error {
+	if !s.transferring.TryLock() {
+		return raft.ErrLeadershipTransferInProgress
+	}
+	defer s.transferring.Unlock()
 	for _, member := range s.members() {
-		if hostOf(member.ID) == host {
+		if hostOf(member.ID) == host && s.failedTransfers[member.ID] != s.raft.CurrentTerm() {
 			logger.Info("transferring leadership", "to", member.ID)
-			return s.raft.LeadershipTransferToServer(member.ID, member.Address).Error()
+			err := s.raft.LeadershipTransferToServer(member.ID, member.Address).Error()
+			if err != nil {
+				s.failedTransfers[member.ID] = s.raft.CurrentTerm()
+			}
+			return err
 		}
 	}
-	return fmt.Errorf("%s has no member", host)
+	return fmt.Errorf("%s has no member that can take over", host)
 }

@@ -33,6 +33,9 @@ type server struct {
 	lease       lease
 	servingTerm atomic.Uint64
 	admitting   sync.Mutex
+
+	transferring    sync.Mutex
+	failedTransfers map[raft.ServerID]uint64 // the term of the latest to each member
 }
 
 func (s *server) listen() {
