@@ -4,6 +4,7 @@
 #include <asm/prctl.h>
 #include <errno.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -68,6 +69,26 @@ static void generated(void)
     ((void (*)(char *))(uintptr_t)code)(&flag);
 }
 
+/* The tracer has the host make mprotect with code in the vDSO. This turns that call into getpid. */
+static int patched(void)
+{
+    static const uint8_t jump[] = {0xeb, 0x3e}, call[] = {0xb0, SYS_getpid, 0x0f, 0x05, 0xeb, 0xbc};
+    char *const code = memmem((void *)getauxval(AT_SYSINFO_EHDR), 4096, "\x0f\x05\x49\x94", 4);
+    void *const page = mmap(NULL, 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    if (code == NULL)
+        return 2;
+    memcpy(code + 0x40, call, sizeof call);
+    memcpy(code, jump, sizeof jump);
+    return mprotect(page, 4096, PROT_READ) != 0;
+}
+
+static void fault_32(void)
+{
+    (void)signal(SIGSEGV, _exit);
+    __asm__ volatile("push $0x23; push $0; lretq");
+}
+
 static int memory(size_t size, size_t used)
 {
     char *const bytes = mmap(NULL, size, PROT_READ | PROT_WRITE,
@@ -97,6 +118,10 @@ int main(int count, char **words)
         return memory(256u << 20, 256u << 20);
     else if (strcmp(what, "int80") == 0)
         __asm__ volatile("int $0x80" : "+a"(getpid_32));
+    else if (strcmp(what, "fault32") == 0)
+        fault_32();
+    else if (strcmp(what, "patched") == 0)
+        return patched();
     else if (strcmp(what, "empty") == 0)
         return (int)syscall(SYS_execve, words[0], NULL, NULL);
     else

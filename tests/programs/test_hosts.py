@@ -92,6 +92,14 @@ class Programs(Hosted):
         native = execute("prlimit", "--core=0", self.folder / "hosts", "int80")
         self.assertIn("32-bit system call" if native.returncode == 0 else "SIGSEGV", self.run_seed()["why"])
 
+    def test_32_bit_code_is_undecided(self):
+        self.check("exec ./hosts fault32")
+        self.assertIn("32-bit code", self.run_seed(status=4)["why"])
+
+    def test_a_patched_vdso_makes_no_call_on_the_host(self):
+        self.check("exec ./hosts patched")
+        self.run_seed(status=0)
+
 
 class FirstProcess(Hosted):
     INSIDE = "env", "--default-signal", "unshare", "--map-current-user", "--pid", "--mount-proc", "--kill-child"

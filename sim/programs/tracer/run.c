@@ -25,6 +25,7 @@
 #define ENDLESS_SECONDS 30u        /* after which any computation is */
 #define MEMORY_TICKS    8u         /* of the watchdog, between two looks at a process's size */
 #define CODE_SEGMENT    0x33u      /* of 64-bit programs */
+#define CODE_SEGMENT_32 0x23u      /* which a far jump or sysenter can load */
 #define PUSH_FLAGS      0x9cu      /* the opcode of pushf */
 
 int tracee_wait(pid_t tid)
@@ -93,6 +94,8 @@ void tracee_prepare(struct tracee *tracee, uint64_t number, const uint64_t argum
 {
     struct user_regs_struct *const registers = &tracee->registers;
 
+    vdso_native_restore(tracee->process->area->bytes);
+    registers->cs = CODE_SEGMENT;
     registers->rip = vdso_native();
     registers->rax = number;
     registers->rdi = arguments[0];
@@ -272,6 +275,13 @@ static int64_t base_control(struct tracee *tracee, uint32_t request, uint64_t ad
     return 0;
 }
 
+static bool loss_describe(struct tracee *tracee, struct stop *stop, const char *why)
+{
+    tracee_abandon(tracee, why);
+    stop->kind = STOP_LOST;
+    return true;
+}
+
 /* False: the tracer has answered the call. Only `syscall` leaves its return address in rcx. */
 static bool call_describe(struct tracee *tracee, struct stop *stop)
 {
@@ -279,11 +289,8 @@ static bool call_describe(struct tracee *tracee, struct stop *stop)
     const uint64_t arguments[] = {registers->rdi, registers->rsi, registers->rdx,
                                   registers->r10, registers->r8,  registers->r9};
 
-    if (registers->rcx != registers->rip || registers->cs != CODE_SEGMENT) {
-        tracee_abandon(tracee, "it made a 32-bit system call, which is not simulated");
-        stop->kind = STOP_LOST;
-        return true;
-    }
+    if (registers->rcx != registers->rip)
+        return loss_describe(tracee, stop, "it made a 32-bit system call, which is not simulated");
     if (registers->orig_rax == SYS_arch_prctl) {
         tracer_return(tracee, base_control(tracee, (uint32_t)arguments[0], arguments[1]));
         return false;
@@ -297,6 +304,8 @@ static bool call_describe(struct tracee *tracee, struct stop *stop)
 /* False: the model need not know of the stop. */
 static bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
 {
+    if (tracee->registers.cs == CODE_SEGMENT_32)
+        return loss_describe(tracee, stop, "it runs 32-bit code, which is not simulated");
     if (status_is_call(status))
         return call_describe(tracee, stop);
     return !vsyscall_redirect(tracee, status) &&

@@ -260,6 +260,9 @@ void vdso_write(uint8_t *page);
 uint64_t vdso_native(void);
 uint64_t vdso_call(void);
 
+/* A program can write to its vDSO. This undoes that for the code whose calls reach the host. */
+void vdso_native_restore(uint8_t *page);
+
 /* ---- spin.c ---- */
 
 /* The watchdog sends SIGSTOP to a thread that has used `limit_ns` of CPU time since

@@ -131,6 +131,14 @@ uint64_t vdso_native(void)
     return AREA_ADDRESS + offsetof(struct image, code) + AT_NATIVE;
 }
 
+void vdso_native_restore(uint8_t *page)
+{
+    uint8_t *const native = page + offsetof(struct image, code) + AT_NATIVE;
+
+    if (memcmp(native, code + AT_NATIVE, AT_GETCPU - AT_NATIVE) != 0) /* Stores to code are slow. */
+        memcpy(native, code + AT_NATIVE, AT_GETCPU - AT_NATIVE);
+}
+
 uint64_t vdso_call(void)
 {
     return AREA_ADDRESS + offsetof(struct image, code) + AT_CALL;
