@@ -332,9 +332,7 @@ sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, v
   objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
     '-DOCTO_MANUAL="@0@"'.format(manual)])
-# Sanitizers add 14 MB of pointers, which a position-independent program would relocate at each start.
-sim_link_args = get_option('b_sanitize') != 'none' and not get_option('b_pie') and not meson.is_subproject() ? ['-no-pie'] : []
-sim = declare_dependency(link_with: sim_lib, link_args: sim_link_args, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
+sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
 subdir('foreign')
 subdir('programs')
 subdir('farm')

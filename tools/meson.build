@@ -1,7 +1,8 @@
 # Where they are optimized as a whole, simulators are compiled for a fixed address, unless b_pie asks otherwise: a run
-# takes a hundredth fewer instructions. Not so what listens to a network.
+# takes a hundredth fewer instructions. Not so what listens to a network. With sanitizers, a fixed address saves
+# relocating 14 MB of their pointers at each start.
 fixed = []
-if get_option('b_lto') and not get_option('b_pie') and get_option('b_sanitize') == 'none' and cc.get_id() == 'gcc'
+if (get_option('b_lto') or get_option('b_sanitize') != 'none') and not get_option('b_pie') and cc.get_id() == 'gcc'
   fixed = cc.get_supported_link_arguments('-fno-pie', '-no-pie', '-fno-plt')
 endif
 optional_fixed = lto_all ? {'link_args': fixed} : plain
