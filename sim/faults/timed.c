@@ -66,6 +66,8 @@ static bool name_fits(const struct octo_world *world, uint64_t name, octo_node_i
 
     for (uint32_t i = 0; fits && i < world->roles.count; i++)
         fits = (world->roles.nodes[i] >> name & 1) == (world->roles.nodes[i] >> id & 1);
+    for (uint32_t i = 0; fits && i < TARGET_FAMILIES; i++)
+        fits = (world->roles.barred[i] >> name & 1) == (world->roles.barred[i] >> id & 1);
     return fits;
 }
 

@@ -51,6 +51,8 @@ static void outages_lengthen(struct octo_plan *plan)
         done = line->at_ns + (end - line->at_ns) / 2;
         min_time_insert(plan, done, OCTO_SECOND);
     }
+    for (uint32_t i = 0; i < plan->count; i++)
+        plan_outage_limit(plan, &plan->lines[i], NULL);
     plan->quiet_ns += OCTO_SECOND / 2;
 }
 

@@ -17,6 +17,29 @@ static const char *const course_words[] = {"begun", "on-time", "delivered", "wri
 #define COURSE_WORDS (sizeof course_words / sizeof course_words[0])
 _Static_assert(OP_REPEATED == (1u << COURSE_WORDS) - 1, "each bit has a word");
 
+/* A line `step` has only a number, and the scenario says what the fault is. The values of struct
+ * octo_sim_step are released, and so are stable. */
+static uint64_t steps_digest(const struct octo_sim_options *options, uint64_t digest)
+{
+    char text[PLAN_PATTERN_BYTES];
+
+    for (uint32_t i = 0; i < options->tuning.step_count; i++) {
+        const struct octo_sim_step *const step = &options->tuning.steps[i];
+        const struct programs_step *const own = &programs_of(options)->cluster.steps[i];
+        const uint64_t values[] = {
+            step->at,     step->until,  (uint64_t)step->clock_ns, step->whom,  step->from,
+            step->action, own->clients, own->from_clients,        own->action, own->size};
+        for (size_t j = 0; j < sizeof values / sizeof values[0]; j++)
+            digest = octo_mix(digest ^ values[j]);
+        digest = octo_hash(own->files, strlen(own->files), digest);
+        if (own->trigger.kind == EVENT_NONE)
+            continue;
+        trigger_write(&own->trigger, text, sizeof text);
+        digest = octo_hash(text, strlen(text), digest);
+    }
+    return digest;
+}
+
 /* Users have stored this, so it covers texts, whose form is stable. A file has the operations after
  * the other lines. */
 static uint64_t digest_of(const struct octo_plan *plan)
@@ -30,7 +53,7 @@ static uint64_t digest_of(const struct octo_plan *plan)
              plan->expect);
     for (uint32_t i = 0; i < vary_of(&plan->options)->count; i++)
         plan_put(&out, " %s", vary_setting(&plan->options, i));
-    digests[0] = octo_hash(text, out.used, 0);
+    digests[0] = steps_digest(&plan->options, octo_hash(text, out.used, 0));
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *const line = &plan->lines[i];
         uint64_t *const digest = &digests[line->key.purpose == OCTO_PLAN_OP];

@@ -21,6 +21,11 @@ static const struct shift wide[PLAN_WIDE_TRIES] = {
     {2 * OCTO_SECOND, WHOLE}, {0, 3 * WHOLE},         {0, WHOLE / 2},
 };
 
+static const struct recount {
+    uint32_t later; /* So many waits for a text or a file follow the one that changes. */
+    int32_t matches;
+} recounts[PLAN_TRY_END - PLAN_TRY_RECOUNT] = {{0, 1}, {0, 2}, {0, -1}, {1, 1}, {1, -1}};
+
 static const enum plan_value lengths[] = {VALUE_AFTER, VALUE_DOWN, VALUE_OTHER_DOWN, VALUE_FOR};
 
 static struct shift shift_of(uint32_t number, octo_time_ns span_ns)
@@ -65,6 +70,38 @@ static void line_shift(struct octo_plan_line *line, struct shift shift, octo_tim
     }
 }
 
+/* Returns the most that the scenario's `schedule` states for a line, or OCTO_NEVER. */
+static octo_time_ns outage_most(const struct octo_sim_tuning *tuning,
+                                const struct octo_plan_line *line, enum plan_value length)
+{
+    static const enum octo_tune of_clients[] = {OCTO_TUNE_DOWN, OCTO_TUNE_PAUSE, OCTO_TUNE_CUT};
+    enum octo_tune tune = OCTO_TUNE_DOWN;
+
+    if (line->key.purpose == OCTO_DECIDE_PAUSE)
+        tune = OCTO_TUNE_PAUSE;
+    else if (line->key.purpose == OCTO_DECIDE_PARTITION)
+        tune = OCTO_TUNE_CUT;
+    else if (line->key.purpose == OCTO_DECIDE_CLIENT_FAULT && plan_line_value(line, VALUE_HOW) < 3)
+        tune = of_clients[plan_line_value(line, VALUE_HOW)];
+    else if (length != VALUE_DOWN)
+        return OCTO_NEVER;
+    if ((tuning->set >> tune & 1) == 0)
+        return OCTO_NEVER;
+    return tuning->values[tune] +
+           (line->key.purpose == OCTO_DECIDE_PARTITION ? tuning->values[tune] / 4 : 0);
+}
+
+void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line,
+                       const struct octo_plan_line *given)
+{
+    const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
+    const octo_time_ns most = octo_max_u64(outage_most(&plan->options.tuning, line, length),
+                                           given != NULL ? plan_line_value(given, length) : 0);
+
+    if (plan_line_has(line, length) && plan_line_value(line, length) > most)
+        plan_line_set(line, length, most);
+}
+
 /* Returns the time from the latest wait to `at`, or OCTO_NEVER if there is none before. */
 static octo_time_ns since_wait(const struct octo_plan *plan, octo_time_ns at)
 {
@@ -95,8 +132,34 @@ static bool is_outcome(const struct octo_plan_line *line)
     return line->key.purpose == OCTO_DECIDE_FILE_KEPT || line->key.purpose == OCTO_DECIDE_FILE_LOST;
 }
 
+/* Returns the wait that a try changes, and writes its new trigger. NULL: there is none. */
+static const struct octo_plan_line *wait_recount(const struct octo_plan *plan, uint32_t number,
+                                                 char text[PLAN_PATTERN_BYTES])
+{
+    struct trigger trigger;
+
+    if (number < PLAN_TRY_RECOUNT || number >= PLAN_TRY_END)
+        return NULL;
+    const struct recount recount = recounts[number - PLAN_TRY_RECOUNT];
+    for (uint32_t i = plan->count, later = 0; i-- > 0;) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        if (!plan_line_is_wait(line) ||
+            plan_line_trigger(&plan->options, plan->data, line, &trigger) != NULL ||
+            trigger.text[0] == '\0' || later++ < recount.later)
+            continue;
+        trigger.count = (uint32_t)((int32_t)trigger.count + recount.matches);
+        trigger_write(&trigger, text, PLAN_PATTERN_BYTES);
+        return trigger.count > 0 && trigger.count <= TRIGGER_COUNT_MAX ? line : NULL;
+    }
+    return NULL;
+}
+
 bool plan_try_applies(const struct octo_plan *plan, uint32_t number)
 {
+    char text[PLAN_PATTERN_BYTES];
+
+    if (number >= PLAN_TRY_RECOUNT)
+        return wait_recount(plan, number, text) != NULL;
     if (number < PLAN_TRY_ANY_FILE)
         return first_time(plan) != OCTO_NEVER;
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -124,6 +187,8 @@ bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t
     const octo_time_ns first = first_time(plan);
     const struct shift shift =
         shift_of(number, octo_min_u64(plan->quiet_ns, since_wait(plan, first)));
+    char trigger[PLAN_PATTERN_BYTES] = "";
+    const struct octo_plan_line *const recounted = wait_recount(plan, number, trigger);
 
     if (!octo_plan_copy(try, plan))
         return false;
@@ -141,9 +206,12 @@ bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t
         struct octo_plan_line *const line = &try->lines[try->count++];
         *line = plan->lines[i];
         line_shift(line, shift, first);
+        plan_outage_limit(plan, line, &plan->lines[i]);
         if (number == PLAN_TRY_ALL_LOST)
             plan_line_unset(line, VALUE_LOSES);
-        if (number == PLAN_TRY_ANY_FILE && !patterns_widen(try, line)) {
+        if ((number == PLAN_TRY_ANY_FILE && !patterns_widen(try, line)) ||
+            (&plan->lines[i] == recounted &&
+             !plan_line_set_bytes(try, line, VALUE_TRIGGER, trigger, (uint32_t)strlen(trigger)))) {
             octo_plan_free(try);
             return false;
         }

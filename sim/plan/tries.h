@@ -18,6 +18,10 @@
  * matches all files. In the second, each power loss loses all that is not synced. */
 #define PLAN_TRY_ANY_FILE (PLAN_TRY_WIDE + PLAN_WIDE_TRIES)
 #define PLAN_TRY_ALL_LOST (PLAN_TRY_ANY_FILE + 1)
+/* In the rest, a wait takes an earlier or a later match, because a build may print a text or touch
+ * a file more or less often. */
+#define PLAN_TRY_RECOUNT  (PLAN_TRY_ALL_LOST + 1)
+#define PLAN_TRY_END      (PLAN_TRY_RECOUNT + 5)
 
 /* plan_try_make overwrites *try with a plan that the caller frees. Its lines keep their order in
  * time. It returns false if memory is exhausted. */
@@ -26,6 +30,11 @@ bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan,
 
 /* plan_try_applies says whether a try from PLAN_TRY_WIDE on would change any line. */
 bool plan_try_applies(const struct octo_plan *plan, uint32_t number);
+
+/* A correct program may rely on the scenario's `down`, `pause` and `cut`. plan_outage_limit
+ * shortens a line to those, but not below its length in `given`, which may be NULL. */
+void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line,
+                       const struct octo_plan_line *given);
 
 /* ---- rate.c ---- */
 

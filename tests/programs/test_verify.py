@@ -86,6 +86,9 @@ class Verify(Case):
             self.assertEqual(json.loads(self.verify(4, "cannot_tell", "--json", "--tries", 1))["needed"], needed)
         self.build(BUGGY)
         self.edit(r"^rate \S+", "rate 20/20")
+        self.edit("when n1 prints compacting", "when n1 starts")
+        self.verify(4, "cannot tell: .*edited after its rate was measured", "--tries", 1)
+        self.edit("when n1 starts", "when n1 prints compacting")
         self.edit(r"^step .*\n", "")
         self.verify(4, "cannot tell: .*edited after its rate was measured")
         self.edit(r"^rate .*\n", "")
@@ -118,8 +121,44 @@ class Verify(Case):
         self.build(server.replace("data", "store"))
         self.verify(1, "still fails: in a try that loses more changes", "--tries", 1)
         self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
+        self.build(server.replace("data", "store").replace("exit 1", "echo FATAL: empty store && exit 1"))
+        self.verify(1, "fails differently: in a try that loses more changes", "--tries", 1)
         self.build("exec sleep 1000\n")
         self.verify(4, 'cannot tell: no node reached "when any node prints', "--tries", 1)
+
+    def test_a_trigger_may_match_more_or_less_often(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":")
+        harmless = "echo compacting is on\n"
+        self.build(harmless + BUGGY)
+        self.plan('wait by=n1 time=100ms trigger="when any node prints compacting for the 2nd time"\n'
+                  'crash by=n1 time=100ms fault=kill down=10ms\n', "given")
+        self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+        for count in 0, 2, 3:
+            self.build(harmless * count + BUGGY)
+            self.verify(1, "still fails: in a try that waits for another match", "--tries", 1)
+        self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+        self.build(harmless + FIXED)
+        self.verify(4, "survived 1 of 1", "--tries", 1)
+
+    def test_a_leader_has_to_be_known(self):
+        self.scenario(nodes=2, node=". $OCTO_FILES/server", check=":", leader="elected")
+        self.plan('wait time=100ms trigger="when any node prints ready"\ncrash by=n1 time=100ms fault=kill down=10ms leader=n1\n')
+        for word, answer in ("elected", "survived 1 of 1"), ("chosen", "no node became the 'leader'"):
+            self.build(f"[ $OCTO_NODE = 2 ] && echo {word} && echo ready; exec sleep 1000\n")
+            self.verify(4, answer, "--tries", 1)
+
+    def test_a_fault_does_not_move_to_a_node_outside_its_target(self):
+        self.scenario(nodes=2, node=". $OCTO_FILES/server", check=":", more="schedule:\n  crash-target: n1\n")
+        self.build(f"if [ $OCTO_NODE = 2 ]; then {BUGGY} else sleep 0.2; {FIXED} fi\n")
+        self.plan('wait by=n1 time=100ms trigger="when any node prints compacting"\ncrash by=n1 time=100ms fault=kill down=10ms\n')
+        self.verify(4, "survived 1 of 1", "--tries", 1)
+
+    def test_no_outage_grows_beyond_the_limit_of_the_scenario(self):
+        self.build("start=$(date +%s%3N); sleep 0.1; [ $(($(date +%s%3N) - start)) -lt 300 ] && exec sleep 1000; exit 1\n")
+        self.plan("pause by=n1 time=50ms for=150ms\n")
+        for limit, status, answer in ("200ms", 4, "survived 1 of 1"), ("1s", 1, "in a try with a wide shift"):
+            self.scenario(node=". $OCTO_FILES/server", check=":", more=f"faults:\n  pause: on\nschedule:\n  from: 1ms\n  pause: {limit}\n")
+            self.verify(status, answer, "--tries", 1)
 
     def test_the_last_crashes_of_a_node_are_tried_alone(self):
         """The failure needs a short life, and no or ten long ones before the first of its two crashes."""
@@ -235,6 +274,10 @@ class Verify(Case):
         (self.folder / "plans").mkdir()
         shutil.move(self.folder / "a.plan", self.folder / "plans")
         self.build("exec sleep 1000\n")
+        shutil.copytree(self.folder / "plans", self.folder / "others")
+        other = self.folder / "others/a.plan"
+        other.write_text(other.read_text().replace("name: test", "name: other"))
+        self.assertIn("[unconfirmed]", self.farm(0, "--baseline", "old.db", "--plans", "others"))
         self.assertIn("[fixed]", self.farm(0, "--db", "old.db", "--mended", "--plans", "plans"))
 
 

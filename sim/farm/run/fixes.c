@@ -38,6 +38,18 @@ static void answer_put(struct farm_store *store, const char *signature, const ch
     (void)sqlite3_finalize(put);
 }
 
+/* Other programs, too, can lose a write or exit without a message. */
+static bool scenario_failed(struct farm_store *store, const char *signature, const char *scenario)
+{
+    char *const query =
+        sqlite3_mprintf("SELECT count(*) FROM temp.baseline WHERE signature=%Q AND scenario=%Q",
+                        signature, scenario);
+    const bool failed = query != NULL && farm_store_count(store, query) != 0;
+
+    sqlite3_free(query);
+    return failed;
+}
+
 static void group_verify(struct farm_store *store, struct verify_request request,
                          const struct sim_plans *plans, const volatile sig_atomic_t *stop)
 {
@@ -47,6 +59,11 @@ static void group_verify(struct farm_store *store, struct verify_request request
     for (size_t i = 0; i < plans->count && !*stop && worst.answer != VERIFY_STILL_FAILS; i++) {
         request.path = plans->paths[i];
         sim_plan_verify(&request, &result);
+        if (result.note[0] != '\0')
+            farm_complain("note: %s: %s", request.path, result.note);
+        if (result.answer == VERIFY_FIXED &&
+            !scenario_failed(store, request.signature, result.scenario))
+            continue;
         if (result.answer > worst.answer) {
             worst = result;
             path = request.path;

@@ -146,6 +146,8 @@ static bool faults_came(const struct run *run, const struct octo_plan *plan, str
     for (line = 0; line < plan->count; line++) {
         if (plan_line_preempts_by_number(&plan->lines[line]))
             return miss(try, "a preemption names no function, so it may now be somewhere else");
+        if (plan_line_has(&plan->lines[line], VALUE_LEADER) && run->outcome.result.elections == 0)
+            return miss(try, "the plan names a leader, but no node became the 'leader'");
     }
     const struct observation *const step =
         observations_of(&run->outcome.observations, OBSERVED_MISSED_STEP, &count);

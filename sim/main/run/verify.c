@@ -64,7 +64,9 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
         answer(result, given, "in try %u", number);
     else
         answer(result, given, "in a try %s",
-               number < PLAN_TRY_ANY_FILE ? "with a wide shift" : "that loses more changes");
+               number < PLAN_TRY_ANY_FILE  ? "with a wide shift"
+               : number < PLAN_TRY_RECOUNT ? "that loses more changes"
+                                           : "that waits for another match");
     if (!known)
         failure_save(verifier, number);
 }
@@ -85,13 +87,6 @@ static bool try_make(struct verifier *verifier, uint32_t number)
                        sim_known_lists(request->known, try.signature, &run);
     verifier->result->tries += ordinary;
     verifier->result->survived += ordinary && try.ending == TRY_SURVIVES;
-    /* The plan may spare some changes just to get past another defect. */
-    if (try.ending == TRY_FAILS_DIFFERENTLY && number >= PLAN_TRY_ANY_FILE && !known) {
-        (void)snprintf(verifier->result->note, sizeof verifier->result->note,
-                       "a power loss that loses more than the plan says shows another failure: %s",
-                       try.signature);
-        return true;
-    }
     if (try.ending == TRY_FAILS || (try.ending == TRY_FAILS_DIFFERENTLY && !known)) {
         failure_take(verifier, &try, number, known);
         return false;
@@ -160,7 +155,7 @@ static void tries_make(struct verifier *verifier)
     bool open = try_make(verifier, 0);
     while (open && wants_try(verifier))
         open = try_make(verifier, result->tries + 1);
-    for (uint32_t number = PLAN_TRY_WIDE; open && number <= PLAN_TRY_ALL_LOST; number++)
+    for (uint32_t number = PLAN_TRY_WIDE; open && number < PLAN_TRY_END; number++)
         open = !plan_try_applies(&verifier->plan, number) || try_make(verifier, number);
     if (open)
         conclude(verifier);
@@ -195,6 +190,7 @@ static void child_verify(const struct verify_request *request, struct verificati
     } else {
         const char *const note = plan_folder_note(plan);
         (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
+        (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name());
         tries_make(&verifier);
     }
     octo_plan_free(plan);

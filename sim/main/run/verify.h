@@ -34,9 +34,10 @@ struct verification {
     char summary[TRY_WHY_BYTES + 160]; /* the grounds of the answer, as a clause */
     struct sim_try failure;            /* zeroed if no try has failed */
     bool saved;
-    uint32_t failed_before, tries_before; /* the plan's rate; 0 of 0: it has none */
-    uint32_t tries, survived, needed;     /* without the plan's own run and the wide tries */
-    char note[2 * OCTO_WHY_BYTES];        /* for standard error, or "" */
+    uint32_t failed_before, tries_before;    /* the plan's rate; 0 of 0: it has none */
+    uint32_t tries, survived, needed;        /* without the plan's own run and the wide tries */
+    char note[2 * OCTO_WHY_BYTES];           /* for standard error, or "" */
+    char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" if no try was made */
 };
 
 /* sim_plan_verify works in a silent child process, so that no plan affects another. */
