@@ -95,7 +95,7 @@ class Guest(Case):
 
         checks = {name: f"exec linux-calls {name}" for name in ("processes", "signals", "frames", "threads", "memory")}
         checks |= {"spin": "exec thread-loops spinning",
-                   "hosts": "for what in mask bases vsyscall empty; do linux-hosts $what || exit; done"}
+                   "hosts": "for what in mask bases vsyscall empty; do /bin/linux-hosts $what || exit; done"}
         commands = [f"{self.command(name, check)} --seeds {SEEDS} --memory-hash" for name, check in checks.items()]
         commands.append(self.command("copied", "exit 0", node="exec copied", time="1s",
                                      more="steps:\n  - at 600ms pause n1 for 100ms\n") + f" --seeds {SEEDS}")
