@@ -32,7 +32,9 @@ endif
 
 # The static library has the names of its functions, which tell crashes apart.
 raft = cc.find_library('raft', static: true, has_headers: 'raft.h', required: false)
-if raft.found()
+# The adapter is for version 0.15. Debian 13 has 0.22, with another interface.
+has_raft = raft.found() and cc.has_header_symbol('raft.h', 'RAFT_IO_APPEND_ENTRIES')
+if has_raft
   libraft_example = executable('libraft', 'engines/libraft.c', dependencies: [farm, raft], c_args: strict,
     kwargs: plain)
 endif

@@ -240,7 +240,7 @@ failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', depen
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],
   suite: ['cli', 'unsanitized'], kwargs: usual)
-if raft.found()
+if has_raft
   test('libraft', python, args: [runner, files('cli/test_libraft.py'), libraft_example, 'Short'],
     suite: ['cli', 'unsanitized'], kwargs: usual)
 endif
@@ -253,7 +253,7 @@ if shim_sources.length() > 0
   samples = {
     'd4d2257': {'bank': [], 'counter': [], 'lease': [], 'log': [], 'node': [], 'requests': [], 'ship': []},
     'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +
-      (raft.found() ? {'engines/libraft': [farm, raft]} : {}) +
+      (has_raft ? {'engines/libraft': [farm, raft]} : {}) +
       (sqlite_engines.length() == 0 ? {} : {'engines/sqlite': [wrap, declare_dependency(sources: sqlite_object),
         sqlite.partial_dependency(compile_args: true), cc.find_library('m'), cc.find_library('dl')]}),
     '2c0fe5b': {'node': farm, 'engines/raft': farm, 'project/seats': farm},
