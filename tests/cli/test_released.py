@@ -114,7 +114,7 @@ class Programs(Released):
     def engine(self, name, *words, status=0):
         program = BUILD / f"tests/released-f426765-{name}"
         if not program.exists():
-            self.skipTest(f"the static library of {name} is not installed")
+            self.skipTest(f"the static library of {name} is not installed in a suitable version")
         return self.execute(program, *words, status=status).stdout
 
     def test_primary_backup_still_fails(self):

@@ -5,7 +5,7 @@ settings of that kernel which prevent them are named.
 usage: test_guest.py BUILD SEEDS [CASE]...
 
 It needs qemu-system-x86, qemu-user, cpio and busybox-static. The kernel is the oldest that apt offers, or the file
-that OCTO_GUEST_KERNEL names. The guest has no network.
+that OCTO_GUEST_KERNEL names. The guest has no network, and no /dev/fd.
 """
 import json
 import os

@@ -27,6 +27,18 @@
 
 /* ---- The first program of a process tree ----------------------------------------------------- */
 
+/* The kernel names a program without a path /dev/fd/N. On older ones, TOMOYO fails the call if that
+ * does not exist. The path has a drawback: ps then shows each program as "2". */
+static const char *stub_path(void)
+{
+    static const char *path;
+
+    _Static_assert(STUB_DESCRIPTOR == 2, "the path has this number");
+    if (path == NULL)
+        path = access("/dev/fd", X_OK) == 0 ? "" : "/proc/self/fd/2";
+    return path;
+}
+
 /* A host without memory is to kill a program, so that the simulator can still say why. */
 static void victim_become(void)
 {
@@ -72,7 +84,7 @@ static _Noreturn void child_run(pid_t parent, const struct area *area, char *con
         _exit(REFUSED_FILTER);
     if (prctl(PR_SET_TSC, (long)PR_TSC_SIGSEGV) != 0)
         _exit(REFUSED_COUNTER);
-    (void)syscall(SYS_execveat, STUB_DESCRIPTOR, "", argv, environment, AT_EMPTY_PATH);
+    (void)syscall(SYS_execveat, STUB_DESCRIPTOR, stub_path(), argv, environment, AT_EMPTY_PATH);
     (void)syscall(SYS_exit_group, REFUSED_OTHER);
     __builtin_unreachable();
 }
@@ -255,14 +267,14 @@ int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_
     return result;
 }
 
-/* The scratch space gets an empty path, the words, and the array of all arguments. */
+/* The scratch space gets the stub's path, the words, and the array of all arguments. */
 static void arguments_write(const struct area *area, const struct exec *exec)
 {
     uint64_t *array = (uint64_t *)(void *)(area->bytes + AREA_SCRATCH + WORDS_BYTES);
-    size_t at = AREA_SCRATCH;
+    size_t at = AREA_SCRATCH + strlen(stub_path()) + 1;
 
     octo_assert(exec->argument_count <= TRACER_ARGUMENTS_MAX);
-    area->bytes[at++] = '\0';
+    memcpy(area->bytes + AREA_SCRATCH, stub_path(), at - AREA_SCRATCH);
     for (uint32_t i = 0; i < exec->word_count; i++) {
         const size_t size = strlen(exec->words[i]) + 1;
         octo_assert(at + size <= AREA_SCRATCH + WORDS_BYTES);
@@ -272,8 +284,8 @@ static void arguments_write(const struct area *area, const struct exec *exec)
     }
     for (uint32_t i = 0; i < exec->argument_count; i++)
         *array++ = exec->arguments[i];
-    if (exec->word_count + exec->argument_count == 0) /* as Linux does since 5.18 */
-        *array++ = AREA_ADDRESS + AREA_SCRATCH;
+    if (exec->word_count + exec->argument_count == 0) /* an empty one, as since Linux 5.18 */
+        *array++ = AREA_ADDRESS + at - 1;
     *array = 0;
 }
 
