@@ -1,5 +1,4 @@
 /* Keeps what a run of programs does, as typed events. */
-#include "sim/base/host_memory.h"
 #include "sim/min/follow.h"
 #include "sim/min/replay.h"
 #include "sim/world/survey.h"
@@ -19,11 +18,11 @@ static void event_add(struct min_events *events, struct min_event added)
     if (events->count == events->capacity) {
         events->capacity = 2 * events->capacity + 1024;
         struct min_event *const items = realloc(events->items, events->capacity * sizeof *items);
-        host_memory_require(items != NULL);
+        octo_assert(items != NULL);
         events->items = items;
     }
     added.texts = malloc(text + target + 1);
-    host_memory_require(added.texts != NULL);
+    octo_assert(added.texts != NULL);
     if (event->text != NULL)
         event->text = memcpy(added.texts, event->text, text);
     if (event->target != NULL)
