@@ -22,7 +22,6 @@ enum {
     FORM_PEERS = 1u << 11,    /* A short crash also hits the node that has no fault. */
     FORM_NO_SMALL = 1u << 12, /* No message or thread has a fault. */
     FORM_SHORTER = 1u << 13,  /* Each outage ends sooner, as before the others have timed out. */
-    FORM_PROMPT = 1u << 14,   /* The last cited operation goes to a new leader at once. */
     EARLIER_WAITS = ANCHOR_EARLIER | ANCHOR_ELECTIONS,
 };
 
@@ -90,39 +89,6 @@ static void peer_add(struct octo_plan *plan)
     min_line_insert(plan, &twin);
 }
 
-/* An operation that spans an election reaches the new leader when its client happens to retry. */
-static void operation_prompt(struct octo_plan *plan, const struct min_events *events)
-{
-    const uint32_t count = plan->count;
-    const octo_time_ns faults = plan->lines[min_fault_at(plan, 0)].at_ns;
-    uint32_t cited = count;
-    size_t next = 0;
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (min_is_operation(&plan->lines[i]) &&
-            min_citations_of(&events->cited, &plan->lines[i]) > 0)
-            cited = i;
-    }
-    if (cited == count)
-        return;
-    struct octo_plan_line moved = plan->lines[cited];
-    while (next < events->count &&
-           (events->items[next].event.kind != EVENT_LEADER || events->items[next].at < moved.at_ns))
-        next++;
-    if (next == events->count)
-        return;
-    moved.at_ns = events->items[next].at + 1;
-    plan_line_set(&moved, VALUE_NODE, events->items[next].event.node);
-    plan->count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct octo_plan_line line = plan->lines[i];
-        if (i != cited && (!min_is_operation(&line) || line.at_ns < faults ||
-                           min_citations_of(&events->cited, &line) > 0))
-            plan->lines[plan->count++] = line;
-    }
-    plan->lines[plan->count++] = moved;
-}
-
 static bool is_counted(const struct octo_plan_line *line)
 {
     return min_is_small(line) && !min_is_outcome(line) && line->key.purpose != OCTO_DECIDE_CLOCK;
@@ -136,8 +102,6 @@ static struct octo_plan form_make(const struct contest *contest, uint32_t form)
     if ((form & FORM_OWN_WAITS) == 0)
         (void)min_lines_drop(&plan, min_is_anchor);
     min_start_anchor(&plan, contest->search->events);
-    if ((form & FORM_PROMPT) != 0 && min_faults(&plan) > 0)
-        operation_prompt(&plan, contest->search->events);
     if ((form & FORM_OWN_WAITS) == 0)
         min_anchors_set(&plan, contest->search->events, form);
     if (min_faults(&plan) == 0)
@@ -210,7 +174,6 @@ static void forms_try(struct contest *contest)
 {
     static const uint32_t changes[] = {
         FORM_NO_SMALL,
-        FORM_PROMPT,
         FORM_GENERATED,
         EARLIER_WAITS,
         FORM_PEERS,
@@ -218,7 +181,6 @@ static void forms_try(struct contest *contest)
         FORM_SHORTER | EARLIER_WAITS | ANCHOR_RARE,
         FORM_GENERATED | FORM_LONGER | EARLIER_WAITS,
         FORM_PEERS | EARLIER_WAITS,
-        FORM_PEERS | FORM_PROMPT,
         ANCHOR_RARE | ANCHOR_EARLIER,
         ANCHOR_NEAR,
         FORM_LONGER,
