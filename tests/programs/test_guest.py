@@ -93,10 +93,15 @@ class Guest(Case):
             self.assertTrue(found, text)
             return [[run.get(key) for key in ("seed", "why", "hash", "memory_hash")] for run in found if "seed" in run]
 
-        checks = {name: f"exec linux-calls {name}" for name in ("processes", "signals", "frames", "threads", "memory")}
-        checks |= {"spin": "exec thread-loops spinning",
-                   "hosts": "for what in mask bases vsyscall empty; do /bin/linux-hosts $what || exit; done"}
-        commands = [f"{self.command(name, check)} --seeds {SEEDS} --memory-hash" for name, check in checks.items()]
+        checks = {name: f"exec linux-calls {name}" for name in ("signals", "frames", "threads", "memory")}
+        checks["spin"] = "exec thread-loops spinning"
+        # QEMU's xsave marks all registers as in use, and a lazy binding leaves that mark in memory.
+        commands = [f"{self.command(name, check)} --seeds {SEEDS} --memory-hash --env LD_BIND_NOW=1"
+                    for name, check in checks.items()]
+        # These two bind lazily, the first because it executes a program with another environment.
+        commands.append(self.command("processes", "exec linux-calls processes") + f" --seeds {SEEDS}")
+        commands.append(self.command("lazy", "for what in mask bases vsyscall empty; do /bin/linux-hosts $what || exit; "
+                                             "done; exec thread-loops spinning") + f" --seeds {SEEDS}")
         commands.append(self.command("copied", "exit 0", node="exec copied", time="1s",
                                      more="steps:\n  - at 600ms pause n1 for 100ms\n") + f" --seeds {SEEDS}")
         execute("find", self.folder, "-exec", "touch", "-d", "@1700000000", "{}", "+", status=0)  # cpio has only seconds.

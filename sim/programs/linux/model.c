@@ -4,6 +4,8 @@
 #include "sim/programs/linux/sockets.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/tracer/spin.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/timer.h"
 
 #include <stdarg.h>
@@ -240,6 +242,7 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
         return NULL;
     model->world = world;
     model->settings = *settings;
+    tracer_spins_place(programs_rules_are_old(&world->options));
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
     for (uint32_t number = 1; made && number <= LINUX_ACTION + settings->actions; number++)

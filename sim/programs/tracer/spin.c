@@ -4,6 +4,8 @@
  *
  * Real time chooses the moment of that stop, so a probe must leave no mark, and its result must not
  * depend on the moment. */
+#include "sim/programs/tracer/spin.h"
+
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
@@ -122,6 +124,29 @@ static uint64_t registers_hash(const struct tracee *tracee)
     return octo_hash(&registers, sizeof registers, 0);
 }
 
+static bool places_by_hash;
+
+void tracer_spins_place(bool by_hash)
+{
+    places_by_hash = by_hash;
+}
+
+struct rank {
+    uint64_t address, hash;
+};
+
+static struct rank rank_of(const struct tracee *tracee)
+{
+    return (struct rank){places_by_hash ? 0 : tracee->registers.rip, registers_hash(tracee)};
+}
+
+static struct rank rank_least(struct rank one, struct rank other)
+{
+    if (one.address != other.address)
+        return one.address < other.address ? one : other;
+    return one.hash < other.hash ? one : other;
+}
+
 static uint64_t rest_hash(const struct tracee *tracee, bool memory_too)
 {
     const struct traced_process *const process = tracee->process;
@@ -134,18 +159,19 @@ static uint64_t rest_hash(const struct tracee *tracee, bool memory_too)
 }
 
 /* If registers and memory return to the same values, only another thread can end the loop. The
- * thread then moves to the state of the cycle with the least hash, wherever it was stopped. Reading
+ * thread then moves to the state of the cycle with the least rank, wherever it was stopped. Reading
  * all memory is slow, so it is done once for each cycle of instructions. */
 bool spin_probe(struct tracee *tracee, bool thorough)
 {
     const uint64_t first = registers_hash(tracee);
-    uint64_t least = first, cycle = 0;
+    struct rank least = rank_of(tracee);
+    uint64_t cycle = 0;
     uint32_t length = 0;
 
     do {
         if (++length > (thorough ? STEPS_MAX : STEPS_SHORT) || !tracee_step(tracee))
             return false;
-        least = octo_min_u64(least, registers_hash(tracee));
+        least = rank_least(least, rank_of(tracee));
         cycle += octo_mix(tracee->registers.rip);
     } while (registers_hash(tracee) != first);
     uint64_t *const known = &tracee->process->cycles[cycle % CYCLES_KEPT];
@@ -157,7 +183,7 @@ bool spin_probe(struct tracee *tracee, bool thorough)
     if (registers_hash(tracee) != first || rest_hash(tracee, *known != cycle) != before)
         return false;
     *known = cycle;
-    while (registers_hash(tracee) != least) {
+    while (registers_hash(tracee) != least.hash) {
         if (length-- == 0 || !tracee_step(tracee))
             return false;
     }
