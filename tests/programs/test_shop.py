@@ -12,7 +12,7 @@ class Shop(Case):
     def test_only_the_old_celery_stops_consuming(self):
         shutil.copytree(SHOP, self.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installed"))
         (self.folder / "installed").symlink_to(SHOP / "installed")
-        scenario, compose = self.folder / "shop.yaml", self.folder / "compose.yml"
+        scenario, compose = self.folder / "restarts.yaml", self.folder / "compose.yml"
         scenario.write_text(scenario.read_text().replace("installed/compose.json", compose.name))
         how = {"scenario": scenario,
                "env": {"PATH": f"{SHOP}/installed/bin:{os.environ['PATH']}", "OCTO_CACHE": str(self.folder / "cache")}}

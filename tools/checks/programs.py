@@ -197,7 +197,7 @@ def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
     install(scope, root, ["mmdebstrap", "--variant=essential", "--include=redis-server", "bookworm", root])
     install(scope, folder / "nats-server", ["env", f"GOBIN={folder}", "go", "install", nats])
     for path in suite:
-        scope.report.check(Check(f"installing {path.stem}", [EXAMPLES / "install", path.stem], installs=True))
+        scope.report.check(Check(f"installing {path.parent.name}", [EXAMPLES / "install", path.parent], installs=True))
     return {**{str(path.relative_to(EXAMPLES)): path for path in suite},
             **{path.name: folder / path.name for path in sorted(EXAMPLES.glob("*.yaml")) if path.stem not in lacking}}
 
