@@ -113,7 +113,7 @@ static const char *kill_explain(void)
 /* ---- Causes ---------------------------------------------------------------------------------- */
 
 /* Returns NULL if the resource is unlimited. */
-static const char *ulimit_explain(int resource, char flag, const char *what)
+static const char *ulimit_explain(unsigned resource, char flag, const char *what)
 {
     struct rlimit limit;
 
