@@ -64,7 +64,7 @@ enum min_anchor {
 /* min_start_anchor gives a plan without waits one for the cluster's start. Its run stays the same.
  * min_anchors_set replaces all other waits. A `crash-at-io` line that gets one becomes timed. */
 void min_start_anchor(struct octo_plan *plan, const struct min_events *events);
-void min_anchors_set(struct octo_plan *plan, const struct min_events *events, uint32_t anchors);
+void min_anchors_set(struct octo_plan *plan, const struct min_events *events, uint32_t wanted);
 /* min_anchors_probe finds out which of the last `count` faults of the best plan are near an event
  * only by chance. */
 void min_anchors_probe(struct min_search *search, uint32_t count);
