@@ -48,12 +48,12 @@ static struct endpoint *named_find(const struct computer *computer, const struct
 
 /* Real containers would connect through a shared volume, so a refusal must not count. */
 static void foreign_check(const struct thread *thread, const struct endpoint *socket,
-                          const struct inode *inode)
+                          const struct inode *inode, const struct address *address)
 {
     for (octo_node_id id = 1; thread->computer->container != NULL && id <= LINUX_CLIENT; id++) {
         const struct computer *const other = model_of(thread)->computers[id];
         if (other != NULL && other != thread->computer &&
-            named_find(other, socket, inode, NULL) != NULL)
+            named_find(other, socket, inode, address) != NULL)
             (void)model_undecided(
                 thread, "uses a Unix socket of %s, which is not simulated: connect nodes by TCP",
                 other->name);
@@ -76,7 +76,7 @@ static int target_find(const struct thread *thread, const struct endpoint *socke
         if (S_ISSOCK(place.inode->mode) ? !inode_permits(&thread->user, place.inode, W_OK)
                                         : (place.inode->mode & S_IWUSR) == 0)
             return -EACCES;
-        foreign_check(thread, socket, place.inode);
+        foreign_check(thread, socket, place.inode, address);
     }
     if ((*target = named_find(socket->file.computer, socket, place.inode, address)) == NULL)
         return -ECONNREFUSED;
