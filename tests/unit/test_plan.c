@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "sim/plan.h"
+#include "sim/plan/preemptions.h"
 
 static void *block_take(const struct octo_sim_options *options)
 {
@@ -202,6 +203,10 @@ Test(plan, lines_survive_text)
         if (line.key.purpose == OCTO_DECIDE_STAGE)
             line.fault = OCTO_FAULT_DISK_HUNG;
         octo_plan_line_text(&line, text);
+        if (plan_key_names_function(&line.key)) { /* Bits cannot stand for its name and delay. */
+            cr_assert_not(octo_plan_line_parse(text, &copy, error), "%s", text);
+            continue;
+        }
         cr_assert(octo_plan_line_parse(text, &copy, error), "%s: %s", text, error);
         cr_assert(octo_key_hash(1, &copy.key) == octo_key_hash(1, &line.key), "%s", text);
         cr_assert(copy.bits == line.bits && copy.fault == line.fault && copy.none == line.none);
