@@ -67,14 +67,14 @@ bool input_log_has(const struct input_fact *fact, uint64_t version)
 {
     const uint64_t hash = hash_of(fact, version);
 
-    return !is_whole() || *slot_of(hash) == hash;
+    return shared == NULL || !is_whole() || *slot_of(hash) == hash;
 }
 
 /* A fact counts as seen only after it is in the list. If two processes take the same slot, one of
  * their facts is merely added again. */
 void input_log_add(const struct input_fact *fact, uint64_t version)
 {
-    if (input_log_has(fact, version))
+    if (shared == NULL || input_log_has(fact, version))
         return;
     const uint64_t size = strlen(fact->key) + 1, hash = hash_of(fact, version);
     const uint64_t number = atomic_fetch_add(&shared->count, 1);
