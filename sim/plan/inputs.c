@@ -84,7 +84,7 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     if (options->tuning.engine_values[PROGRAMS_START] != PROGRAMS_START_OWN)
         fprintf(file, "start %s\n", starts[options->tuning.engine_values[PROGRAMS_START]]);
     if (!programs_rules_are_old(options))
-        fprintf(file, "rules %" PRIu64 "\n", options->tuning.engine_values[PROGRAMS_RULES] + 1);
+        fprintf(file, "rules %" PRIu64 "\n", programs_rules(options));
     if (options->tuning.file_system == OCTO_FS_DEFAULT && programs_have_disks(options) &&
         programs_profile(options) != OCTO_FS_ANY)
         fprintf(file, "file-system %s\n", octo_fs_profile_text(programs_profile(options)));
@@ -150,9 +150,10 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         if (!start_read(&plan->options, value))
             wants = "start wants own, shared or faulty";
     } else if (strncmp(text, "rules ", 6) == 0) {
-        plan->options.tuning.engine_values[PROGRAMS_RULES] = strcmp(value, "2") == 0;
-        if (strcmp(value, "1") != 0 && strcmp(value, "2") != 0)
-            wants = "rules wants 1 or 2";
+        if (value[0] >= '1' && value[0] <= '0' + PROGRAMS_NEWEST_RULES && value[1] == '\0')
+            plan->options.tuning.engine_values[PROGRAMS_RULES] = (uint64_t)(value[0] - '1');
+        else
+            wants = "rules wants 1, 2 or 3";
     } else if (strncmp(text, "folder ", 7) == 0) {
         plan_folder_recorded(plan, value);
     } else if (strncmp(text, "processor ", 10) == 0) {

@@ -83,10 +83,18 @@ void programs_start_choose(struct octo_sim_options *options);
 bool programs_start_is_shared(const struct octo_sim_options *options);
 uint64_t programs_start_seed(const struct octo_sim_options *options);
 
-/* A plan without `rules 2` keeps the meaning that it had up to release 0.4.0 (docs/failures.md). */
+/* A plan keeps the meaning of the rules that its header `rules` names. Seeds have the newest. */
+enum { PROGRAMS_NEWEST_RULES = 3 };
+
+static inline uint64_t programs_rules(const struct octo_sim_options *options)
+{
+    return options->tuning.engine_values[PROGRAMS_RULES] + 1;
+}
+
+/* These are the rules up to release 0.4.0, whose plans have no such header. */
 static inline bool programs_rules_are_old(const struct octo_sim_options *options)
 {
-    return options->tuning.engine_values[PROGRAMS_RULES] == 0;
+    return programs_rules(options) == 1;
 }
 
 /* programs_aim says whether seeds aim faults. programs_profile returns the profile of the file

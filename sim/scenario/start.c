@@ -54,7 +54,7 @@ void programs_start_choose(struct octo_sim_options *options)
         return;
     const bool last =
         options->seed % PROGRAMS_GROUP_SEEDS == 0 && !programs_start_is_calm(programs_of(options));
-    options->tuning.engine_values[PROGRAMS_RULES] = 1;
+    options->tuning.engine_values[PROGRAMS_RULES] = PROGRAMS_NEWEST_RULES - 1;
     options->tuning.engine_values[PROGRAMS_START] = !has_warm_phase(options) ? PROGRAMS_START_OWN
                                                     : last                   ? PROGRAMS_START_FAULTY
                                                            : PROGRAMS_START_SHARED;

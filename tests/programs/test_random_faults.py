@@ -115,7 +115,7 @@ class Properties(Case):
         lines = [f"{scenario.fill(LINES)} time={1000 + 100 * scenario.dice.randrange(8)}ms\n"
                  for _ in range(scenario.dice.randrange(1, 7))]
         (self.folder / "written").write_text(f"octo-plan 2\nscenario test.yaml\nseed {scenario.seed}\nbase calm\n"
-                                             f"rules {scenario.dice.choice('12')}\nquiet-ns 3000000000\n{''.join(lines)}")
+                                             f"rules {scenario.dice.choice('123')}\nquiet-ns 3000000000\n{''.join(lines)}")
         run = json.loads(self.tool("octo-sim", "--replay", "written", "--json", "--record", "recorded", status=0).stdout)
         injected = (self.folder / "recorded").read_text().count(" time=")
         self.assertTrue(injected == len(lines) or run["stale"], lines)
