@@ -24,8 +24,21 @@ struct options {
 };
 
 static const struct command_flag flags[] = {
+    COMMAND_HEADING("Input"),
     {"format", 'f', "FORMAT", "octo, edn, json or log; by default detected from the content",
      COMMAND_TEXT, COMMAND_INTO(struct options, format)},
+    {"initial", 0, "VALUE", "initial value of every key, in the file's syntax; by default none",
+     COMMAND_TEXT, COMMAND_INTO(struct options, history.initial)},
+    {"failed-cas", 0, "MEANING",
+     "different: the key held a different value; nothing: it may have failed for any reason; the "
+     "default depends on the format",
+     COMMAND_TEXT, COMMAND_INTO(struct options, refusal)},
+    {"nil-read", 0, "MEANING",
+     "absent: the key held nil (default for logs); unwritten: it held nil or had not been written "
+     "(default for EDN); nothing: the value is unknown, as in Knossos",
+     COMMAND_TEXT, COMMAND_INTO(struct options, nil_read)},
+
+    COMMAND_HEADING("What to check"),
     {"model", 'm', "MODEL",
      "register, cas-register, kv, set, list-append, log, queue or lock; by default detected from "
      "the operations",
@@ -39,20 +52,14 @@ static const struct command_flag flags[] = {
      COMMAND_INTO(struct options, consistency)},
     {"duplicates", 0, "", "for a log or a queue: allow at-least-once delivery", COMMAND_SWITCH,
      COMMAND_INTO(struct options, checks.duplicates)},
-    {"initial", 0, "VALUE", "initial value of every key, in the file's syntax; by default none",
-     COMMAND_TEXT, COMMAND_INTO(struct options, history.initial)},
-    {"failed-cas", 0, "MEANING",
-     "different: the key held a different value; nothing: it may have failed for any reason; the "
-     "default depends on the format",
-     COMMAND_TEXT, COMMAND_INTO(struct options, refusal)},
-    {"nil-read", 0, "MEANING",
-     "absent: the key held nil (default for logs); unwritten: it held nil or had not been written "
-     "(default for EDN); nothing: the value is unknown, as in Knossos",
-     COMMAND_TEXT, COMMAND_INTO(struct options, nil_read)},
+
+    COMMAND_HEADING("Limits"),
     {"steps", 0, "N", "stop a search after N steps", COMMAND_NUMBER,
      COMMAND_INTO(struct options, steps), 1, UINT64_MAX},
     {"memory", 0, "SIZE", "memory limit of the search, not counting the history", COMMAND_SIZE,
      COMMAND_INTO(struct options, memory_bytes), 1u << 20, 1ull << 44},
+
+    COMMAND_HEADING("Output"),
     {"html", 0, "FILE", "write an HTML page that shows the operations and the violation",
      COMMAND_TEXT, COMMAND_INTO(struct options, html)},
     {"json", 0, "", "print one JSON object per file", COMMAND_SWITCH,
@@ -67,8 +74,14 @@ static const struct command command = {
     .about = "Checks recorded client histories: registers for linearizability, transactions for\n"
              "isolation, and sets, logs, queues and locks for their guarantees. Reads histories\n"
              "from octo-sim, octo-load, Jepsen and Porcupine. '-' is standard input.\n",
-    .notes = "Exit status: 0 all are valid; 1 one is not; 2 bad usage or bad input; 3 the program\n"
-             "failed; 4 undecided (too little evidence, steps or memory). See octo-check(1).\n",
+    .examples = "  %1$s history.edn\n"
+                "  %1$s --isolation snapshot-isolation --html cycle.html history.edn\n",
+    .notes = "Exit status:\n"
+             "  0  every history is valid\n"
+             "  1  a history is not valid\n"
+             "  2  bad usage or input\n"
+             "  3  the checker failed\n"
+             "  4  undecided: too little evidence, or a limit was reached\n",
     .flags = flags,
     .flag_count = sizeof flags / sizeof flags[0],
     .words_max = 1u << 20,

@@ -56,38 +56,44 @@ static bool config_take(void *member, const char *name)
 #define SEE_HELP                     " (see octo-sweep --help)"
 
 static const struct command_flag flags[] = {
-    {"only", 0, "SWEEP", "one sweep alone:" SWEEP_SWEEPS(SWEEP_HELP), COMMAND_CUSTOM, INTO(only),
+    COMMAND_HEADING("What to run"),
+    {"only", 0, "SWEEP", "run only one sweep:" SWEEP_SWEEPS(SWEEP_HELP), COMMAND_CUSTOM, INTO(only),
      .take = only_take, .wants = "fail, crash, twice, damage or mend"},
-    {"nodes", 0, "N", "the workload of one voter alone (1), or of three (3)", COMMAND_CUSTOM,
+    {"point", 0, "N", "with --only, run only this point, and print its trace", COMMAND_NUMBER,
+     INTO(options.point), 1, UINT64_MAX, .wants = "a number from 1 on"},
+    {"nodes", 0, "N", "run only the workload for 1 node, or for 3", COMMAND_CUSTOM,
      INTO(options.nodes), .take = nodes_take, .wants = "1 or 3"},
-    {"config", 0, "NAME", "only with the server's switches (production), or only without (basic)",
+    {"config", 0, "NAME",
+     "run only with the settings of octod (production), or only without them (basic)",
      COMMAND_CUSTOM, INTO(options.config), .take = config_take, .wants = "basic or production"},
-    {"split", 0, "", "run each row under one configuration only, in turn: half the time",
+
+    COMMAND_HEADING("How thoroughly"),
+    {"split", 0, "", "alternate the configurations between rows, which halves the time",
      COMMAND_SWITCH, INTO(options.split)},
-    {"quick", 0, "", "every 7th point only: not exhaustive, for a quick look", COMMAND_SWITCH,
-     INTO(options.quick)},
+    {"quick", 0, "", "try only every 7th point", COMMAND_SWITCH, INTO(options.quick)},
     {"every", 0, "",
-     "run again what a power loss leaves just as another one left it: bytes on the disk, roles and "
-     "logs of the others, commands asked for and committed",
+     "also try a power loss that leaves the cluster in a state that was already tested",
      COMMAND_SWITCH, INTO(options.every)},
-    {"point", 0, "N", "with --only: this point alone, with every transition of its run",
-     COMMAND_NUMBER, INTO(options.point), 1, UINT64_MAX, .wants = "a number from 1 on"},
-    {"failures", 0, "N", "tell at most so many failures of a row (default 10)", COMMAND_NUMBER,
+
+    COMMAND_HEADING("Output"),
+    {"failures", 0, "N", "print at most N failures for each row (default 10)", COMMAND_NUMBER,
      INTO(options.failures_max), 1, UINT64_MAX, .wants = "a number from 1 on"},
-    {"json", 0, "", "one JSON object instead of the table", COMMAND_SWITCH, INTO(json)},
+    {"json", 0, "", "print JSON instead of the table", COMMAND_SWITCH, INTO(json)},
 };
 
 static const struct command command = {
     .name = "octo-sweep",
     .usage = "octo-sweep [--only SWEEP] [--nodes N] [--config NAME | --split] [--quick] [--json]\n"
              "       octo-sweep --only SWEEP --point N",
-    .about =
-        "Runs one fixed workload over a simulated disk, again and again, and makes the disk fail "
-        "at\n"
-        "every point in turn: nothing is drawn, and nothing is left out. After each run every\n"
-        "acknowledged command must be applied exactly once, in order, on every node.\n",
-    .notes = "Exit status: 0 all points held; 1 one did not; 2 bad usage; 3 the program itself "
-             "failed.\n",
+    .about = "Tests the crash safety of Octo's log. It repeats one fixed workload on a simulated\n"
+             "disk, with a fault at each possible point in turn. After each run, every node must\n"
+             "have applied every acknowledged command exactly once, and in order.\n",
+    .examples = "  %1$s --only crash --nodes 1 --quick\n",
+    .notes = "Exit status:\n"
+             "  0  every point passed\n"
+             "  1  a point failed\n"
+             "  2  bad usage\n"
+             "  3  the program failed\n",
     .flags = flags,
     .flag_count = sizeof flags / sizeof flags[0],
     .refusals.unknown = "unknown flag %s" SEE_HELP,

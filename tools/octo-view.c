@@ -14,30 +14,34 @@ struct options {
 };
 
 static const struct command_flag flags[] = {
+    COMMAND_HEADING("The page"),
     {"output", 'o', "FILE",
-     "where the page goes; - is standard output. Usual is the trace's name with .html, and "
-     "standard "
-     "output for a trace from standard input",
+     "write the page to this file; - is standard output (default: the trace's name with .html, or "
+     "standard output if the trace is piped in)",
      COMMAND_TEXT, COMMAND_INTO(struct options, output)},
-    {"whole", 0, "", "open with all of the run in sight, not with its last second", COMMAND_SWITCH,
+    {"whole", 0, "", "show the whole run at first, instead of its last second", COMMAND_SWITCH,
      COMMAND_INTO(struct options, whole)},
-    {"perfetto", 0, "FILE", "write trace events for Perfetto and chrome://tracing, not the page",
-     COMMAND_TEXT, COMMAND_INTO(struct options, perfetto)},
-    {"shiviz", 0, "FILE", "write a log with vector clocks for ShiViz, not the page", COMMAND_TEXT,
+
+    COMMAND_HEADING("Instead of the page"),
+    {"perfetto", 0, "FILE", "write trace events for Perfetto and chrome://tracing", COMMAND_TEXT,
+     COMMAND_INTO(struct options, perfetto)},
+    {"shiviz", 0, "FILE", "write a log with vector clocks for ShiViz", COMMAND_TEXT,
      COMMAND_INTO(struct options, shiviz)},
-    {"story", 0, "FILE", "write the causes of the violation as text, not the page", COMMAND_TEXT,
+    {"story", 0, "FILE", "write the causes of the failure as text", COMMAND_TEXT,
      COMMAND_INTO(struct options, story)},
 };
 
 static const struct command command = {
     .name = "octo-view",
     .usage = "octo-view TRACE [-o FILE] [FLAG]...",
-    .about = "Makes a page of a run's trace (octo-sim --trace): who led, who heard whom, where it "
-             "broke.\n"
-             "One file that needs no network, for any browser. '-' is standard input.\n",
-    .notes =
-        "Exit status: 0 written; 2 bad usage, or a file that cannot be read or written; 3 the\n"
-        "program failed.\n",
+    .about = "Draws a trace of octo-sim as a self-contained HTML page, with the run's leaders,\n"
+             "messages, faults and failure. TRACE may be - for standard input.\n",
+    .examples = "  octo-sim --seed 42 --trace run.trace\n"
+                "  %1$s run.trace -o run.html\n",
+    .notes = "Exit status:\n"
+             "  0  the output was written\n"
+             "  2  bad usage, or a file cannot be read or written\n"
+             "  3  the program failed\n",
     .flags = flags,
     .flag_count = sizeof flags / sizeof flags[0],
     .words_max = 1,

@@ -15,28 +15,41 @@
 #define STOP_WAIT_NS (30 * OCTO_SECOND)
 
 static const char usage[] =
-    "usage: octoctl keygen FILE            makes a node's key: FILE, and FILE.pub for the others\n"
-    "       octoctl init --config FILE     makes a node's directory, once\n"
-    "       octoctl status [--json] DIR... shows how the nodes on these directories are\n"
-    "       octoctl can-stop DIR           says whether the majority can do without a node\n"
-    "       octoctl stop DIR...            stops them in order, and waits until they have ended\n"
-    "       octoctl transfer DIR [NODE]    moves leadership to another node\n"
-    "       octoctl members DIR [add|promote N|demote N|remove N]\n"
-    "                                      shows who belongs to the cluster, or changes it\n"
-    "       octoctl campaign DIR           has a node stand for election, if nobody leads\n"
-    "       octoctl upgrade DIR            raises the state machine's version, if it is deferred\n"
-    "       octoctl snapshot DIR...        has them take snapshots\n"
-    "       octoctl backup DIR -o FILE     copies a node's state into a file\n"
-    "       octoctl restore --config FILE BACKUP\n"
-    "                                      makes a node's directory of a backup: a new cluster\n"
-    "       octoctl recover PLACE... -o FILE\n"
-    "                                      when a majority is lost: a backup of what is left\n"
-    "       octoctl wal dump|verify|explain DIR\n"
-    "                                      looks at a node's files: octo-wal\n"
+    "usage: octoctl COMMAND [ARGUMENT]...\n"
     "\n"
-    "octoctl COMMAND --help tells more. Exit status: 0 done; 1 it could not be done, or a node "
-    "does\n"
-    "not run; 2 bad usage.\n";
+    "Sets up and operates a cluster of octod. DIR is the data directory of a node on\n"
+    "this computer. 'octoctl COMMAND --help' describes each command.\n"
+    "\n"
+    "For example:\n"
+    "  octoctl status /var/lib/octo\n"
+    "  octoctl backup /var/lib/octo -o monday.backup\n"
+    "\n"
+    "Set up:\n"
+    "  keygen FILE                   create a node's key pair, FILE and FILE.pub\n"
+    "  init --config FILE            create the directory of a new node\n"
+    "\n"
+    "Inspect:\n"
+    "  status [--json] DIR...        show the state of running nodes\n"
+    "  can-stop DIR                  say whether a majority remains without this node\n"
+    "  wal dump|verify|explain DIR   inspect a node's files, like octo-wal\n"
+    "\n"
+    "Operate:\n"
+    "  stop DIR...                   shut nodes down gracefully, and wait for them\n"
+    "  transfer DIR [NODE]           move leadership to another node\n"
+    "  campaign DIR                  start an election, if there is no leader\n"
+    "  members DIR [CHANGE]          list members, or add, promote, demote or remove one\n"
+    "  upgrade DIR                   complete a deferred upgrade of the state machine\n"
+    "  snapshot DIR...               take snapshots now\n"
+    "\n"
+    "Back up and restore:\n"
+    "  backup DIR -o FILE            copy a node's state into a file\n"
+    "  restore --config FILE BACKUP  create a node of a new cluster from a backup\n"
+    "  recover PLACE... -o FILE      make a backup after a majority of nodes is lost\n"
+    "\n"
+    "Exit status:\n"
+    "  0  the command succeeded\n"
+    "  1  it failed, or a node is not running\n"
+    "  2  bad usage\n";
 
 bool directories_parse(const struct command *command, int argc, char **argv, void *values,
                        struct command_given *given, int *status)
@@ -59,8 +72,8 @@ static int keygen(int argc, char **argv)
         .name = "octoctl keygen",
         .usage = "octoctl keygen FILE",
         .about =
-            "Draws a new key. FILE is the private one: only its node ever has it. FILE.pub goes\n"
-            "to every node, as N.pub in the folder that its setting 'keys' names.\n",
+            "Creates a key pair. FILE is the private key, which stays on its node. Copy FILE.pub\n"
+            "to every node, as N.pub in the folder that the setting 'keys' names.\n",
         .words_max = 1,
     };
     const char *file = NULL;
@@ -94,9 +107,9 @@ static int init(int argc, char **argv)
         .name = "octoctl init",
         .usage = "octoctl init --config FILE [FLAG]...",
         .about =
-            "Makes the directory of a new node, as the settings of octod say. Once a node: one\n"
-            "whose directory was lost has forgotten its votes, and must not come back under the\n"
-            "same id.\n",
+            "Creates the directory of a new node from the settings of octod. Run it only once\n"
+            "for each node ID: a node that has lost its directory has forgotten its votes, and\n"
+            "must join under a new ID.\n",
         .flags = settings_flags,
         .flag_count = settings_flag_count,
     };
@@ -119,7 +132,7 @@ struct show {
 };
 
 static const struct command_flag show_flags[] = {
-    {"json", 0, "", "one JSON object a node, each on a line", COMMAND_SWITCH,
+    {"json", 0, "", "print one line of JSON for each node", COMMAND_SWITCH,
      COMMAND_INTO(struct show, json)},
     {"require-leader", 0, "", "fail if a node knows of no leader", COMMAND_SWITCH,
      COMMAND_INTO(struct show, require_leader)},
@@ -132,7 +145,7 @@ static int status(int argc, char **argv)
     const struct command command = {
         .name = "octoctl status",
         .usage = "octoctl status [--json] [--require-leader] [--require-ready] DIR...",
-        .about = "Shows how the nodes are that run on these directories.\n",
+        .about = "Shows the state of the nodes that run on these directories.\n",
         .flags = show_flags,
         .flag_count = 3,
         .words_max = DIRECTORIES_MAX,
@@ -198,8 +211,8 @@ static int stop(int argc, char **argv)
     const struct command command = {
         .name = "octoctl stop",
         .usage = "octoctl stop DIR...",
-        .about = "Stops the nodes that run on these directories: they answer what they can, close\n"
-                 "their logs and end. Waits until they have.\n",
+        .about = "Shuts down the nodes that run on these directories, and waits for them to exit.\n"
+                 "They first answer the requests that they can, and close their logs.\n",
         .words_max = DIRECTORIES_MAX,
     };
     const char *directories[DIRECTORIES_MAX];

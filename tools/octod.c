@@ -5,11 +5,10 @@
 #include <malloc.h>
 
 static const char about[] =
-    "Runs one node of a cluster that Redis clients use as if it were one server: any node takes "
-    "any\n"
-    "command, what was acknowledged survives the loss of a minority of the nodes, and GET never\n"
-    "answers what is out of date. SIGTERM stops it in order. SIGHUP reloads the passwords, the\n"
-    "TLS certificate, the peers' public keys and the log settings.\n";
+    "Runs one node of a replicated key-value store for Redis clients. Any node accepts\n"
+    "any command, reads are linearizable, and acknowledged writes survive the loss of a\n"
+    "minority of the nodes. SIGTERM shuts it down gracefully. SIGHUP reloads the\n"
+    "passwords, the TLS certificate, the peers' public keys and the log settings.\n";
 
 static const char notes[] =
     "A file of settings, for the first of three nodes:\n"
@@ -24,8 +23,12 @@ static const char notes[] =
     "    2: 10.0.0.2:7101\n"
     "    3: 10.0.0.3:7101\n"
     "\n"
-    "Relative paths in it start from its own folder. Exit status: 0 stopped as asked; 1 the node\n"
-    "cannot go on, and a restart would not help; 2 settings, directory or key are not usable.\n";
+    "Relative paths start from the file's folder.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  the node was asked to stop\n"
+    "  1  it cannot continue, and a restart would not help\n"
+    "  2  its settings, directory or key are not usable\n";
 
 struct invocation {
     const struct command *command;
@@ -55,6 +58,8 @@ int main(int argc, char **argv)
         .name = "octod",
         .usage = "octod --config FILE [FLAG]...",
         .about = about,
+        .examples = "  octoctl init --config node1.yaml\n"
+                    "  %1$s --config node1.yaml --log-level debug\n",
         .notes = notes,
         .flags = settings_flags,
         .flag_count = settings_flag_count,

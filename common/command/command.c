@@ -48,7 +48,10 @@ static void flag_print(FILE *out, const char *name, char letter, const char *val
     const int size = snprintf(left, sizeof left, "  %s--%s%s%s", letter != 0 ? short_form : "",
                               name, value[0] != '\0' ? " " : "", value);
 
-    fprintf(out, "%-*s%s", HELP_COLUMN, left, size >= HELP_COLUMN ? " " : "");
+    if (size < HELP_COLUMN)
+        fprintf(out, "%-*s", HELP_COLUMN, left);
+    else
+        fprintf(out, "%s\n%*s", left, HELP_COLUMN, "");
     for (const char *item = print_wrapped(out, help); *item++ == '\n';) {
         const int term = (int)strcspn(item, "\t");
         fprintf(out, "    %-*.*s", HELP_COLUMN - 4, term, item);
@@ -60,12 +63,22 @@ static void help_print(const struct command *command, FILE *out)
 {
     fputs("usage: ", out);
     fprintf(out, command->usage, command->name);
-    fprintf(out, "\n\n%s\nFlags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
-            command->about);
+    fprintf(out, "\n\n%s", command->about);
+    if (command->examples != NULL) {
+        fputs("\nFor example:\n", out);
+        fprintf(out, command->examples, command->name);
+    }
+    if (command->flag_count == 0 || command->flags[0].kind != COMMAND_NO_FLAG)
+        fputs("\nFlags:\n", out);
     for (uint32_t i = 0; i < command->flag_count; i++) {
         const struct command_flag *flag = &command->flags[i];
-        flag_print(out, flag->name, flag->letter, flag->value, flag->help);
+        if (flag->kind == COMMAND_NO_FLAG)
+            fprintf(out, "\n%s:\n", flag->help);
+        else
+            flag_print(out, flag->name, flag->letter, flag->value, flag->help);
     }
+    if (command->flag_count > 0)
+        fputc('\n', out);
     flag_print(out, "help", 'h', "", "show this text");
     flag_print(out, "version", 0, "", "show the version");
     if (command->notes != NULL)
@@ -127,6 +140,8 @@ static bool value_set(const struct command_flag *flag, const char *word, void *v
         return word[0] != '\0';
     case COMMAND_CUSTOM:
         return flag->take(member, word);
+    case COMMAND_NO_FLAG:
+        break;
     }
     return false;
 }
@@ -142,6 +157,7 @@ struct table {
  * separately. */
 static void table_make(const struct command *command, struct table *table)
 {
+    struct option *option = table->options;
     size_t used = 0;
 
     memset(table, 0, sizeof *table);
@@ -151,17 +167,18 @@ static void table_make(const struct command *command, struct table *table)
     for (uint32_t i = 0; i < command->flag_count; i++) {
         const struct command_flag *flag = &command->flags[i];
         const bool valued = flag->kind != COMMAND_SWITCH;
-        table->options[i] = (struct option){.name = flag->name,
-                                            .has_arg = valued ? required_argument : no_argument,
-                                            .val = FLAG_FIRST + (int)i};
+        if (flag->kind == COMMAND_NO_FLAG)
+            continue;
+        *option++ = (struct option){.name = flag->name,
+                                    .has_arg = valued ? required_argument : no_argument,
+                                    .val = FLAG_FIRST + (int)i};
         if (flag->letter != 0)
             table->letters[used++] = flag->letter;
         if (flag->letter != 0 && valued)
             table->letters[used++] = ':';
     }
-    table->options[command->flag_count] = (struct option){.name = "help", .val = FLAG_HELP};
-    table->options[command->flag_count + 1] =
-        (struct option){.name = "version", .val = FLAG_VERSION};
+    *option++ = (struct option){.name = "help", .val = FLAG_HELP};
+    *option = (struct option){.name = "version", .val = FLAG_VERSION};
 }
 
 static const struct command_flag *flag_of(const struct command *command, int found)
@@ -330,9 +347,10 @@ bool command_password(const struct command *command, const char *path, char *pas
 static const struct command_flag *flag_named(const struct command *command, const char *name)
 {
     for (uint32_t i = 0; i < command->flag_count; i++) {
-        if (strcmp(command->flags[i].name, name) == 0 &&
-            command->flags[i].kind != COMMAND_LINE_ONLY)
-            return &command->flags[i];
+        const struct command_flag *flag = &command->flags[i];
+        if (flag->kind != COMMAND_NO_FLAG && flag->kind != COMMAND_LINE_ONLY &&
+            strcmp(flag->name, name) == 0)
+            return flag;
     }
     return NULL;
 }

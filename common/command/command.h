@@ -25,6 +25,7 @@ enum command_flag_kind {
     COMMAND_TEXT = 5,     /* const char *: not empty; lives as long as argv or the file's entries */
     COMMAND_LINE_ONLY = 6, /* like COMMAND_TEXT, but not allowed in files */
     COMMAND_CUSTOM = 7,    /* parsed by `take` */
+    COMMAND_NO_FLAG = 8,   /* see COMMAND_HEADING */
 };
 
 struct command_flag {
@@ -45,6 +46,12 @@ struct command_flag {
 #define COMMAND_INTO(type, field) \
     .member = offsetof(type, field), .bytes = sizeof(((type *)NULL)->field)
 
+/* This row starts a group of flags in the help. */
+#define COMMAND_HEADING(text)                   \
+    {                                           \
+        .help = (text), .kind = COMMAND_NO_FLAG \
+    }
+
 #define COMMAND_UNKNOWN_FLAG "unknown flag '%s' (flags are never abbreviated); see --help"
 
 /* A program's own usage error messages. Each is a format with a %s for the argument; NULL selects
@@ -59,10 +66,11 @@ struct command_refusals {
 #define COMMAND_FLAGS_MAX 64u
 
 struct command {
-    const char *name;  /* the program's name in messages */
-    const char *usage; /* the lines after "usage: ", in which %1$s is the name */
-    const char *about; /* what it does; ends in a newline */
-    const char *notes; /* below the flags; ends in a newline. NULL: none */
+    const char *name;     /* the program's name in messages */
+    const char *usage;    /* the lines after "usage: ", in which %1$s is the name */
+    const char *about;    /* what it does; ends in a newline */
+    const char *examples; /* indented lines, in which %1$s is the name; NULL: none */
+    const char *notes;    /* below the flags; ends in a newline. NULL: none */
     const struct command_flag *flags;
     uint32_t flag_count; /* at most COMMAND_FLAGS_MAX */
     uint32_t words_max;  /* most positional arguments */

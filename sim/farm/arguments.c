@@ -150,37 +150,50 @@ static bool known_take(void *values, const char *path)
 #define INTO(field) COMMAND_INTO(struct farm_arguments, field)
 
 static const struct command_flag flags[] = {
-    {"scenario", 0, "NAME", "run this scenario, or all; may be repeated (default all)",
+    COMMAND_HEADING("What to run"),
+    {"scenario", 0, "NAME", "a built-in scenario, a file, or all (default); may be repeated",
      COMMAND_CUSTOM, .take = scenario_take},
-    SIM_HOST_FLAG("run the scenarios under this host, not their own: kernel, server or any",
-                  INTO(host)),
-    {"seeds", 0, "A..B", "run the seeds A to B of each scenario (default: 1 to its own count)",
+    {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
+    SIM_HOST_FLAG("override the host of the scenarios: kernel, server or any", INTO(host)),
+    {"seeds", 0, "A..B", "run the seeds from A to B (default: as many as each scenario asks for)",
      COMMAND_CUSTOM, .take = seeds_take,
      .wants = "A..B with whole numbers A <= B up to 9223372036854775807"},
-    {"for", 0, "TIME", "run for so long (90s, 10m, 2h), sharing the time between the scenarios",
+    {"for", 0, "TIME", "run for this time (90s, 10m, 2h), which the scenarios share",
      COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
     {"shard", 0, "I/N", "run only every Nth seed, starting with the Ith", COMMAND_CUSTOM,
      .take = shard_take, .wants = "I/N with 1 <= I <= N, as in 2/4"},
+
+    COMMAND_HEADING("Resources"),
     {"jobs", 0, "N",
      "worker processes: 1 to 1024 (default: the CPUs that affinity and cgroup quota allow)",
      COMMAND_NUMBER, INTO(jobs), 1, FARM_JOBS_MAX},
     {"budget", 0, "SECONDS",
-     "a run that uses more CPU time, or sleeps that long, is a hang: 1 to 86400 (default 60; "
-     "for programs, 3600)",
+     "report a hang if a run uses more CPU time, or sleeps for longer: 1 to 86400 (default 60; for "
+     "programs, 3600)",
      COMMAND_NUMBER, INTO(budget_ns), 1, 86400, .scale = OCTO_SECOND},
-    {"memory", 0, "MIB", "a run that needs more is a failure: 64 to 65536 (default 1024)",
+    {"memory", 0, "MIB", "fail a run that needs more memory: 64 to 65536 (default 1024)",
      COMMAND_NUMBER, INTO(memory_bytes), 64, 65536, .scale = 1u << 20},
     SIM_CHECKPOINTS_FLAG,
+
+    COMMAND_HEADING("Databases"),
     {"db", 0, "FILE", "store the results in this database, and resume it if it exists",
      COMMAND_TEXT, INTO(db), .wants = FILE_NAME},
     {"mended", 0, "",
      "reuse the --db of an earlier build: discard its results, and run its failures first",
      COMMAND_SWITCH, INTO(mended)},
     {"baseline", 0, "DB",
-     "an earlier database: repeat its failures, and with --for skip its seeds; may be repeated",
+     "repeat the failures of an earlier database, and with --for skip its seeds; may be repeated",
      COMMAND_CUSTOM, .take = baseline_take},
-    {"known", 0, "FILE", "failures whose signatures FILE lists do not fail the farm",
-     COMMAND_CUSTOM, .take = known_take},
+
+    COMMAND_HEADING("What fails the farm"),
+    {"known", 0, "FILE", "expect the failures that FILE lists", COMMAND_CUSTOM, .take = known_take},
+    {"require-complete", 0, "",
+     "exit with status 3 if runs or shards are missing, or a scenario had no run", COMMAND_SWITCH,
+     INTO(require_complete)},
+    {"fail-on-warning", 0, "", "exit with status 1 if a run has a warning", COMMAND_SWITCH,
+     INTO(fail_on_warning)},
+
+    COMMAND_HEADING("Output"),
     {"plans", 0, "FOLDER",
      "write a minimized plan of each failure that is not known, unless the folder has one",
      COMMAND_TEXT, INTO(plans), .wants = FILE_NAME},
@@ -190,23 +203,18 @@ static const struct command_flag flags[] = {
      INTO(outputs[FARM_NDJSON]), .wants = OUTPUT},
     {"junit", 0, "FILE", "write the runs as tests in JUnit XML", COMMAND_TEXT,
      INTO(outputs[FARM_JUNIT]), .wants = OUTPUT},
-    {"pairs", 0, "FILE", "write the pairs of features, faults and probes that never met",
-     COMMAND_TEXT, INTO(outputs[FARM_PAIRS]), .wants = OUTPUT},
     {"html", 0, "FILE", "write a self-contained page with plots", COMMAND_TEXT,
      INTO(outputs[FARM_HTML]), .wants = OUTPUT},
     {"pictures", 0, "",
      "with --html: write a minimized plan and a diagram of each failure group next to the page",
      COMMAND_SWITCH, INTO(pictures)},
+    {"pairs", 0, "FILE",
+     "list the pairs of features, faults and coverage probes that never occurred in one run",
+     COMMAND_TEXT, INTO(outputs[FARM_PAIRS]), .wants = OUTPUT},
     {"relative-paths", 0, "",
-     "replay commands name files as they were given, so that they work in another checkout",
+     "keep paths relative in replay commands, so that they work in another checkout",
      COMMAND_SWITCH, INTO(relative_paths)},
-    {"require-complete", 0, "",
-     "exit with 3 if runs or shards are missing, or a scenario had no run", COMMAND_SWITCH,
-     INTO(require_complete)},
-    {"fail-on-warning", 0, "", "exit with 1 if a run has a warning", COMMAND_SWITCH,
-     INTO(fail_on_warning)},
-    {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
-    {"quiet", 'q', "", "no progress, no summary unless something failed", COMMAND_SWITCH,
+    {"quiet", 'q', "", "print no progress, and a summary only if something failed", COMMAND_SWITCH,
      INTO(quiet)},
 };
 
@@ -216,18 +224,22 @@ static const char usage[] =
     "       %1$s merge OUT IN...";
 
 static const char about[] =
-    "Runs many seeds of many scenarios in parallel. A run that crashes, hangs or needs too much\n"
-    "memory is recorded as a failure. report prints the results of a database. merge combines\n"
-    "the databases of shards, and says which shards are stopped or missing.\n";
+    "Runs many seeds of many scenarios in parallel. A run that crashes, hangs or needs\n"
+    "too much memory is recorded as a failure. 'report' prints the results in a\n"
+    "database. 'merge' combines the databases of shards, and says which are incomplete\n"
+    "or missing.\n";
 
 static const char notes[] =
-    "OCTO_SCENARIO_SEEDS in the environment is the count of seeds of every scenario, where "
-    "neither\n--seeds nor --for is given.\n\n"
-    "Exit status: 0 all properties held, or --known lists every failure; 1 one broke, or a run\n"
-    "crashed, hung or grew too large, or more runs were excused than the scenario allows, or a\n"
-    "check that many runs rely on judged no case, or the median failover took too long; 2 bad\n"
-    "usage or bad input; 3 the farm itself failed, or was interrupted, or --require-complete\n"
-    "found runs missing; 4 more checks were undecided than the scenario allows.\n";
+    "Without --seeds and --for, the variable OCTO_SCENARIO_SEEDS sets the number of\n"
+    "seeds for every scenario.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  every check passed, or --known lists every failure\n"
+    "  1  a run failed, or the runs as a whole did: too many were excused, a check never\n"
+    "     had a case to judge, or the median failover took too long\n"
+    "  2  bad usage or input\n"
+    "  3  the farm failed or was interrupted, or --require-complete found runs missing\n"
+    "  4  more checks were undecided than the scenario allows\n";
 
 static void version_print(const void *values)
 {
@@ -403,6 +415,8 @@ bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **arg
         .name = farm_called,
         .usage = usage,
         .about = about,
+        .examples = "  %1$s --scenario ./test.yaml --for 10m --db night.db --plans failures\n"
+                    "  %1$s report --html night.html night.db\n",
         .notes = notes,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],

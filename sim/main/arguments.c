@@ -84,97 +84,99 @@ static bool command_take(void *values, const char *value)
 #define OUTPUT      "the name of a file, or - for standard output"
 
 static const struct command_flag flags[] = {
-    SIM_SEED_FLAG,
-    {"seeds", 0, "A..B", "every run from seed A to seed B, both included", COMMAND_CUSTOM,
-     .take = seeds_take,
-     .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
-    {"keep-going", 0, "", "with --seeds: do not stop at the first failure", COMMAND_SWITCH,
-     INTO(keep_going)},
-    {"fail-on-warning", 0, "", "exit with 1 if a run has a warning", COMMAND_SWITCH,
-     INTO(fail_on_warning)},
-    {"known", 0, "FILE",
-     "with --seeds, --verify or a folder of plans: failures whose signatures FILE lists are "
-     "expected",
-     COMMAND_TEXT, INTO(known)},
+    COMMAND_HEADING("Search"),
     {"scenario", 0, "NAME|FILE",
-     "what to live through; other flags go over it. Without --seed and --seeds: its seeds",
+     "the system, workload and faults to test; without --seed or --seeds, run as many seeds as the "
+     "scenario asks for",
      COMMAND_CUSTOM, INTO(scenario_name), .take = scenario_take},
-    {"list-scenarios", 0, "", "name the built-in scenarios, a line each", COMMAND_SWITCH,
-     INTO(list_scenarios)},
+    {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
+    SIM_SEED_FLAG,
+    {"seeds", 0, "A..B", "run the seeds from A to B, inclusive", COMMAND_CUSTOM, .take = seeds_take,
+     .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
+    {"keep-going", 0, "", "with --seeds, continue after a failure", COMMAND_SWITCH,
+     INTO(keep_going)},
+    {"known", 0, "FILE",
+     "expect the failures that FILE lists, with --seeds, --verify or a folder of plans",
+     COMMAND_TEXT, INTO(known)},
+    {"fail-on-warning", 0, "", "exit with status 1 if a run has a warning", COMMAND_SWITCH,
+     INTO(fail_on_warning)},
+    {"sweep", 0, "FOLDER",
+     "programs: cut the power at each file operation in turn, and save the plans of failures in "
+     "FOLDER",
+     COMMAND_TEXT, INTO(sweep), .wants = OUTPUT},
     SIM_RUN_FLAGS,
-    {"trace", 0, "FILE",
-     "write one line a transition; - is standard output (the report then goes to standard error)",
-     COMMAND_TEXT, INTO(trace), .wants = OUTPUT},
-    {"html", 0, "FILE",
-     "write the run as a page to look at, for any browser; - is standard output (the report then "
-     "goes to standard error)",
-     COMMAND_TEXT, INTO(html), .wants = OUTPUT},
+
+    COMMAND_HEADING("Replay and verify"),
     {"record", 0, "PLAN",
-     "write everything that was done to the cluster as a plan, a text to read, change and replay; "
-     "- is standard output (the report then goes to standard error)",
-     COMMAND_TEXT, INTO(record), .wants = OUTPUT},
+     "save the run's faults and operations as a plan, a text file that you can edit", COMMAND_TEXT,
+     INTO(record), .wants = OUTPUT},
     {"pack", 0, "FILE",
-     "programs: write a bundle, which has the plan and every file that the run has read",
+     "programs: save a bundle, which holds the plan and every file that the run has read",
      COMMAND_TEXT, INTO(pack)},
-    {"replay", 0, "PLAN",
-     "run what a plan or a bundle says, instead of a seed; - is standard input; a folder: all its "
-     "plans",
+    {"replay", 0, "PLAN", "replay a plan, a bundle, or every plan in a folder; - is standard input",
      COMMAND_TEXT, INTO(replay), .wants = "the name of a file, or - for standard input"},
+    {"strict", 0, "", "with --replay, exit with status 5 if the plan no longer fits the code",
+     COMMAND_SWITCH, INTO(strict)},
     {"verify", 0, "PLAN",
-     "programs: try a plan, or all in a folder, under other schedules, and say whether its failure "
-     "is fixed (status 0), is still there (1), or that it cannot tell (4)",
+     "programs: run a plan, or each one in a folder, under other schedules, and say whether its "
+     "failure is fixed",
      COMMAND_TEXT, INTO(verify)},
-    {"tries", 0, "N", "with --verify: make N tries, not as many as the plan needs: 1 to 100000",
+    {"tries", 0, "N",
+     "with --verify, make exactly N tries: 1 to 100000 (default: as many as the plan needs)",
      COMMAND_NUMBER, INTO(tries), 1, 100000},
     {"near", 0, "N",
-     "programs, with --replay: try the plan's faults under N other schedules, and count the "
-     "failures: 1 to 100000",
+     "programs: with --replay, run the plan under N other schedules and count the failures: 1 to "
+     "100000",
      COMMAND_NUMBER, INTO(near), 1, 100000},
-    {"strict", 0, "", "with --replay: exit with status 5 if the plan is stale", COMMAND_SWITCH,
-     INTO(strict)},
     {"branch", 0, "TIME:SEED",
-     "follow the seed or the plan up to this virtual time, and draw every later decision from this "
-     "other seed, as in 1.5s:7",
+     "follow the run up to a virtual time, then continue with another seed, as in 1.5s:7",
      COMMAND_CUSTOM, .take = branch_take,
      .wants = "a virtual time up to " PLAN_TIME_MAX_TEXT " and a seed, as in 1.5s:7"},
+
+    COMMAND_HEADING("Debug"),
     {"until", 0, "WHERE",
      "stop at 'failure', after an event with this number, at a virtual time such as 4.2s, or for "
      "programs at a trigger such as 'n2 prints \"TEXT\"'",
      COMMAND_TEXT, INTO(until)},
+    {"dump", 0, "NODE", "show a node's state at the stop, or at the end of the run", COMMAND_NUMBER,
+     INTO(dump), 1, OCTO_SIM_NODES_MAX},
     {"exec", 0, "'NODE: COMMAND'",
-     "programs: run a command at the stop, in a copy of the run; up to 16 times", COMMAND_CUSTOM,
-     .take = command_take, .wants = "at most 16 commands"},
+     "programs: run a command at the stop, in a copy of the run; may be given 16 times",
+     COMMAND_CUSTOM, .take = command_take, .wants = "at most 16 commands"},
     {"stacks", 0, "", "programs: print the stacks of all threads at the stop", COMMAND_SWITCH,
      INTO(stacks)},
     {"gdb", 0, "NODE[:PROCESS]",
-     "programs: open gdb at the stop, which can also run backwards; it gets the arguments after --",
+     "programs: open gdb at the stop, and pass it the arguments after --; it can also run "
+     "backwards",
      COMMAND_TEXT, INTO(gdb)},
-    {"dump", 0, "NODE", "show this node's view at --until, or at the end of the run",
-     COMMAND_NUMBER, INTO(dump), 1, OCTO_SIM_NODES_MAX},
-    {"env", 0, "NAME=VALUE", "programs: set this variable for all of them, also in a replay",
+    {"env", 0, "NAME=VALUE", "programs: set an environment variable, also in a replay",
      COMMAND_CUSTOM, .take = env_take, .wants = ENVIRONMENT_WANTS},
-    {"history", 0, "FILE", "programs: write their operations in Jepsen's EDN", COMMAND_TEXT,
-     INTO(history)},
     {"keep", 0, "FOLDER",
-     "programs: save their output and directories in a new folder; with --dump, core files too",
+     "programs: save their output and files in a new folder, and with --dump their core files",
      COMMAND_TEXT, INTO(keep)},
-    {"sweep", 0, "FOLDER",
-     "programs: cut the power at each file operation in turn; plans of failures go to FOLDER",
-     COMMAND_TEXT, INTO(sweep), .wants = OUTPUT},
-    {"calls", 0, "", "programs: the trace has a line for each system call", COMMAND_SWITCH,
-     INTO(calls)},
+
+    COMMAND_HEADING("Output"),
+    {"trace", 0, "FILE", "write a trace, with one line for each event", COMMAND_TEXT, INTO(trace),
+     .wants = OUTPUT},
+    {"calls", 0, "", "programs: add every system call to the trace", COMMAND_SWITCH, INTO(calls)},
+    {"html", 0, "FILE", "write a diagram of the run as an HTML page", COMMAND_TEXT, INTO(html),
+     .wants = OUTPUT},
+    {"history", 0, "FILE", "programs: write the clients' operations in Jepsen's EDN", COMMAND_TEXT,
+     INTO(history)},
+    {"counters", 0, "", "print every counter of a single run, instead of a summary", COMMAND_SWITCH,
+     INTO(counters)},
+    {"json", 0, "", "print one line of JSON for each run, instead of the report", COMMAND_SWITCH,
+     INTO(json)},
+    {"quiet", 'q', "", "print only what went wrong", COMMAND_SWITCH, INTO(quiet)},
+
+    COMMAND_HEADING("Check the simulator"),
+    {"check-determinism", 0, "",
+     "repeat the run in another process, from a checkpoint and from its plan, and compare the "
+     "results",
+     COMMAND_SWITCH, INTO(check_determinism)},
     {"memory-hash", 0, "", "programs: also report a hash of all their memory", COMMAND_SWITCH,
      INTO(memory_hash)},
     SIM_CHECKPOINTS_FLAG,
-    {"check-determinism", 0, "",
-     "run again in another process, at another address, over other memory, saved and restored "
-     "midway, and as a replay of what was recorded; compare",
-     COMMAND_SWITCH, INTO(check_determinism)},
-    {"counters", 0, "", "report every counter of a single run instead of a summary", COMMAND_SWITCH,
-     INTO(counters)},
-    {"json", 0, "", "one JSON object a run, each on a line, instead of the report", COMMAND_SWITCH,
-     INTO(json)},
-    {"quiet", 'q', "", "report only what went wrong", COMMAND_SWITCH, INTO(quiet)},
 };
 
 /* ---- Help and version ------------------------------------------------------------------------ */
@@ -185,22 +187,26 @@ static const struct command_flag flags[] = {
     "       %1$s --scenario NAME|FILE [--seed N|--seeds A..B] [FLAG]..."
 
 static const char usage_with_tools[] =
-    USAGE "\n       %1$s min ...    the shortest run that breaks alike; %1$s min --help"
-          "\n       %1$s farm ...   many runs on every core; %1$s farm --help";
+    USAGE "\n       %1$s min ...    minimize a failure; see %1$s min --help"
+          "\n       %1$s farm ...   run seeds in parallel; see %1$s farm --help";
 
 static const char intro[] =
-    "Runs a whole cluster of %.200s nodes in virtual time, through crashes, partitions and lying\n"
-    "disks that follow from one number, the seed, while oracles watch that nothing promised is\n"
-    "lost. The same seed gives the same run and the same trace hash, on every machine.\n";
+    "Simulates a cluster in virtual time, injects crashes, network faults and disk\n"
+    "faults, and checks that the system keeps its guarantees. A seed decides everything,\n"
+    "so every run can be repeated exactly. Flags marked \"programs\" are for scenarios\n"
+    "that run your own unmodified programs.\n";
 
 static const char ending[] =
-    "Exit status: 0 all properties held (or --until stopped the run before one broke);\n"
-    "1 a property broke; 2 bad usage, a bad plan or scenario, or a file that cannot be written;\n"
-    "3 the simulator itself failed, or two runs of one seed differed; 4 a check ran out of\n"
-    "budget: undecided; 5 with --strict, the plan is stale: the replay did not do what it says.\n"
+    "With --record, --trace and --html, - is standard output, and the report then goes\n"
+    "to standard error. NO_COLOR turns colour off.\n"
     "\n"
-    "A run that breaks a property prints the property, the event, why, and the line that\n"
-    "repeats it. Colour and progress appear only on a terminal; NO_COLOR turns colour off.\n";
+    "Exit status:\n"
+    "  0  every check passed, as far as the run went; with --verify, the failure is fixed\n"
+    "  1  a check failed\n"
+    "  2  bad usage or input, or a file cannot be written\n"
+    "  3  the simulator failed, or two runs of one seed differed\n"
+    "  4  undecided: a check or --verify could not reach a verdict\n"
+    "  5  with --strict, the plan is stale: the replay did not do what it says\n";
 
 const char *sim_build_text(void)
 {
@@ -239,6 +245,9 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .name = program->name,
         .usage = strcmp(program->name, "octo-sim") == 0 ? USAGE : usage_with_tools,
         .about = about,
+        .examples = "  %1$s --seed 42 --nodes 5\n"
+                    "  %1$s --scenario ./test.yaml --seeds 1..100\n"
+                    "  %1$s --replay bug.plan --html bug.html\n",
         .notes = ending,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
@@ -249,13 +258,17 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
     };
     struct command_given given = {.words = NULL};
 
-    const size_t size = (size_t)snprintf(about, sizeof about, intro, program->machine->name);
-    if (user_engine() != NULL)
-        (void)snprintf(
-            about + size, sizeof about - size,
-            "This is an engine (docs/engines.md). Its defaults are --nodes %u --ops %u, and\n"
-            "--host, --unbounded and --machine-memory do not apply.\n",
-            user_engine()->nodes, user_engine()->operations);
+    const size_t size = (size_t)snprintf(about, sizeof about, "%s", intro);
+    if (user_engine() == NULL)
+        (void)snprintf(about + size, sizeof about - size,
+                       "By default, it tests Octo's Raft kernel with the state machine '%.200s'.\n",
+                       program->machine->name);
+    else
+        (void)snprintf(about + size, sizeof about - size,
+                       "This program tests the engine '%.200s' (docs/engines.md).\nIts defaults "
+                       "are --nodes %u --ops %u.\n"
+                       "--host, --unbounded and --machine-memory do not apply.\n",
+                       program->machine->name, user_engine()->nodes, user_engine()->operations);
     program->arguments.command_count = 0;
     const enum command_verdict verdict =
         command_parse(&command, own_count(&program->arguments, argc, argv), argv, program, &given);

@@ -22,46 +22,53 @@ static bool limit_take(void *member, const char *value)
 #define INTO(field) COMMAND_INTO(struct arguments, field)
 
 static const struct command_flag flags[] = {
+    COMMAND_HEADING("The failing run, if no plan is given"),
     SIM_SEED_FLAG,
-    {"scenario", 0, "NAME",
-     "the scenario that it belongs to, as octo-sim has it: a name or a file; the flags below go "
-     "over what it says",
-     COMMAND_TEXT, INTO(scenario), .groups = SIM_GIVEN_RUN},
+    {"scenario", 0, "NAME", "the scenario of the run: a built-in name or a file", COMMAND_TEXT,
+     INTO(scenario), .groups = SIM_GIVEN_RUN},
     SIM_RUN_FLAGS,
-    {"output", 'o', "PLAN", "write the plan there, not to standard output", COMMAND_TEXT,
-     INTO(output)},
-    {"pack", 0, "FILE",
-     "programs: also write it as a bundle, as -o does for a bundle unless the name ends in .plan",
-     COMMAND_TEXT, INTO(pack)},
-    {"html", 0, "FILE", "write the shortest plan's run as a page to look at", COMMAND_TEXT,
-     INTO(html)},
-    {"same-seed", 0, "", "never move to another run or signature, even if that is much shorter",
-     COMMAND_SWITCH, INTO(same_seed)},
-    {"jobs", 0, "N", "processes: 1 to 64 (default: one a core; for programs, one)", COMMAND_NUMBER,
-     INTO(jobs), 1, 64},
+
+    COMMAND_HEADING("Search"),
     {"for", 0, "TIME",
-     "stop after so long (90s, 10m, 2h) with the best so far; 0: when nothing helps any more "
-     "(default 60s; for programs, at least the time of 100 runs)",
+     "stop after this time (90s, 10m, 2h); 0 means no limit (default 60s; for programs, at least "
+     "the time of 100 runs)",
      COMMAND_CUSTOM, INTO(for_ns), .take = limit_take,
      .wants = "a time as 90s, 10m or 2h, or seconds from 0 to 86400"},
+    {"jobs", 0, "N",
+     "the number of processes: 1 to 64 (default: one for each core; for programs, 1)",
+     COMMAND_NUMBER, INTO(jobs), 1, 64},
+    {"same-seed", 0, "",
+     "keep to this run and signature, even if another gives a much shorter plan", COMMAND_SWITCH,
+     INTO(same_seed)},
     SIM_CHECKPOINTS_FLAG,
-    {"json", 0, "", "one JSON object with the figures, instead of the report", COMMAND_SWITCH,
-     INTO(json)},
-    {"quiet", 'q', "", "no report, only the plan", COMMAND_SWITCH, INTO(quiet)},
+
+    COMMAND_HEADING("Output"),
+    {"output", 'o', "PLAN", "write the plan to this file, instead of standard output", COMMAND_TEXT,
+     INTO(output)},
+    {"pack", 0, "FILE",
+     "programs: also write a bundle; if the input is a bundle, -o does so too, unless its name "
+     "ends in .plan",
+     COMMAND_TEXT, INTO(pack)},
+    {"html", 0, "FILE", "write a diagram of the minimized run as an HTML page", COMMAND_TEXT,
+     INTO(html)},
+    {"json", 0, "", "print the result as JSON, instead of the report", COMMAND_SWITCH, INTO(json)},
+    {"quiet", 'q', "", "print only the plan", COMMAND_SWITCH, INTO(quiet)},
 };
 
 static const char intro[] =
-    "Takes a run that violates a property, from its seed or its plan, and looks for the shortest\n"
-    "plan with the same failure: fewer nodes, fewer faults, and only the client operations that\n"
-    "it needs. Prints the plan, with commands and faults that you can edit, and its story,\n"
-    "which marks the point of no return: the time from which the failure was nearly certain.\n";
+    "Minimizes a failing run: it removes nodes, faults and client operations for as long\n"
+    "as the same failure occurs. It prints a plan that you can edit and replay, and a\n"
+    "story of the events that led to the failure.\n";
 
 static const char ending[] =
-    "Ctrl-C stops the search and leaves the best so far. The result does not depend on --jobs,\n"
-    "nor, unless time runs out, on the speed of the machine.\n"
+    "Ctrl-C stops the search, and keeps the best plan so far. Unless time runs out, the\n"
+    "result does not depend on --jobs or on the computer's speed.\n"
     "\n"
-    "Exit status: 0 a plan was made; 1 the run breaks nothing; 2 bad usage or bad input; 3 the\n"
-    "minimizer itself failed.\n";
+    "Exit status:\n"
+    "  0  a plan was written\n"
+    "  1  the run does not fail\n"
+    "  2  bad usage or input\n"
+    "  3  the minimizer failed\n";
 
 /* format has one %s, for word. */
 static _Noreturn void refuse(const char *format, const char *word)
@@ -78,6 +85,8 @@ static uint32_t take_all(struct arguments *arguments, int argc, char **argv)
         .usage = "%1$s [--seed N] [--nodes N] [--ops N] [--faults MIX] [FLAG]...\n"
                  "       %1$s PLAN [FLAG]...",
         .about = intro,
+        .examples = "  %1$s --scenario ./test.yaml --seed 7 -o bug.plan\n"
+                    "  %1$s long.plan --for 10m -o bug.plan\n",
         .notes = ending,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],

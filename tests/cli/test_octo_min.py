@@ -40,7 +40,7 @@ octo_min = functools.partial(execute, PROGRAM)
 
 
 def help_flags():
-    return set(re.findall(r"--[a-z-]+", octo_min("--help").stdout.split("Flags")[1])) - {"--flag"}
+    return set(re.findall(r"--[a-z-]+", octo_min("--help").stdout))
 
 
 class Usage(unittest.TestCase):

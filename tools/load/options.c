@@ -20,46 +20,56 @@
     }
 
 static const struct command_flag flags[] = {
+    COMMAND_HEADING("Servers"),
     ROW("connect", 0, "HOST:PORT,...", COMMAND_LINE_ONLY, connect, 0, 0,
-        "the nodes (default: those of tools/cluster, " CONNECT ")"),
+        "the nodes (default: those of tools/cluster, " CONNECT
+        "the addresses of the nodes (default " CONNECT ")"),
     ROW("at", 0, "PLACE", COMMAND_LINE_ONLY, at, 0, 0,
-        "which node the clients use: leader (default) follows it; spread: each its own; first: the "
-        "first of the list that is there"),
-    ROW("clients", 'c', "N", COMMAND_NUMBER, clients, 1, 100000, "connections (default 64)"),
-    ROW("pipeline", 0, "N", COMMAND_NUMBER, pipeline, 1, 1000,
-        "operations of a client that are on their way at a time (default 1)"),
-    ROW("time", 't', "TIME", COMMAND_DURATION, time_ns, SECOND_NS / 10, 7 * 86400 * SECOND_NS,
-        "how long (default 10s)"),
-    ROW("rate", 0, "N/s", COMMAND_LINE_ONLY, rate_text, 0, 0,
-        "operations a second, of all clients; latencies count from when each was due (default: "
-        "the next one when one is answered)"),
-    ROW("mix", 0, "KIND=N,...", COMMAND_LINE_ONLY, mix, 0, 0,
-        "how many of which: get, set, cas (SET ... IFEQ), append, del (default get=50,set=50)"),
-    ROW("keys", 0, "N", COMMAND_NUMBER, keys, 1, 100000000, "different keys (default 1000)"),
-    ROW("value-bytes", 0, "N", COMMAND_NUMBER, value_bytes, 1, 1048576,
-        "of a value that is set (default 256)"),
-    ROW("read", 0, "HOW", COMMAND_LINE_ONLY, read, 0, 0,
-        "linearizable (default), or stale: from the state of the node that is asked (READONLY)"),
-    ROW("timeout", 0, "TIME", COMMAND_DURATION, timeout_ns, SECOND_NS / 100, 3600 * SECOND_NS,
-        "an operation without an answer for so long is given up: its outcome is unknown (default "
-        "5s)"),
-    ROW("history", 0, "FILE", COMMAND_LINE_ONLY, history, 0, 0,
-        "record every operation, for octo-check; on keys of its own"),
+        "where clients connect: leader (default), spread (over all nodes), or first (the first "
+        "node that answers)"),
     ROW("password-file", 0, "FILE", COMMAND_LINE_ONLY, password_file, 0, 0,
-        "its first line is told to the nodes (AUTH)"),
+        "authenticate with the first line of this file"),
+    ROW("timeout", 0, "TIME", COMMAND_DURATION, timeout_ns, SECOND_NS / 100, 3600 * SECOND_NS,
+        "give up on an operation after this time, with an unknown outcome (default 5s)"),
+
+    COMMAND_HEADING("Load"),
+    ROW("clients", 'c', "N", COMMAND_NUMBER, clients, 1, 100000,
+        "the number of connections (default 64)"),
+    ROW("pipeline", 0, "N", COMMAND_NUMBER, pipeline, 1, 1000,
+        "the number of operations in flight on each connection (default 1)"),
+    ROW("time", 't', "TIME", COMMAND_DURATION, time_ns, SECOND_NS / 10, 7 * 86400 * SECOND_NS,
+        "the duration of the test (default 10s)"),
+    ROW("rate", 0, "N/s", COMMAND_LINE_ONLY, rate_text, 0, 0,
+        "operations per second, over all clients; latency counts from the scheduled start "
+        "(default: as fast as replies arrive)"),
+
+    COMMAND_HEADING("Operations"),
+    ROW("mix", 0, "KIND=N,...", COMMAND_LINE_ONLY, mix, 0, 0,
+        "the weights of get, set, cas (SET ... IFEQ), append and del (default get=50,set=50)"),
+    ROW("keys", 0, "N", COMMAND_NUMBER, keys, 1, 100000000, "the number of keys (default 1000)"),
+    ROW("value-bytes", 0, "N", COMMAND_NUMBER, value_bytes, 1, 1048576,
+        "the size of each value (default 256)"),
+    ROW("read", 0, "HOW", COMMAND_LINE_ONLY, read, 0, 0,
+        "linearizable (default), or stale to read a node's local state (READONLY)"),
     ROW("seed", 0, "N", COMMAND_NUMBER, seed, 0, UINT64_MAX,
-        "draws the same kinds and keys again (default: drawn)"),
-    ROW("json", 0, "", COMMAND_SWITCH, json, 0, 0, "one JSON object instead of the table"),
+        "repeat a choice of operations and keys (default: random)"),
+
+    COMMAND_HEADING("Output"),
+    ROW("history", 0, "FILE", COMMAND_LINE_ONLY, history, 0, 0,
+        "use fresh keys, and record every operation for octo-check"),
+    ROW("json", 0, "", COMMAND_SWITCH, json, 0, 0, "print JSON instead of the table"),
 };
 
 const struct command load_command = {
     .name = "octo-load",
     .usage = "octo-load [FLAG]...",
-    .about = "Drives a cluster of octod, or a Redis server: prints operations a second and their\n"
-             "latencies, and records the history for octo-check.\n",
-    .notes =
-        "Exit status: 0 done, even if operations failed; 2 bad usage; 3 no server answered, or\n"
-        "the history could not be written.\n",
+    .about = "Generates load for a cluster of octod or a Redis server, and prints throughput and\n"
+             "latency. It can record a history for octo-check.\n",
+    .examples = "  %1$s --connect 127.0.0.1:7001 --clients 16 --time 30s --history load.history\n",
+    .notes = "Exit status:\n"
+             "  0  the test ran, even if operations failed\n"
+             "  2  bad usage\n"
+             "  3  no server answered, or the history could not be written\n",
     .flags = flags,
     .flag_count = sizeof flags / sizeof flags[0],
 };

@@ -25,9 +25,9 @@ int octoctl_snapshot(int argc, char **argv)
     const struct command command = {
         .name = "octoctl snapshot",
         .usage = "octoctl snapshot DIR...",
-        .about = "Has the nodes that run on these directories take a snapshot, and waits until it\n"
-                 "is durable. All that clients were told is done by now is in it. Nodes take\n"
-                 "snapshots by themselves, too, when their logs have grown.\n",
+        .about =
+            "Takes a snapshot on each of these nodes, and waits until it is durable. It holds\n"
+            "every write acknowledged so far. Nodes also take snapshots as their logs grow.\n",
         .words_max = DIRECTORIES_MAX,
     };
     const char *directories[DIRECTORIES_MAX];
@@ -66,12 +66,10 @@ struct backup {
 };
 
 static const struct command_flag backup_flags[] = {
-    {"output", 'o', "FILE",
-     "where the backup goes; a file of that name is replaced when it is whole", COMMAND_TEXT,
-     COMMAND_INTO(struct backup, output)},
-    {"before-crash", 0, "",
-     "of a stopped node: the state before the entry in which its process died", COMMAND_SWITCH,
-     COMMAND_INTO(struct backup, before_crash)}};
+    {"output", 'o', "FILE", "write the backup to this file, which is replaced atomically",
+     COMMAND_TEXT, COMMAND_INTO(struct backup, output)},
+    {"before-crash", 0, "", "for a stopped node, save the state before the entry that crashed it",
+     COMMAND_SWITCH, COMMAND_INTO(struct backup, before_crash)}};
 
 int octoctl_backup(int argc, char **argv)
 {
@@ -79,9 +77,9 @@ int octoctl_backup(int argc, char **argv)
         .name = "octoctl backup",
         .usage = "octoctl backup DIR -o FILE [--before-crash]",
         .about =
-            "Copies the state of the node on this directory into one file: all that clients were\n"
-            "told is done when the command began. The file holds every key and value: keep it as\n"
-            "you keep the data. octoctl restore makes a new cluster of it.\n",
+            "Copies a node's state into one file, with every write that was acknowledged before\n"
+            "the command began. The file holds all keys and values, so protect it like the data.\n"
+            "'octoctl restore' creates a new cluster from it.\n",
         .flags = backup_flags,
         .flag_count = 2,
         .words_max = 1,
@@ -122,14 +120,14 @@ struct restore {
 static const struct command_flag founders_flag = {
     .name = "founders",
     .value = "ID,ID...",
-    .help = "the voters of the new cluster; give the same list on every machine",
+    .help = "the voters of the new cluster; give the same list for every node",
     .kind = COMMAND_LINE_ONLY,
     COMMAND_INTO(struct restore, founders)};
 
 static const struct command_flag reset_time_flag = {
     .name = "reset-time",
     .value = "",
-    .help = "set a cluster time that is ahead back; give it on every machine",
+    .help = "reset a cluster time that lies in the future; give it for every node",
     .kind = COMMAND_SWITCH,
     COMMAND_INTO(struct restore, reset_time)};
 
@@ -217,14 +215,14 @@ int octoctl_restore(int argc, char **argv)
         .name = "octoctl restore",
         .usage = "octoctl restore --config FILE BACKUP [FLAG]...",
         .about =
-            "Creates the directory of a new node from a backup. Run it once on each machine, with\n"
+            "Creates the directory of a new node from a backup. Run it once for each node, with\n"
             "the same file. The nodes form a new cluster with the keys and values of the backup.\n"
             "They reject nodes of the old cluster, and nodes that were made by 'octoctl init' or\n"
             "from another backup.\n"
             "The founding members are the members in the backup, unless --founders names others.\n"
             "The command prints them.\n",
         .flags = flags,
-        .flag_count = settings_flag_count + 2,
+        .flag_count = settings_flag_count + 3,
         .words_max = 1,
     };
     const char *file = NULL;
@@ -235,8 +233,9 @@ int octoctl_restore(int argc, char **argv)
 
     octo_assert(command.flag_count <= COMMAND_FLAGS_MAX);
     memcpy(flags, settings_flags, settings_flag_count * sizeof *flags);
-    flags[settings_flag_count] = founders_flag;
-    flags[settings_flag_count + 1] = reset_time_flag;
+    flags[settings_flag_count] = (struct command_flag)COMMAND_HEADING("The new cluster");
+    flags[settings_flag_count + 1] = founders_flag;
+    flags[settings_flag_count + 2] = reset_time_flag;
     const enum command_verdict verdict =
         settings_read(&command, argc, argv, &restore.settings, &given);
     if (verdict != COMMAND_RUN)
@@ -268,12 +267,11 @@ int octoctl_recover(int argc, char **argv)
         .name = "octoctl recover",
         .usage = "octoctl recover PLACE... -o FILE",
         .about =
-            "When most nodes of a cluster are lost for good: makes a backup of the one that lacks\n"
-            "the least, of those that are left. Each PLACE is the directory of a node, which is\n"
-            "stopped, or a backup of one from another machine. Writes that were acknowledged by\n"
-            "lost nodes alone are lost; writes that were on their way may be done. octoctl "
-            "restore\n"
-            "makes a new cluster of it, which refuses nodes of the old one.\n",
+            "After the permanent loss of a majority, makes a backup of the surviving node with\n"
+            "the most recent log. Each PLACE is the directory of a stopped node, or a backup of\n"
+            "one. Writes that only the lost nodes had are lost, and writes that were in flight\n"
+            "may take effect. 'octoctl restore' then creates a new cluster, which rejects nodes\n"
+            "of the old one.\n",
         .flags = backup_flags,
         .flag_count = 1,
         .words_max = DIRECTORIES_MAX,

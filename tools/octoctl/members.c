@@ -110,14 +110,14 @@ int octoctl_members(int argc, char **argv)
         .name = "octoctl members",
         .usage = "octoctl members DIR [add ADDRESS KEY [CLIENTS]|promote N|demote N|remove N]",
         .about =
-            "Shows who belongs to the cluster, or changes it while it serves. Any node can be\n"
-            "asked; it passes a change on. 'add' makes a learner, which gets all data\n"
-            "and does not vote: it listens for nodes at ADDRESS and for clients at CLIENTS,\n"
-            "and KEY is the file of its public key. 'promote' has it vote when it has caught\n"
-            "up. 'demote' makes a voter a learner, 'remove' ends a membership for good:\n"
-            "numbers are not given again. Each returns when the change is done. A change is\n"
-            "refused if the resulting voters would lack a responsive majority or a node that\n"
-            "may lead.\n",
+            "Lists the members of a running cluster, or changes them. Any node accepts a change.\n"
+            "  add      adds a learner, which gets all data but does not vote. It listens for\n"
+            "           nodes at ADDRESS and for clients at CLIENTS. KEY is its public key file.\n"
+            "  promote  makes a learner a voter, once it has caught up\n"
+            "  demote   makes a voter a learner\n"
+            "  remove   removes a member permanently; its ID is never reused\n"
+            "The command returns when the change is done. A change is refused if the resulting\n"
+            "voters would lack a responsive majority, or a node that may lead.\n",
         .flags = &force_flag,
         .flag_count = 1,
         .words_max = 5,

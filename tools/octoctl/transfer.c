@@ -60,10 +60,8 @@ int octoctl_campaign(int argc, char **argv)
     const struct command command = {
         .name = "octoctl campaign",
         .usage = "octoctl campaign DIR",
-        .about =
-            "Has the node that runs on this directory stand for election at once, where no leader\n"
-            "has been heard for an election time-out. Where there is one, it has to hand over:\n"
-            "octoctl transfer.\n",
+        .about = "Makes this node start an election now, if it has not heard from a leader for an\n"
+                 "election timeout. To replace a working leader, use 'octoctl transfer'.\n",
         .words_max = 1,
     };
     const char *directory;

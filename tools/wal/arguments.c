@@ -15,18 +15,22 @@ static bool copy_take(void *member, const char *value)
 #define INTO(field) COMMAND_INTO(struct tool_arguments, field)
 
 static const struct command_flag flags[] = {
-    {"topic", 0, "TOPIC", "dump: main or recovery; only what that topic holds", COMMAND_CUSTOM,
+    COMMAND_HEADING("What to dump"),
+    {"topic", 0, "TOPIC", "only one copy of the log: main or recovery", COMMAND_CUSTOM,
      INTO(log_copies), .take = copy_take, .wants = "main or recovery"},
-    {"segment", 0, "N", "dump: only segment N", COMMAND_NUMBER, INTO(segment), 1, UINT32_MAX},
-    {"from", 0, "SEQ", "dump: only records of sequence SEQ and above", COMMAND_NUMBER, INTO(from),
-     0, UINT64_MAX},
-    {"limit", 0, "N", "dump: at most N records", COMMAND_NUMBER, INTO(limit), 1, UINT64_MAX},
-    {"cluster", 0, "ID",
-     "whose directory it is, where the identity is damaged; where it is not, they are compared",
-     COMMAND_NUMBER, INTO(cluster), 1, UINT64_MAX},
-    {"node", 0, "N", "likewise: its number", COMMAND_NUMBER, INTO(node), 1, OCTO_NODE_ID_MAX},
-    {"json", 0, "", "JSON, one object a line", COMMAND_SWITCH, INTO(json)},
-    {"quiet", 'q', "", "dump: no heading; verify: only damage; explain: no hints", COMMAND_SWITCH,
+    {"segment", 0, "N", "only segment N", COMMAND_NUMBER, INTO(segment), 1, UINT32_MAX},
+    {"from", 0, "SEQ", "only records from this sequence number on", COMMAND_NUMBER, INTO(from), 0,
+     UINT64_MAX},
+    {"limit", 0, "N", "at most N records", COMMAND_NUMBER, INTO(limit), 1, UINT64_MAX},
+
+    COMMAND_HEADING(
+        "Identity (needed if the identity file is damaged, and otherwise compared with it)"),
+    {"cluster", 0, "ID", "the ID of the cluster", COMMAND_NUMBER, INTO(cluster), 1, UINT64_MAX},
+    {"node", 0, "N", "the ID of the node", COMMAND_NUMBER, INTO(node), 1, OCTO_NODE_ID_MAX},
+
+    COMMAND_HEADING("Output"),
+    {"json", 0, "", "print one JSON object per line", COMMAND_SWITCH, INTO(json)},
+    {"quiet", 'q', "", "leave out headings, undamaged files and hints", COMMAND_SWITCH,
      INTO(quiet)},
 };
 
@@ -35,14 +39,18 @@ static const char usage[] = "%1$s dump DIR [--topic TOPIC] [--segment N] [--from
                             "       %1$s explain DIR";
 
 static const char about[] =
-    "Looks at a node's directory and changes nothing. dump prints one line a record of the\n"
-    "log; verify checks every file, says what is damaged, whether its twin has it and what a\n"
-    "node would do about it; explain tells what happened here and what the next start does.\n";
+    "Inspects a node's directory without changing it.\n"
+    "  dump     prints one line for each record of the log\n"
+    "  verify   checks every file, and says whether a node could repair the damage\n"
+    "  explain  says what happened to the node, and what its next start will do\n";
 
-static const char notes[] =
-    "Exit status: 0 all is sound; 1 something is damaged, or the node would not start;\n"
-    "2 bad usage, or no directory of a node; 3 the program itself failed. dump: 1 never.\n"
-    "Colour appears only on a terminal; NO_COLOR turns it off.\n";
+static const char notes[] = "NO_COLOR turns colour off.\n"
+                            "\n"
+                            "Exit status:\n"
+                            "  0  nothing is damaged; dump also returns this if something is\n"
+                            "  1  something is damaged, or the node would not start\n"
+                            "  2  bad usage, or DIR is not the directory of a node\n"
+                            "  3  the program failed\n";
 
 static bool word_parse(struct tool_arguments *arguments, const char *word)
 {
@@ -84,6 +92,8 @@ bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv)
         .name = tool_name,
         .usage = usage,
         .about = about,
+        .examples = "  %1$s verify /var/lib/octo\n"
+                    "  %1$s dump /var/lib/octo --from 1000 --limit 20\n",
         .notes = notes,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
