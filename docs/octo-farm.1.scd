@@ -61,7 +61,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Run this built-in scenario or scenario file, or _all_ built-in scenarios. May be
 	repeated. Default: all.
 
-*--host* _HOST_
+*--host* _ENGINE_
 	Run the scenarios with this engine instead of their own: _kernel_, _server_, or _any_
 	to let each seed choose (see *octo-sim*(1)). A scenario that needs the other engine is
 	an error if it was named, and is left out of _all_.

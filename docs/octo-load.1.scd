@@ -38,7 +38,7 @@ if the failures continue.
 
 *octo-load* asks each node five times per second, on a separate connection,
 whether it is the leader. A node's _silence_ is a period in which it answered
-neither these probes nor any operation.
+neither these requests nor any operation.
 
 On SIGINT or SIGTERM, *octo-load* waits for the operations in flight and prints
 its report. A second signal makes it report immediately.

@@ -90,8 +90,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	List the built-in scenarios with a one-line summary of each. With *--json*,
 	print one object per line.
 
-*--host* _HOST_
-	Select the engine, which is what runs on each node. _HOST_ is one of:
+*--host* _ENGINE_
+	Select the engine, which is what runs on each node. _ENGINE_ is one of:
 
 	- *server*: the whole server of *octod*(1) and libocto, with its client
 	  connections, peers, administration commands and restarts.

@@ -154,7 +154,7 @@ static const struct command_flag flags[] = {
     {"scenario", 0, "NAME", "a built-in scenario, a file, or all (default); may be repeated",
      COMMAND_CUSTOM, .take = scenario_take},
     {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
-    SIM_HOST_FLAG("override the host of the scenarios: kernel, server or any", INTO(host)),
+    SIM_HOST_FLAG("override the engine of the scenarios: kernel, server or any", INTO(host)),
     {"seeds", 0, "A..B", "run the seeds from A to B (default: as many as each scenario asks for)",
      COMMAND_CUSTOM, .take = seeds_take,
      .wants = "A..B with whole numbers A <= B up to 9223372036854775807"},

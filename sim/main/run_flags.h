@@ -20,7 +20,7 @@
     {"no-checkpoints", 0, "", "start the programs anew for every run; the results are the same",   \
      COMMAND_SWITCH, INTO(no_checkpoints)}
 #define SIM_HOST_FLAG(help, into)                                                                  \
-    {"host", 0, "HOST", (help), COMMAND_CUSTOM, into, .take = sim_host_take,                       \
+    {"host", 0, "ENGINE", (help), COMMAND_CUSTOM, into, .take = sim_host_take,                     \
      .wants = "kernel, server or any", .groups = SIM_GIVEN_RUN}
 #define SIM_RUN_FLAGS                                                                              \
     COMMAND_HEADING("Cluster and faults (these override the scenario)"),                           \
