@@ -20,8 +20,8 @@ octo-sim - simulate a replicated cluster under injected faults, reproducibly fro
 with the built-in key-value state machine; the network, disks, clocks and clients
 are simulated. A program that links the simulator with its own state machine
 accepts the same flags. A scenario with *host: programs* runs unmodified Linux
-programs instead; see @manual@/docs/programs.md. Octo can generate their
-operations; see @manual@/docs/workloads.md.
+programs instead; see @manual@/docs/programs/reference.md. Octo can generate their
+operations; see @manual@/docs/programs/workloads.md.
 
 Every random choice is derived from one number, the _seed_. That includes crashes,
 partitions, message delays, lost or torn sectors and failed fsyncs. Checkers called
@@ -168,7 +168,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--pack* _FILE_
 	Programs: write a _bundle_, which holds the plan and every file that the run
 	has read. The files from outside the system's folders are listed
-	(@manual@/docs/bundles.md).
+	(@manual@/docs/programs/bundles.md).
 
 *--replay* _PLAN_
 	Run a plan or a bundle instead of a seed. A bundle runs the programs in it, so
@@ -220,7 +220,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--until* _WHERE_
 	Stop at *failure*, after the event with this number, or at a virtual time such as
 	*4.2s*. Programs also stop at a trigger such as *'n2 prints "TEXT"'*
-	(@manual@/docs/debugging.md). If no property has been violated by then, the
+	(@manual@/docs/programs/debugging.md). If no property has been violated by then, the
 	verdict is *ok* up to that event. One of Octo's own servers first finishes its
 	turn, which may take a few more events. For an anomaly in the history of programs,
 	*failure* is where the wrong operation completes, and the report covers the whole run.
@@ -387,16 +387,16 @@ _operations_, _excused_cases_
 
 _probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _absent_nodes_, _missing_evidence_, _missed_faults_, _failed_actions_, _cpuid_leaks_
 	Only for programs: objects that map each probe and each refused call to its count, and the subject of each
-	warning to its runs (@manual@/docs/programs.md).
+	warning to its runs (@manual@/docs/programs/reference.md).
 
 _assertions_, _never_held_, _late_signals_
 	Only for programs: the number of their assertions, a list of those that never
-	held, and a warning (@manual@/docs/assertions.md).
+	held, and a warning (@manual@/docs/programs/assertions.md).
 
 _vary_
 	Only for a scenario with that section: the value of each variable. In a summary,
 	it has the _runs_ and the _failed_ runs of each value, and so has each signature
-	in _groups_ (@manual@/docs/vary.md).
+	in _groups_ (@manual@/docs/programs/vary.md).
 
 _availability_
 	An object that shows how much of the run this property has checked: the virtual
@@ -428,7 +428,7 @@ _differs_at_, _differs_first_ and _differs_second_ describe the first difference
 	With *--strict*: the plan is stale.
 
 If a user's state machine gets a fatal signal, the program writes its report and
-its files, and then ends with that signal. @manual@/docs/machines.md lists the
+its files, and then ends with that signal. @manual@/docs/linked/machines.md lists the
 exceptions.
 
 # ENVIRONMENT
@@ -451,7 +451,7 @@ exceptions.
 
 *OCTO_COMPUTE_SECONDS*
 	The CPU time for which a simulated program may compute without a system call: 2 to
-	30, which is the default (@manual@/docs/threads.md).
+	30, which is the default (@manual@/docs/programs/threads.md).
 
 *OCTO_GDB*
 	The program that *--gdb* starts. The default is *gdb*.

@@ -213,4 +213,4 @@ directory, _DIR_.
 
 # SEE ALSO
 
-*octod*(1), *octo-wal*(1). @manual@/docs/running.md describes the operating procedures.
+*octod*(1), *octo-wal*(1). @manual@/docs/kernel/running.md describes the operating procedures.

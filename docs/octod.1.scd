@@ -82,7 +82,7 @@ follows as the next argument or after *=*.
 	A second port for clients, with the same password and TLS settings. There,
 	ROLE answers _sentinel_, which redis-rs requires, and a node without a
 	leader closes every connection. It is disabled by default. See
-	@manual@/docs/clients.md.
+	@manual@/docs/kernel/clients.md.
 
 *--node-listen* _HOST:PORT_
 	The address for peer connections. The default is this node's address in the
@@ -96,7 +96,7 @@ follows as the next argument or after *=*.
 *--metrics-listen* _HOST:PORT_
 	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
 	that is only a port listens on loopback. The endpoints are disabled by default.
-	@manual@/docs/running.md describes the metrics and provides alerting rules.
+	@manual@/docs/kernel/running.md describes the metrics and provides alerting rules.
 
 *--key-file* _FILE_
 	This node's private key. The default is _key_ in the data directory.
@@ -297,10 +297,10 @@ $ octoctl init --config /etc/octo/octod.yaml
 $ octod --config /etc/octo/octod.yaml
 ```
 
-@manual@/docs/running.md covers systemd, backups, upgrades and alerts.
+@manual@/docs/kernel/running.md covers systemd, backups, upgrades and alerts.
 
 # SEE ALSO
 
 *octoctl*(1), *octo-load*(1), *octo-wal*(1), *redis-cli*(1).
-@manual@/docs/clients.md lists the supported commands.
-@manual@/docs/library.md describes *SESSION*, *ONCE* and *AWAIT*.
+@manual@/docs/kernel/clients.md lists the supported commands.
+@manual@/docs/kernel/library.md describes *SESSION*, *ONCE* and *AWAIT*.

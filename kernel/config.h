@@ -63,7 +63,7 @@ struct octo_config {
     uint32_t segments_max;
     /* If this is set, the node acknowledges records as soon as they are durable and writes the
      * commit marker later. That saves one fsync, but after a torn tail the node has to recover from
-     * its peers. Leave it off unless you have measured a benefit (docs/guarantees.md). */
+     * its peers. Leave it off unless you have measured a benefit (docs/kernel/guarantees.md). */
     bool marker_lazy;
 
     /* The node takes a snapshot after applying this many entries since the previous one. 0 disables
@@ -171,7 +171,7 @@ struct octo_config {
     /* If any member sets this, the state machine's version rises only after an UPGRADE event. */
     bool defers_upgrade;
 
-    /* The next seven fields are for large states (docs/running.md). 0 disables each of them. */
+    /* The next seven fields are for large states (docs/kernel/running.md). 0 disables each. */
 
     /* The state machine has this many GiB on top of machine_memory_bytes, which must then be at
      * least 64. The sum is at most OCTO_ALLOCATOR_BYTES_MAX. It requires `versions` and
@@ -200,8 +200,8 @@ struct octo_config {
     octo_time_ns snapshot_pause_ns;
 
     /* Set this only if every member runs release 0.3.0 or later. A leader may then commit without
-     * an entry of its own term when no-ops have filled the log (docs/guarantees.md). Members with
-     * `versions` report their release, and do not need it. */
+     * an entry of its own term when no-ops have filled the log (docs/kernel/guarantees.md). Members
+     * with `versions` report their release, and do not need it. */
     bool all_upgraded;
 };
 

@@ -289,7 +289,7 @@ struct octo_effect {
             /* The status is one of the following:
              * - OK: the session was opened or closed.
              * - NOT_LEADER, NOT_READY, FULL: retry on another node or later.
-             * - OLD_RELEASE: not all members are known to be upgraded (docs/guarantees.md).
+             * - OLD_RELEASE: not all members are known to be upgraded (docs/kernel/guarantees.md).
              * - SESSIONS_FULL: the session table is full.
              * - SESSION_GONE: the session was already closed or had expired.
              *

@@ -162,7 +162,7 @@ struct octo_machine {
     void (*destroy)(struct octo_machine_context *context);
 
     /* freeze lets the node apply commands while it writes a snapshot. If it is NULL, applying waits
-     * for the snapshot. examples/blocks.c and docs/running.md show its use.
+     * for the snapshot. examples/blocks.c and docs/kernel/running.md show its use.
      *
      * From this call on, the state machine must preserve the present state for snapshot, usually by
      * saving each part before apply first changes it (copy on write). freeze should take little

@@ -9,7 +9,7 @@ faults:
   kill: on
 schedule:
   crash-elected-rate: 100%
-  to: 50s                    # The segments hold the boots of that time (docs/guarantees.md, "Known limitations").
+  to: 50s                    # The segments hold the boots of that time (docs/kernel/guarantees.md).
 clients:
   count: 2
   duration: 50s

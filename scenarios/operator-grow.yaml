@@ -1,4 +1,4 @@
-# One server becomes a cluster of 15, as docs/running.md describes it, while nodes crash and the network splits.
+# One server becomes a cluster of 15, as docs/kernel/running.md describes it, while nodes crash and the network splits.
 name: operator-grow
 summary: An operator grows a cluster from one server to 15
 host: server

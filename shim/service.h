@@ -59,9 +59,9 @@ struct octo_service_options {
     const struct octo_rpc_options *rpc; /* This enables RPCs between nodes (shim/rpc.h). */
 
     /* If this is set, the node also serves Redis clients at client_listen, as octod does. They
-     * reach your state machine with PROPOSE and QUERY (docs/library.md). The node keeps 256 of the
-     * process's file descriptors free, and accepts fewer than clients_max connections if it has to.
-     */
+     * reach your state machine with PROPOSE and QUERY (docs/kernel/library.md). The node keeps 256
+     * of the process's file descriptors free, and accepts fewer than clients_max connections if it
+     * has to. */
     bool listen;
 
     /* applied is called when this node has applied the log up to `index`, whichever node or client

@@ -1,5 +1,5 @@
-/* This interface runs your own protocol or storage engine in the simulator. docs/engines.md is the
- * tutorial, and examples/engines/ has complete programs.
+/* This interface runs your own protocol or storage engine in the simulator. docs/linked/tutorial.md
+ * is the tutorial, and examples/engines/ has complete programs.
  *
  * You describe a node in a struct octo_engine and pass that to octo_engine_main. The simulator
  * calls the node's callbacks one at a time, in virtual time. A callback acts by calling the
@@ -12,7 +12,7 @@
  * A power loss in a blocking call, octo_exit and a failed check leave the callback with longjmp, so
  * its language must survive that. C does. C++ and Rust do too, but their destructors do not run.
  * Python, Go, Java and other languages with an interpreter or a managed stack do not: test those as
- * unmodified programs (docs/programs.md).
+ * unmodified programs (docs/programs/reference.md).
  */
 #ifndef OCTO_SIM_ENGINE_H
 #define OCTO_SIM_ENGINE_H

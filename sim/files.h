@@ -1,4 +1,4 @@
-/* These are the disks of an engine's nodes (sim/engine.h). docs/engine-reference.md is the guide.
+/* These are the disks of an engine's nodes (sim/engine.h). docs/linked/reference.md is the guide.
  *
  * Each node has a file system of its own, which is empty at first and survives crashes. An engine
  * without a file format can use the record log at the end of this header instead.

@@ -141,7 +141,7 @@ struct octo_machine_tests {
     /* parse is the inverse of `text` for a command without a result. It writes the command and
      * returns true, or returns false if the '\0'-terminated text is not a command. With it, plans
      * store commands as text alone, so they survive a change of the encoding. Without it, plans
-     * store the bytes as well (docs/failures.md). */
+     * store the bytes as well (docs/plans.md). */
     bool (*parse)(const char *text, struct octo_buffer *command);
 
     /* This is the previous release of the state machine. It must have the same name, a lower

@@ -1,5 +1,5 @@
 /* A plan lists the faults, delays and client requests of one run, in a text format that can be
- * read, edited and stored. docs/failures.md describes the format.
+ * read, edited and stored. docs/plans.md describes the format.
  *
  * A plan consists of a header, which describes the cluster and selects a base, and one line for
  * each decision that differs from that base. The base is one of the following:

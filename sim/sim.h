@@ -230,7 +230,7 @@ enum octo_sim_action {
     OCTO_SIM_UPGRADE, /* The node restarts with the current kernel; see OCTO_TUNE_RELEASE. */
     /* The node restarts without its log. At most a minority of the nodes may lose data. */
     OCTO_SIM_ERASE_LOG,
-    /* These are only for unmodified programs (docs/clusters.md). */
+    /* These are only for unmodified programs (docs/programs/clusters.md). */
     OCTO_SIM_TERMINATE, /* The node is stopped in good order, and stays down. */
     OCTO_SIM_ROLL_BACK, /* The node restarts with the release that it had before its upgrade. */
     OCTO_SIM_RUN,       /* An action of the operator begins. */
@@ -340,7 +340,7 @@ enum octo_sim_host {
     OCTO_SIM_HOST_PROGRAMS = 3,
 };
 
-/* This selects the servers that use QUIC with their peers (docs/transport.md). */
+/* This selects the servers that use QUIC with their peers (docs/kernel/transport.md). */
 enum octo_sim_quic {
     OCTO_SIM_QUIC_OFF = 0,
     OCTO_SIM_QUIC_ALL = 1,

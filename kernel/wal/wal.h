@@ -4,7 +4,7 @@
  * Private to kernel/. Everything is asynchronous: calls change memory and at most emit disk
  * operations; completions come back through octo_wal_completion. Callers must check durability
  * before they promise anything (K3): octo_wal_durable for entries, octo_wal_vote_saved for term and
- * vote. docs/guarantees.md has the argument.
+ * vote. docs/kernel/guarantees.md has the argument.
  *
  * Appended entries are batched, written to both copies, and then synced in both. A commit marker
  * for them is then due, and goes into a later batch.

@@ -1,4 +1,4 @@
-/* A model of the built-in key-value state machine, as docs/clients.md describes it.
+/* A model of the built-in key-value state machine, as docs/kernel/clients.md describes it.
  *
  * The replay runs the same code as the nodes, so a wrong command agrees with itself. The model
  * predicts every result byte for byte, including refusals for lack of memory or of reply space. It

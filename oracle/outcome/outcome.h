@@ -119,7 +119,7 @@ bool octo_reply_matches(const uint8_t *reply, uint32_t size, uint32_t protocol, 
 
 /* ---- The model of a Redis connection --------------------------------------------------------- */
 
-/* The model follows docs/clients.md and Redis, and shares no code with the server. */
+/* The model follows docs/kernel/clients.md and Redis, and shares no code with the server. */
 
 #define OCTO_REDIS_WORDS_MAX   10u /* A command other than a call of kv_calls.h has this many. */
 #define OCTO_REDIS_WATCHED_MAX 8u

@@ -1,4 +1,4 @@
-/* The metrics of the QUIC transport. docs/transport.md explains them. */
+/* The metrics of the QUIC transport. docs/kernel/transport.md explains them. */
 #include "server/process/state.h"
 
 #include <inttypes.h>

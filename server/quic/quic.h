@@ -1,4 +1,4 @@
-/* This is the interface of the QUIC transport between nodes (docs/transport.md).
+/* This is the interface of the QUIC transport between nodes (docs/kernel/transport.md).
  *
  * It carries the same lanes as struct octo_transport (kernel/transport.h) and keeps the same
  * promises, but its host moves datagrams instead of byte streams. An endpoint uses no socket and no

@@ -1,5 +1,5 @@
-/* The commands of docs/library.md: SESSION, ONCE and AWAIT for every state machine, and PROPOSE and
- * QUERY for a user's. Each of them is a request of its own, which no other command joins. */
+/* The commands of docs/kernel/library.md: SESSION, ONCE and AWAIT for every state machine, and
+ * PROPOSE and QUERY for a user's. Each is a request of its own, which no other command joins. */
 #ifndef OCTO_SERVER_RESP_REMOTE_H
 #define OCTO_SERVER_RESP_REMOTE_H
 

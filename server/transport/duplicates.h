@@ -1,5 +1,5 @@
 /* Two processes may run with the key of one node, as after a virtual machine was copied. The
- * transports keep the connections of one of them (docs/transport.md). Private to server/.
+ * transports keep the connections of one of them (docs/kernel/transport.md). Private to server/.
  *
  * Nodes are slots here, and an endpoint is one of octo_transport_noise or of its plain variant.
  */

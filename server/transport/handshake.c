@@ -1,5 +1,5 @@
 /* The handshake: the greeting with message 1, message 2, message 3 with HELLO, and the reply
- * WELCOME. docs/transport.md has the tables.
+ * WELCOME. docs/kernel/transport.md has the tables.
  *
  * The dialer knows which node it called, and reveals nothing about itself until that node has
  * proved the right key. The acceptor identifies itself by name only to a key in its allow-list.

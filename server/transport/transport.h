@@ -2,7 +2,7 @@
  * Noise_XX_25519_ChaChaPoly_BLAKE2b over byte streams, and the functions for its keys.
  *
  * octo_transport_noise implements the interface in kernel/transport.h, which explains how a host
- * drives it. docs/transport.md describes the handshake, the framing, the limits and the key
+ * drives it. docs/kernel/transport.md describes the handshake, the framing, the limits and the key
  * files.
  */
 #ifndef OCTO_SERVER_TRANSPORT_TRANSPORT_H

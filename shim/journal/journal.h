@@ -12,7 +12,7 @@
  *
  * Records are byte strings, numbered 1, 2, 3, ... After a crash, all synced records are intact and
  * in order, and some of the records appended later may also be present. Each record is stored
- * twice, and damage in one copy is repaired from the other (docs/guarantees.md).
+ * twice, and damage in one copy is repaired from the other (docs/kernel/guarantees.md).
  *
  * All records that have not been dropped are also kept in memory. Only one thread at a time may use
  * a journal, and only one process may open its directory. octo-wal(1) shows its contents.

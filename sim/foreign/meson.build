@@ -1,4 +1,4 @@
-# Link-time wrapping for foreign code: docs/engine-reference.md. -u takes both files from their archive wherever that
+# Link-time wrapping for foreign code: docs/linked/reference.md. -u takes both files from their archive wherever that
 # stands on the command line.
 wrap_link_args = ['-Wl,-u,__wrap_malloc', '-Wl,-u,octo_wrap_real_files']
 foreach name : ['malloc', 'calloc', 'free', 'realloc', 'reallocarray', 'aligned_alloc', 'memalign', 'posix_memalign',

@@ -264,11 +264,12 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
                        "By default, it tests Octo's Raft kernel with the state machine '%.200s'.\n",
                        program->machine->name);
     else
-        (void)snprintf(about + size, sizeof about - size,
-                       "This program tests the engine '%.200s' (docs/engines.md).\nIts defaults "
-                       "are --nodes %u --ops %u.\n"
-                       "--host, --unbounded and --machine-memory do not apply.\n",
-                       program->machine->name, user_engine()->nodes, user_engine()->operations);
+        (void)snprintf(
+            about + size, sizeof about - size,
+            "This program tests the engine '%.200s' (docs/linked/tutorial.md).\nIts defaults "
+            "are --nodes %u --ops %u.\n"
+            "--host, --unbounded and --machine-memory do not apply.\n",
+            program->machine->name, user_engine()->nodes, user_engine()->operations);
     program->arguments.command_count = 0;
     const enum command_verdict verdict =
         command_parse(&command, own_count(&program->arguments, argc, argv), argv, program, &given);

@@ -1,5 +1,5 @@
 /* A node that has lost data recovers from its peers. It may give up only in the cases that
- * docs/guarantees.md lists, so the oracles' reader has to find one of them on its disk:
+ * docs/kernel/guarantees.md lists, so the oracles' reader has to find one of them on its disk:
  *
  *     VOTE_UNKNOWN   a pair of vote copies has no valid one
  *     DAMAGED        the log has the truncation records of more boots than a boot can keep
@@ -9,7 +9,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
 
-#define TRUNCATIONS_MAX 256u /* docs/guarantees.md, "Known limitations" */
+#define TRUNCATIONS_MAX 256u /* docs/kernel/guarantees.md, "Known limitations" */
 
 /* Returns true if a sector of such a file is corrupted, and fills *rot. UINT64_MAX is any sector.
  */

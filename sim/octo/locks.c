@@ -3,8 +3,8 @@
  *
  * A client believes so from its answer until the lock's life has passed since it asked. Of two that
  * got the lock, one asked for good that life before the other was told. Wrong clocks may shorten it
- * (docs/clients.md), but by no more than their errors differ. So may faults that delay the answers
- * from which a leader learns the clocks, but by no more than it has waited for those.
+ * (docs/kernel/clients.md), but by no more than their errors differ. So may faults that delay the
+ * answers from which a leader learns the clocks, but by no more than it has waited for those.
  */
 #include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"

@@ -270,7 +270,7 @@ static inline octo_time_ns replicas_election_least_ns(const struct octo_world *w
            (feature_on(world, FEATURE_VARIED_SETTINGS) ? 2 : 1);
 }
 
-/* These are the halts after which docs/running.md says that the node tries again by itself. */
+/* After these halts the node tries again by itself (docs/kernel/running.md). */
 static inline bool halt_may_pass(enum octo_err reason)
 {
     return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND;

@@ -1,4 +1,4 @@
-/* These are the words and decisions of Octo's engines in a plan (docs/failures.md). */
+/* These are the words and decisions of Octo's engines in a plan (docs/plans.md). */
 #include "sim/plan/vocabulary.h"
 
 #include "sim/engine/registry.h"

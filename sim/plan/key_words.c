@@ -1,4 +1,4 @@
-/* The words for the fields of a decision's key: docs/failures.md. */
+/* The words for the fields of a decision's key: docs/plans.md. */
 #include "sim/plan/key_words.h"
 
 #include "sim/plan/file_words.h"

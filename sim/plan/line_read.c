@@ -1,4 +1,4 @@
-/* Reads one line of a plan from text: docs/failures.md. */
+/* Reads one line of a plan from text: docs/plans.md. */
 #include "sim/plan/file_words.h"
 #include "sim/plan/key_words.h"
 #include "sim/plan/parse.h"

@@ -1,4 +1,4 @@
-/* Writes one line of a plan as text: docs/failures.md. */
+/* Writes one line of a plan as text: docs/plans.md. */
 #include <stdarg.h>
 
 #include "sim/plan/file_words.h"

@@ -1,6 +1,6 @@
-/* The operations of the workloads that Octo generates for programs (docs/workloads.md), in the
- * three forms that they take: a plan's text, a client's JSON and a history's EDN. Private to sim/.
- */
+/* The operations of the workloads that Octo generates for programs (docs/programs/workloads.md), in
+ * the three forms that they take: a plan's text, a client's JSON and a history's EDN. Private to
+ * sim/. */
 #ifndef OCTO_SIM_PLAN_OPERATION_H
 #define OCTO_SIM_PLAN_OPERATION_H
 

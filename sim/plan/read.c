@@ -1,4 +1,4 @@
-/* Reads plans from text: docs/failures.md. */
+/* Reads plans from text: docs/plans.md. */
 #include "common/text/text.h"
 #include "sim/scenario/compose.h"
 #include "sim/plan/bundle.h"

@@ -1,4 +1,4 @@
-/* The named values of plan lines as text: docs/failures.md. */
+/* The named values of plan lines as text: docs/plans.md. */
 #include "common/json/json.h"
 #include "sim/plan/parse.h"
 

@@ -1,5 +1,5 @@
 /* The named values of plan lines, such as `down=250ms`, and the lines that accept them. Private to
- * the simulator and the minimizer. docs/failures.md describes the syntax. */
+ * the simulator and the minimizer. docs/plans.md describes the syntax. */
 #ifndef OCTO_SIM_PLAN_VALUES_H
 #define OCTO_SIM_PLAN_VALUES_H
 

@@ -1,4 +1,4 @@
-/* Writes plans as text: docs/failures.md. */
+/* Writes plans as text: docs/plans.md. */
 #include "sim/scenario/compose.h"
 #include "sim/scenario/programs.h"
 #include "sim/plan/bundle.h"

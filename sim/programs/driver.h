@@ -1,4 +1,4 @@
-/* The clients of a generated workload (docs/workloads.md). Private to sim/programs/. */
+/* The clients of a generated workload (docs/programs/workloads.md). Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_DRIVER_H
 #define OCTO_SIM_PROGRAMS_DRIVER_H
 

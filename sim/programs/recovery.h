@@ -1,5 +1,5 @@
 /* After the faults, a generated workload has to show that the cluster has recovered
- * (docs/workloads.md). Private to sim/programs/.
+ * (docs/programs/workloads.md). Private to sim/programs/.
  *
  *     read everything -> write a new value -> read it back
  *                               ^------------------' if nobody has returned it

@@ -1,4 +1,4 @@
-/* The reader of the lines that Antithesis's SDKs write (docs/assertions.md). Private to
+/* The reader of the lines that Antithesis's SDKs write (docs/programs/assertions.md). Private to
  * sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_SDK_LINES_H
 #define OCTO_SIM_PROGRAMS_SDK_LINES_H

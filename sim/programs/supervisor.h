@@ -1,5 +1,5 @@
-/* What a container engine does for the services of a scenario (docs/compose.md): it finds their
- * commands, checks their health, and orders their first starts. Private to sim/programs/. */
+/* What a container engine does for the services of a scenario (docs/programs/compose.md): it finds
+ * their commands, checks their health, and orders their first starts. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_SUPERVISOR_H
 #define OCTO_SIM_PROGRAMS_SUPERVISOR_H
 

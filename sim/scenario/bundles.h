@@ -1,5 +1,5 @@
-/* What the rest of the simulator knows of bundles (docs/bundles.md), which the engine for programs
- * makes and reads. Private to sim/. */
+/* What the rest of the simulator knows of bundles (docs/programs/bundles.md), which the engine for
+ * programs makes and reads. Private to sim/. */
 #ifndef OCTO_SIM_SCENARIO_BUNDLES_H
 #define OCTO_SIM_SCENARIO_BUNDLES_H
 

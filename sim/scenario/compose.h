@@ -1,6 +1,6 @@
-/* How the reader of scenarios gets the roles of a compose file (docs/compose.md). The translation
- * is in sim/programs/compose/, so that a user's simulator needs no library for JSON. Private to
- * sim/. */
+/* How the reader of scenarios gets the roles of a compose file (docs/programs/compose.md). The
+ * translation is in sim/programs/compose/, so that a user's simulator needs no library for JSON.
+ * Private to sim/. */
 #ifndef OCTO_SIM_SCENARIO_COMPOSE_H
 #define OCTO_SIM_SCENARIO_COMPOSE_H
 

@@ -446,7 +446,7 @@ static const char *flaw(const struct octo_sim_options *options)
     const octo_time_ns time = tuning->engine_values[PROGRAMS_TIME];
 
     if (programs == NULL)
-        return "the host 'programs' needs a scenario with 'host: programs' (docs/programs.md)";
+        return "the host 'programs' needs a scenario with 'host: programs' (docs/scenarios.md)";
     if (programs->cluster.role_count == 0 && programs->texts[PROGRAMS_NODE] == NULL)
         return "the section 'programs' needs the command 'node'";
     if (programs->cluster.role_count > 0 &&
@@ -480,7 +480,7 @@ bool programs_fit(const struct octo_sim_options *options, char error[OCTO_SCENAR
     else if ((why = foreign_setting(options)) != NULL)
         (void)snprintf(
             error, OCTO_SCENARIO_ERROR_BYTES,
-            "programs do not support '%s'; docs/programs.md lists their faults and settings", why);
+            "programs do not support '%s'; docs/scenarios.md lists their faults and settings", why);
     else if ((why = registered->unsupported()) != NULL)
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "programs cannot be simulated here: %s",
                        why);

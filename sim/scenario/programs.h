@@ -1,5 +1,5 @@
-/* The section `programs` of a scenario (docs/programs.md), and what the rest of the simulator knows
- * of the engine that runs it. Private to sim/ and to the minimizer.
+/* The section `programs` of a scenario (docs/scenarios.md), and what the rest of the simulator
+ * knows of the engine that runs it. Private to sim/ and to the minimizer.
  *
  * That engine is sim/programs/. Only Octo's own programs link and register it, so that a user's
  * simulator gets neither its code nor its symbols. */
@@ -102,7 +102,7 @@ static inline bool programs_rules_are_old(const struct octo_sim_options *options
 bool programs_aim(const struct octo_sim_options *options);
 enum octo_fs_profile programs_profile(const struct octo_sim_options *options);
 
-/* ---- Roles and actions (docs/clusters.md). A set of nodes has bit n for node n. ---- */
+/* ---- Roles and actions (docs/programs/clusters.md). A set of nodes has bit n for node n. ---- */
 
 #define PROGRAMS_NAME_BYTES  32u /* of a role or an action */
 #define PROGRAMS_ACTIONS_MAX 16u

@@ -1,4 +1,4 @@
-/* This chooses how a seed of programs starts (docs/checkpoints.md). */
+/* This chooses how a seed of programs starts (docs/programs/checkpoints.md). */
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
 

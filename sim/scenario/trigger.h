@@ -1,5 +1,5 @@
-/* What programs do, as events, and the patterns that wait for them (docs/triggers.md). Private to
- * sim/.
+/* What programs do, as events, and the patterns that wait for them (docs/programs/triggers.md).
+ * Private to sim/.
  *
  *     trigger = ("when" | "before" | [TIME] "after") pattern
  *     pattern = subject verb [text] ["for the" ORDINAL "time"] | "the cluster serves"

@@ -1,5 +1,5 @@
 /* This reads the keys of the section `programs` that choose a workload and its checker
- * (docs/workloads.md), and refuses those that do not go together. */
+ * (docs/programs/workloads.md), and refuses those that do not go together. */
 #include "sim/scenario/values.h"
 
 #include <strings.h>

@@ -1,5 +1,5 @@
-/* Where a run stops, and what the user looks at there (docs/debugging.md). The engine for programs
- * implements the inspector. Private to sim/. */
+/* Where a run stops, and what the user looks at there (docs/programs/debugging.md). The engine for
+ * programs implements the inspector. Private to sim/. */
 #ifndef OCTO_SIM_WORLD_INSPECTOR_H
 #define OCTO_SIM_WORLD_INSPECTOR_H
 

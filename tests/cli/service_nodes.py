@@ -64,7 +64,7 @@ class Nodes(FolderCase):
 
 
 class BankRollout(Nodes):
-    """The last chapter of docs/tutorial.md. Subclasses set `bank` and `bank2`."""
+    """The last chapter of docs/kernel/tutorial.md. Subclasses set `bank` and `bank2`."""
 
     data = "bank-data"
     bank = bank2 = None

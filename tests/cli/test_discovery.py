@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests what real nodes tell Redis clients, and runs the recipes of docs/clients.md with redis-py.
+"""Tests what real nodes tell Redis clients, and runs the recipes of docs/kernel/clients.md with redis-py.
 
 usage: test_discovery.py octod octoctl [unittest arguments]
 """
@@ -15,7 +15,7 @@ from harness import ROOT, FolderCase, free_ports, take_paths
 from octo_cluster import Client, Cluster, Failure
 
 OCTOD, OCTOCTL = take_paths(2)
-MANUAL = ROOT / "docs/clients.md"
+MANUAL = ROOT / "docs/kernel/clients.md"
 
 
 def fields(reply):

@@ -156,7 +156,7 @@ def main():
         print(__doc__)
         return 2
     build = pathlib.Path(words[0]).resolve()
-    pages = [pathlib.Path(word).resolve() for word in words[1:]] or [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    pages = [pathlib.Path(word).resolve() for word in words[1:]] or [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda page: check_page(page, build, "--update" in sys.argv), sorted(pages)))
     problems = [problem for found, _ in results for problem in found]

@@ -176,7 +176,8 @@ class Engines(FolderCase):
         self.assertIn("nobody pokes", done.stdout)
 
     def test_tutorial_shows_the_whole_example(self):
-        blocks = re.findall(r"^```c\n(.*?)^```$", (ROOT / "docs/engines.md").read_text().split("\n## Run it")[0], re.M | re.S)
+        page = (ROOT / "docs/linked/tutorial.md").read_text()
+        blocks = re.findall(r"^```c\n(.*?)^```$", page.split("\n## Run it")[0], re.M | re.S)
         source = (ROOT / "examples/engines/primary-backup.c").read_text()
         self.assertEqual("\n".join(blocks), source[source.index("#include"):])
 

@@ -31,7 +31,7 @@ class Log(Folder):
 
 
 class Bank(Folder):
-    """docs/tutorial.md"""
+    """docs/kernel/tutorial.md"""
 
     BUGS = {1: "money was made or lost", 2: "an account is below zero", 3: "the machine answers otherwise than its model"}
 

@@ -121,7 +121,7 @@ class Installed(unittest.TestCase):
 
     def test_tutorial_engine_fails_until_it_is_fixed(self):
         text = next(self.prefix.rglob("examples/engines/primary-backup.c")).read_text()
-        before, after = re.search(r"```diff\n-(.*)\n\+(.*)\n", (ROOT / "docs/engines.md").read_text()).groups()
+        before, after = re.search(r"```diff\n-(.*)\n\+(.*)\n", (ROOT / "docs/linked/tutorial.md").read_text()).groups()
         fixed = text.replace(before, after)
         bolder = fixed.replace(".survives = ", ".survives = OCTO_SURVIVES_REORDERING | OCTO_SURVIVES_DELAY | ")
         for source, status in ((text, 1), (fixed, 0), (bolder, 1)):
@@ -157,7 +157,8 @@ class Installed(unittest.TestCase):
         for folder in ("sim", "shim", "tools", "kernel"):  # in messages: what stands in quotes
             for path in (ROOT / folder).rglob("*.c"):
                 texts += re.findall(r'"(?:[^"\\\n]|\\.)*"', path.read_text())
-        named = {name for text in texts for name in re.findall(r"\b((?:docs|examples|scenarios)/[\w-]+\.\w+)", text)}
+        named = {name for text in texts
+                 for name in re.findall(r"\b((?:docs(?:/\w+)?|examples|scenarios)/[\w-]+\.\w+)", text)}
         self.assertGreater(len(named), 5)
         self.assertEqual([name for name in sorted(named) if not (manual / name).exists()], [])
 

@@ -178,7 +178,7 @@ class Writing(Case):
             self.assertRegex(done.stdout, r" 400000\.000 n2 .* boot ")
 
     def test_the_example_in_the_manual(self):
-        example = re.search(r"```\n(octo-plan 2\nnodes 3\n.*?)```", (ROOT / "docs/failures.md").read_text(), re.S)[1]
+        example = re.search(r"```\n(octo-plan 2\nnodes 3\n.*?)```", (ROOT / "docs/plans.md").read_text(), re.S)[1]
         status, run = self.replay(None, "--strict", text=example)
         self.assertEqual((status, run["acked"], run["crashes"]), (0, example.count("\nop "), 1))
         status, run = self.replay(None, "--strict", text=example.replace("\n", "\nhost server\n", 1))

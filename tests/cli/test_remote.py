@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/library.md with real processes: SESSION, ONCE and AWAIT at octod, and the work queue of examples/.
+"""docs/kernel/library.md with real processes: SESSION, ONCE and AWAIT at octod, and the work queue of examples/.
 
 usage: test_remote.py OCTOD OCTOCTL QUEUE [unittest arguments]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/running.md as they are written, each procedure twice, on four machines that are
+"""Runs the commands of docs/kernel/running.md as they are written, each procedure twice, on four machines that are
 namespaces.
 
 usage: test_running.py octod octoctl octo-wal octo-load octo-check octod.service octo.conf [unittest arguments]
@@ -19,7 +19,7 @@ import unittest
 
 from harness import ROOT, FolderCase, execute, take_paths, wait_for
 
-MANUAL = (ROOT / "docs/running.md").read_text()
+MANUAL = (ROOT / "docs/kernel/running.md").read_text()
 USED = set()
 SETTINGS = "/etc/octo/octod.yaml"
 TWICE = (1, 2)

@@ -159,7 +159,7 @@ class Repetition(Case):
                 self.assertRegex(self.failures(f"model-{mistake}", "--seed 1")[0]["signature"], f"^assert: {why}")
 
     def test_the_header_and_the_manual_name_the_languages_that_cannot_be_engines(self):
-        for path in "sim/engine.h", "docs/engine-reference.md":
+        for path in "sim/engine.h", "docs/linked/reference.md":
             self.assertRegex((ROOT / path).read_text(), "(?s)longjmp.*Python, Go")
 
 

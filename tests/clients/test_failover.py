@@ -4,7 +4,7 @@
 usage: test_failover.py octod octoctl [--libraries DIR] [unittest arguments]
 
 Without --libraries, the client is the redis-py of this interpreter. With it, the versions that this folder pins are
-installed in DIR with pip, npm, go, mvn and cargo, and each must write again within the limits of docs/clients.md.
+installed in DIR with pip, npm, go, mvn and cargo. Each must write again within the limits of docs/kernel/clients.md.
 
 A client gets the certificate, the password and the ports. It finds a node through Sentinel, checks that a change aborts
 a transaction, and then repeats two things until its standard input ends: INCR with a request ID, and a transaction that

@@ -15,7 +15,7 @@ TRANSFERRED = ELECTION_TIMEOUT + BUSY
 # Nodes that nothing is wrong with answer within this, whatever happens to the others.
 SERVED = FAILOVER + BUSY
 
-# A node notices after 4 s that a connection is dead, and calls again within 1 s (docs/transport.md).
+# A node notices after 4 s that a connection is dead, and calls again within 1 s (docs/kernel/transport.md).
 # So long after the end of all faults every node answers.
 RECOVERED = SERVED + 5.0
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The faults that Octo aims by itself: outages, and faults after moments (docs/search.md).
+"""The faults that Octo aims by itself: outages, and faults after moments (docs/programs/search.md).
 
 The place of a seed in its group selects its strategy. What it then draws is searched for, never assumed.
 

@@ -1,4 +1,4 @@
-"""Roles, actions, upgrades, empty disks and faults of clients (docs/clusters.md), with small shell programs."""
+"""Roles, actions, upgrades, empty disks and faults of clients (docs/programs/clusters.md), with shell programs."""
 import base64
 import json
 import re

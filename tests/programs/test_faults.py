@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Triggers (docs/triggers.md), faults that meet each other, and the table of exits.
+"""Triggers (docs/programs/triggers.md), faults that meet each other, and the table of exits.
 
 usage: test_faults.py BUILD [TEST...]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The examples of docs/clusters.md fail as they say, and their controls pass.
+"""The examples of docs/programs/clusters.md fail as they say, and their controls pass.
 
 usage: test_operations.py BUILD FOLDER SEEDS [CASE]...
 

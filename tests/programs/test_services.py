@@ -1,4 +1,4 @@
-"""The keys of a role that describe a service (docs/services.md), with the programs of the host."""
+"""The keys of a role that describe a service (docs/programs/services.md), with the programs of the host."""
 import json
 import unittest
 

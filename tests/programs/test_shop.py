@@ -1,4 +1,4 @@
-"""The example of docs/compose.md, which `examples/programs/install shop` must have built. It takes minutes."""
+"""The example of docs/programs/compose.md, which `examples/programs/install shop` must have built. It takes minutes."""
 import os
 import shutil
 import unittest

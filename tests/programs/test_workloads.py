@@ -1,4 +1,4 @@
-"""Generated workloads (docs/workloads.md), against the servers of workloads.c and small shell clients."""
+"""Generated workloads (docs/programs/workloads.md), against the servers of workloads.c and small shell clients."""
 import json
 import re
 import shutil

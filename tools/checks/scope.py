@@ -7,7 +7,7 @@ from collections.abc import Callable
 from builds import RELEASE, Build, Test
 from report import Check, Report
 
-START_GROUP = 16  # seeds; see docs/checkpoints.md
+START_GROUP = 16  # seeds; see docs/programs/checkpoints.md
 
 
 @dataclasses.dataclass

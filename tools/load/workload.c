@@ -203,8 +203,8 @@ void workload_write(const struct workload *workload, const struct load_operation
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Errors of octod (docs/clients.md) and Redis which mean that the command was not executed. After
- * any other error, it may have had an effect. */
+/* Errors of octod (docs/kernel/clients.md) and Redis which mean that the command was not executed.
+ * After any other error, it may have had an effect. */
 static enum load_outcome error_judge(const struct answer *answer)
 {
     static const char *const harmless[] = {

@@ -8,7 +8,7 @@
 OCTO_C_BEGIN
 
 /* A profile says what a power loss may do to changes that have not been synced.
- * docs/engine-reference.md has all rules, with their sources. */
+ * docs/linked/reference.md has all rules, with their sources. */
 enum octo_fs_profile {
     OCTO_FS_DEFAULT = 0, /* This selects OCTO_FS_POSIX. */
     /* Changes persist in any order. A write may be torn at any byte, and may leave garbage in all

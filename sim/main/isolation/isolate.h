@@ -1,5 +1,5 @@
 /* Runs a user's callbacks in a child process, and turns the child's death into a trap
- * (sim/world/trap.h). Private to sim/. docs/machines.md describes what users
+ * (sim/world/trap.h). Private to sim/. docs/linked/machines.md describes what users
  * see. */
 #ifndef OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
 #define OCTO_SIM_MAIN_ISOLATION_ISOLATE_H

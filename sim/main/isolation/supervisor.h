@@ -1,5 +1,5 @@
 /* Supervises the runs of the command line, so that a callback that crashes or loops gives a verdict
- * (docs/machines.md). Private to sim/main/. */
+ * (docs/linked/machines.md). Private to sim/main/. */
 #ifndef OCTO_SIM_MAIN_ISOLATION_SUPERVISOR_H
 #define OCTO_SIM_MAIN_ISOLATION_SUPERVISOR_H
 

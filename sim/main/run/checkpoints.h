@@ -1,5 +1,5 @@
-/* Checkpoints: a cache of runs that have been stopped on their way (docs/checkpoints.md). A run
- * begins at the latest one that has its past, and gives the same result as from the start.
+/* Checkpoints: a cache of runs that have been stopped on their way (docs/programs/checkpoints.md).
+ * A run begins at the latest one that has its past, and gives the same result as from the start.
  * Private to sim/.
  *
  * Only worlds whose engine has a `copier` use them. Each checkpoint is a child of the process that

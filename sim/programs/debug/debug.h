@@ -1,4 +1,4 @@
-/* This stops a run of programs, and looks at it (docs/debugging.md). Private to sim/programs/.
+/* This stops and inspects a run (docs/programs/debugging.md). Private to sim/programs/.
  *
  * A run passes *marks*: one before each item of the world, and one at each enum linux_moment. They
  * are numbered from 1, and are the same whenever the run is repeated.

@@ -1,5 +1,5 @@
-/* What an operator does to a cluster of programs, and the faults of its clients (docs/clusters.md).
- * Only the injector begins any of it. Private to sim/programs/. */
+/* What an operator does to a cluster of programs, and the faults of its clients
+ * (docs/programs/clusters.md). Only the injector begins any of it. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_CLUSTER_H
 #define OCTO_SIM_PROGRAMS_FAULTS_CLUSTER_H
 

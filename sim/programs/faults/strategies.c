@@ -1,5 +1,5 @@
-/* This gives each seed its strategy (docs/search.md). Independent draws would leave some of them
- * out for dozens of seeds, so consecutive seeds take them in turn. */
+/* This gives each seed its strategy (docs/programs/search.md). Independent draws would leave some
+ * of them out for dozens of seeds, so consecutive seeds take them in turn. */
 #include "sim/programs/state.h"
 
 #define OVERTIME_NS  (30 * OCTO_SECOND)

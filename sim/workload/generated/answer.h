@@ -1,4 +1,4 @@
-/* The answers of a client to generated operations (docs/workloads.md). Private to sim/. */
+/* The answers of a client to generated operations (docs/programs/workloads.md). Private to sim/. */
 #ifndef OCTO_SIM_WORKLOAD_GENERATED_ANSWER_H
 #define OCTO_SIM_WORKLOAD_GENERATED_ANSWER_H
 

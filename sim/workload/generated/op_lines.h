@@ -1,5 +1,5 @@
-/* Generated operations as the `op` lines of a plan (docs/workloads.md). A plan that has such lines
- * replaces the generator. Private to the simulator and the minimizer. */
+/* Generated operations as the `op` lines of a plan (docs/programs/workloads.md). A plan that has
+ * such lines replaces the generator. Private to the simulator and the minimizer. */
 #ifndef OCTO_SIM_WORKLOAD_GENERATED_OP_LINES_H
 #define OCTO_SIM_WORKLOAD_GENERATED_OP_LINES_H
 

@@ -1,4 +1,4 @@
-// This is a node's side of Octo's protocol over QUIC, written from docs/transport.md with quic-go and
+// This is a node's side of Octo's protocol over QUIC, written from docs/kernel/transport.md with quic-go and
 // flynn/noise. It shares no code with Octo. test_quic_interop.py runs it against octod.
 //
 // usage: peer dial|listen|unbound ADDRESS PRIVATE-KEY-FILE PUBLIC-KEY-FILE-OF-THE-OTHER CLUSTER SELF OTHER

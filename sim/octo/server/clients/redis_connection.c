@@ -7,7 +7,8 @@
 
 #define SHOWN_BYTES 48u
 
-/* These are the errors of docs/clients.md. Every other reply is a result of the state machine. */
+/* These are the errors of docs/kernel/clients.md. Every other reply is a result of the state
+ * machine. */
 static const struct {
     const char *prefix;
     enum octo_fate outcome;

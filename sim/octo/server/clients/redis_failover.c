@@ -1,4 +1,4 @@
-/* What a client library needs in order to fail over (docs/clients.md).
+/* What a client library needs in order to fail over (docs/kernel/clients.md).
  *
  *     a node without a leader for a request timeout   closes a connection whose request fails
  *     any other node, or with READONLY                keeps it

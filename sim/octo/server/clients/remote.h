@@ -1,4 +1,4 @@
-/* Simulated clients that use the commands of docs/library.md.
+/* Simulated clients that use the commands of docs/kernel/library.md.
  *
  *     remote_commands.c   how such commands are written and told to the oracles; PROPOSE and QUERY
  *     request_ids.c       SESSION and ONCE: clients that send a write again

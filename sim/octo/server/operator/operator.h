@@ -1,7 +1,7 @@
 /* The simulated operator of a world of whole servers (docs/self-test.md).
  *
- * The operator follows the procedures of docs/running.md through the servers' ADMIN ports and the
- * machines' settings. It checks the properties "administration" and "backup".
+ * The operator follows the procedures of docs/kernel/running.md through the servers' ADMIN ports
+ * and the machines' settings. It checks the properties "administration" and "backup".
  */
 #ifndef OCTO_SIM_OCTO_SERVER_OPERATOR_OPERATOR_H
 #define OCTO_SIM_OCTO_SERVER_OPERATOR_OPERATOR_H

@@ -1,4 +1,4 @@
-/* The procedures of docs/running.md, as lists of steps. */
+/* The procedures of docs/kernel/running.md, as lists of steps. */
 #include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/operator/state.h"
 

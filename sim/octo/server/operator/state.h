@@ -1,7 +1,7 @@
 /* This is the operator's state, and what its files know of each other.
  *
  *     operator.c     decides when something happens, and when the operator is at rest
- *     procedures.c   turns a procedure of docs/running.md into a list of steps
+ *     procedures.c   turns a procedure of docs/kernel/running.md into a list of steps
  *     steps.c        repeats each step until it has succeeded
  *     mistakes.c     sends commands beside the procedure, at a bad moment or in a bad form
  *     stray.c        forgets --joins, and corrects that
