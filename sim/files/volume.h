@@ -30,6 +30,15 @@ struct fs_volume {
     /* If this is set, it turns the drawn chance of a power loss at an operation into its own.
      * Power losses then also favour the outcomes that need the fewest tries. */
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
+    const struct fs_veto *veto; /* may be NULL */
+};
+
+/* Each is asked about a fault that the seed has drawn, and returns true to prevent it. `detail` is
+ * that of a CRASH_AT_IO decision, whose path may be NULL. `word` is a kind of change, as in
+ * `loses=`, which would be lost, or else `damaged`. */
+struct fs_veto {
+    bool (*crash)(struct fs_volume *volume, uint32_t detail, const char *path);
+    bool (*loss)(struct fs_volume *volume, const char *word, const char *path, bool damaged);
 };
 
 /* ---- Operations (volume.c) ------------------------------------------------------------------- */

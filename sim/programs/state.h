@@ -139,6 +139,7 @@ struct programs_run {
     struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     struct step_run steps[OCTO_SIM_STEPS_MAX];
     struct policies policies;
+    struct avoid_run *avoid;        /* NULL: no known defect is avoided */
     octo_time_ns wakes[SLOT_COUNT]; /* Items are queued for the intents of these times. */
     struct printed_history history;
     struct census census;

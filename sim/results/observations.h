@@ -10,7 +10,7 @@
 #define OBSERVATION_NAME_BYTES 64u
 #define OBSERVED_NAMES_MAX     128u  /* of each kind */
 #define OBSERVED_FUNCTIONS_MAX 32u   /* of each outcome of operations */
-#define OBSERVATIONS_MAX       1152u /* five full kinds, functions, computers, faults and steps */
+#define OBSERVATIONS_MAX       1280u /* six full kinds, functions, computers, faults and steps */
 #define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
@@ -22,6 +22,7 @@
     K(EXCUSE, "excused_cases", "cases that were excused") \
     K(PROBE, "probes", "probes reached") \
     K(REFUSAL, "refused_calls", "calls and options that were refused") \
+    K(AVOIDED, "avoided", "known defects that are avoided") \
     K(SEARCH_OFF, "search_off", "parts of the search that are off") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \

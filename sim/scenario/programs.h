@@ -223,7 +223,8 @@ struct programs {
     uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
     char **images_paths; /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
-    struct plan_rate *rate; /* see sim/plan/rate.c; may be NULL */
+    struct plan_rate *rate;     /* see sim/plan/rate.c; may be NULL */
+    struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
     struct vary vary;
     struct environment environment; /* of a plan; see environment_in_use */
     struct programs_cluster cluster;
@@ -276,6 +277,7 @@ struct programs_origin {
     struct bundle *bundle; /* NULL: from the host */
     char *path;
     bool packed;
+    bool skims; /* The plan will not run, so its programs need not be there. */
     bool taken; /* A scenario now owns the bundle and its path. */
 };
 
