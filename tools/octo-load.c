@@ -116,7 +116,7 @@ static void progress(struct load *load, uint64_t now)
         ok += load->tally.kinds[i].ok;
     if (!load->shows_progress || now < load->shown + SECOND_NS)
         return;
-    fprintf(stderr, "\r\033[K%llu s of %llu s: %llu operations a second",
+    fprintf(stderr, "\r\033[K%llu s of %llu s: %llu operations per second",
             (unsigned long long)((now - load->tally.begin) / SECOND_NS),
             (unsigned long long)(load->options.time_ns / SECOND_NS),
             (unsigned long long)((ok - load->shown_ok) * 1000 / ((now - load->shown) / MS_NS)));
@@ -189,10 +189,10 @@ static bool files_allow(uint64_t wanted)
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted)
         return true;
     if (limit.rlim_max < wanted) {
-        command_complain(&load_command,
-                         "%llu connections want more open files than the %llu that are allowed "
-                         "(ulimit -n)",
-                         (unsigned long long)wanted, (unsigned long long)limit.rlim_max);
+        command_complain(
+            &load_command,
+            "%llu connections need more open files than the %llu that are allowed (ulimit -n)",
+            (unsigned long long)wanted, (unsigned long long)limit.rlim_max);
         return false;
     }
     limit.rlim_cur = wanted;

@@ -88,7 +88,7 @@ static int write_to(const char *path, struct view *view, const struct view_about
 {
     const bool standard = strcmp(path, "-") == 0;
     if (standard && write != write_story && isatty(STDOUT_FILENO) == 1) {
-        command_complain(&command, "this is nothing for a terminal: name a file");
+        command_complain(&command, "this output is not for a terminal: name a file");
         return EXIT_INPUT;
     }
     errno = 0;

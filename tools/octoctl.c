@@ -179,7 +179,7 @@ static int status(int argc, char **argv)
         if (show.json) {
             puts((const char *)bytes);
         } else if (!status_row(stdout, (const char *)bytes)) {
-            command_complain(&command, "%s: the node's answer makes no sense", directories[i]);
+            command_complain(&command, "%s: the node's answer is invalid", directories[i]);
             result = EXIT_FAILED;
         }
     }

@@ -365,7 +365,7 @@ bool command_settle(const struct command *command, const struct entries *entries
             continue;
         const struct command_flag *flag = flag_named(command, entry->key);
         if (flag == NULL) {
-            command_complain(command, "%s:%u: there is no setting '%s'; --help names them",
+            command_complain(command, "%s:%u: there is no setting '%s'; --help lists the settings",
                              entries->file, entry->line,
                              command_quote(entry->key, quoted, sizeof quoted));
             return false;

@@ -392,7 +392,7 @@ static bool refuse_bytes(const struct reader *reader, const yaml_parser_t *parse
 
     for (size_t i = 0; i < parser->problem_offset && text + i < end; i++)
         line += text[i] == '\n';
-    return entries_refuse(reader->entries, line, "this is no UTF-8 text: save the file as UTF-8");
+    return entries_refuse(reader->entries, line, "this is not UTF-8 text: save the file as UTF-8");
 }
 
 static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)

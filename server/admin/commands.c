@@ -205,7 +205,7 @@ static void lead_begin(struct octo_server *server, struct admin_connection *conn
                        struct octo_event *event)
 {
     if (!server_kernel_runs(server) || server->lifecycle.stopping) {
-        answer_error(server, connection, "the node does not run, or stops");
+        answer_error(server, connection, "the node is not running, or is stopping");
         return;
     }
     connection->state = ADMIN_AWAITS_LEADER;
@@ -220,7 +220,7 @@ static void snapshot_begin(struct octo_server *server, struct admin_connection *
         admin_snapshots_begin(&server->admin.snapshots, server->now, connection))
         connection->state = ADMIN_AWAITS_SNAPSHOT;
     else
-        answer_error(server, connection, "too many ask for one, or the node stops");
+        answer_error(server, connection, "there are too many requests, or the node is stopping");
 }
 
 /* Executes the commands that only a leader can execute. Returns false if the line is not one of

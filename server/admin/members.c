@@ -115,7 +115,8 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
     struct octo_members members;
 
     if (!server_kernel_runs(server) || server->lifecycle.stopping) {
-        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node does not run, or stops");
+        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0,
+                     "the node is not running, or is stopping");
         return;
     }
     /* The previous change may be from this iteration of the event loop. */

@@ -137,7 +137,7 @@ static void put_transport(struct octo_buffer *out, const struct octo_server *ser
     counter(out, "octo_peer_messages_received_total", counts->messages_received,
             "Messages from other nodes.");
     counter(out, "octo_peer_messages_dropped_total", counts->messages_dropped,
-            "Messages to other nodes for which there was no room; they are sent again.");
+            "Messages to other nodes that did not fit into the queue; they are sent again.");
     counter(out, "octo_peer_sent_bytes_total", counts->bytes_sent, "Bytes to other nodes.");
     counter(out, "octo_peer_received_bytes_total", counts->bytes_received,
             "Bytes from other nodes.");
@@ -171,11 +171,10 @@ static void put_clients(struct octo_buffer *out, const struct octo_server *serve
     if (server->setup.redis)
         octo_put_gauge(out, "octo_clients_awaiting", server->waits.count,
                        "Clients that wait for a change with AWAIT.");
-    octo_put_gauge(out, "octo_requests_waiting", counts->busy, "Requests of clients on their way.");
-    octo_put_metric_header(
-        out, "octo_requests_total", "counter",
-        "Requests for the cluster that this node's clients made, by what became of them; one may "
-        "hold many commands.");
+    octo_put_gauge(out, "octo_requests_waiting", counts->busy, "Client requests in flight.");
+    octo_put_metric_header(out, "octo_requests_total", "counter",
+                           "Requests for the cluster that this node's clients made, by outcome; "
+                           "one may hold many commands.");
     for (uint32_t fate = OCTO_FATE_DONE; fate < OCTO_FATE_COUNT; fate++)
         labelled(out, "octo_requests_total", "outcome", octo_fate_word((enum octo_fate)fate),
                  server->meter.fates[fate]);
@@ -209,7 +208,7 @@ static void put_disk(struct octo_buffer *out, const struct octo_server *server,
     for (uint8_t state = 0; state < 4; state++)
         labelled(out, "octo_disk_state", "state", admin_disk_text(state), report->disk == state);
     octo_put_gauge(out, "octo_disk_operations_waiting", server->kernel.disk_pending,
-                   "Operations of the disk on their way.");
+                   "Disk operations in flight.");
     counter(out, "octo_disk_errors_total", server->meter.disk_errors,
             "Operations of the disk that failed.");
     histogram(out, "octo_disk_sync_seconds", &server->meter.syncs,
@@ -241,7 +240,7 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
     octo_put(out, "\n");
     put_elections(out, server, probes);
     counter(out, "octo_restarts_total", server->lifecycle.restarts,
-            "How often the node began anew within the process, after its disk had failed.");
+            "How often the node restarted within the process, after its disk had failed.");
     put_peers(out, server, &report);
     put_transport(out, server);
     server_quic_metrics(server, out);

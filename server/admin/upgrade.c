@@ -13,7 +13,8 @@ struct octo_node_versions admin_versions(const struct octo_server *server)
 void admin_upgrade_begin(struct octo_server *server, struct admin_connection *connection)
 {
     if (!server_kernel_runs(server) || server->lifecycle.stopping) {
-        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node does not run, or stops");
+        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0,
+                     "the node is not running, or is stopping");
     } else if (server->kernel.view.role != OCTO_ROLE_LEADER) {
         admin_refuse(server, connection, OCTO_ERR_NOT_LEADER, server->kernel.view.leader,
                      octo_err_text(OCTO_ERR_NOT_LEADER));

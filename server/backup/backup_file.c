@@ -41,7 +41,7 @@ static const char *header_decode(struct octo_backup_file *backup, enum octo_err 
     if (backup->size == 0)
         return "the file is empty";
     if (backup->size < HEADER_BYTES || octo_get_u32(header + AT_MAGIC) != MAGIC)
-        return "this is no backup of octoctl's";
+        return "this is not a backup made by octoctl";
     *err = OCTO_ERR_CHECKSUM;
     if (octo_get_u64(header + AT_CHECKSUM) != header_checksum(header))
         return "the backup is damaged in its first bytes";
@@ -74,7 +74,7 @@ static const char *snapshot_verify(struct octo_backup_file *backup, enum octo_er
     octo_assert(backup->snapshot == backup->bytes + HEADER_BYTES);
     *err = OCTO_ERR_TRUNCATED;
     if (told->bytes > backup->size - HEADER_BYTES)
-        return "the backup is not whole: its end is missing";
+        return "the backup is incomplete: its end is missing";
     *err = OCTO_ERR_TRAILING;
     if (told->bytes < backup->size - HEADER_BYTES)
         return "something follows the backup's end";
@@ -165,7 +165,7 @@ static enum octo_err map(const struct octo_storage *storage, const char *file,
 
     memset(backup, 0, sizeof *backup);
     if (err == OCTO_ERR_OK && kind != OCTO_PATH_FILE)
-        return octo_storage_fail(storage, OCTO_ERR_MALFORMED, "%s: this is no file", file);
+        return octo_storage_fail(storage, OCTO_ERR_MALFORMED, "%s: this is not a file", file);
     if (err == OCTO_ERR_OK)
         err = storage->calls->map(storage->context, file, &backup->bytes, &backup->size);
     if (err != OCTO_ERR_OK)

@@ -153,5 +153,6 @@ enum octo_err octo_directory_machine(const struct octo_storage *storage, const c
     if (claim)
         return machine_write(storage, directory, machine->name);
     return octo_storage_fail(storage, OCTO_ERR_UNFORMATTED,
-                             "%s: it was not made a node's yet (octo_shim_format)", directory);
+                             "%s: it has not been initialized for a node (octo_shim_format)",
+                             directory);
 }

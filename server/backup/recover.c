@@ -50,7 +50,7 @@ static enum octo_err place_examine(struct recovery *recovery, uint32_t i)
         return err;
     if (told[i].cluster != told[0].cluster)
         return octo_storage_fail(storage, OCTO_ERR_CLUSTER,
-                                 "%s: this is of another cluster than the first",
+                                 "%s: this belongs to another cluster than the first",
                                  recovery->places[i]);
     octo_assert(i == 0 || recovery->best < i);
     if (i > 0 && !ahead(&told[i], &told[recovery->best]))

@@ -179,8 +179,8 @@ static enum octo_err capacity_check(const struct restoring *restoring)
     if (err == OCTO_ERR_OK)
         return err;
     return octo_storage_fail(restoring->storage, err,
-                             "%s: the cluster of the backup had more room. Set it as it was there "
-                             "(memory %u MiB, sessions %u), or higher",
+                             "%s: the cluster of the backup had more capacity. Set it as it was "
+                             "there (memory %u MiB, sessions %u), or higher",
                              err == OCTO_ERR_ROOM_SESSIONS  ? "sessions-max"
                              : err == OCTO_ERR_ROOM_RESULTS ? "request-bytes-max"
                                                             : "memory-bytes",

@@ -61,7 +61,7 @@ enum octo_err octo_runner_open(struct octo_runner *runner, bool create)
 
     if (octo_config_check(&runner->config) != OCTO_ERR_OK)
         return octo_storage_fail(storage, OCTO_ERR_RANGE,
-                                 "the kernel does not take this configuration");
+                                 "the kernel does not accept this configuration");
     enum octo_err err = storage->calls->disk_open(storage->context, runner->directory, create);
     if (err != OCTO_ERR_OK)
         return octo_storage_fail(storage, err, "%s", storage->calls->error(storage->context));
@@ -202,7 +202,7 @@ enum octo_err octo_runner_format(struct octo_runner *runner)
 
     if (err == OCTO_ERR_OK)
         return octo_storage_fail(runner->storage, OCTO_ERR_IDENTITY,
-                                 "%s: it is this node's already", runner->directory);
+                                 "%s: it already belongs to this node", runner->directory);
     if (err == OCTO_ERR_UNFORMATTED)
         err = start(runner, true);
     return err == OCTO_ERR_OK ? err : octo_runner_explain(runner, err);

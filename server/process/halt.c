@@ -18,12 +18,10 @@ static const struct {
       false}},
     {OCTO_ERR_CLUSTER,
      {"the directory belongs to a node of another cluster",
-      "Check directory and cluster-id of this node's configuration: one of them is another's.",
-      false}},
+      "Check directory and cluster-id of this node's configuration: one of them is wrong.", false}},
     {OCTO_ERR_IDENTITY,
      {"the directory belongs to another node of this cluster",
-      "Check directory and node-id of this node's configuration: one of them is another's.",
-      false}},
+      "Check directory and node-id of this node's configuration: one of them is wrong.", false}},
     {OCTO_ERR_FOUNDERS,
      {"the node was initialized as a founder, but the cluster added it later",
       "It was initialized without --joins, and has none of the cluster's data. Move its directory "
@@ -57,8 +55,8 @@ static const struct {
      {"the data need more room than the configuration gives",
       "Raise memory-bytes to what it was, or higher.", false}},
     {OCTO_ERR_MALFORMED,
-     {"the snapshot is whole, but what it holds is no state of octod's",
-      "Another program wrote it, with a machine of its own: start that on this directory. Nothing "
+     {"the snapshot is intact, but does not hold a state of octod",
+      "Another program wrote it, with its own state machine: start that on this directory. Nothing "
       "in it was changed.",
       false}},
     {OCTO_ERR_VOTE_UNKNOWN,
@@ -85,9 +83,8 @@ static const struct {
       false}},
     {OCTO_ERR_IO,
      {"the disk does not answer, or answers with errors",
-      "Look at the kernel's log (dmesg) and at the disk's health (smartctl). The node tries again "
-      "by "
-      "itself.",
+      "Look at the system's log (dmesg) and at the disk's health (smartctl). The node tries again "
+      "by itself.",
       true}},
     {OCTO_ERR_NO_SPACE,
      {"the file system is full", "Free some space there. The node tries again by itself.", true}},

@@ -52,7 +52,7 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         (founders == 0 || config->node_id <= founders))
         config->node_count = founders;
     if (octo_config_check(config) != OCTO_ERR_OK) {
-        (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the kernel does not take this configuration");
+        (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the kernel does not accept this configuration");
         return OCTO_ERR_RANGE;
     }
     server->lifecycle.command_bytes = event->opened.command_bytes;

@@ -240,8 +240,8 @@ static enum octo_err listening_check(const struct octo_shim_options *options,
         return complain(complaint, "tls-certificate: it must be set together with tls-key");
     if (options->password == NULL && !octo_address_loopback(&address))
         return complain(complaint,
-                        "client-listen: %s can be reached from other machines, so that a password "
-                        "is needed; without one a node listens on loopback (127.0.0.1) only",
+                        "client-listen: %s can be reached from other computers, so a password is "
+                        "needed; without one a node listens on loopback (127.0.0.1) only",
                         options->client_listen);
     return OCTO_ERR_OK;
 }

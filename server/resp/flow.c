@@ -349,7 +349,7 @@ static uint32_t forgotten(struct octo_resp *client)
 
 static uint32_t no_sense(struct octo_resp *client)
 {
-    resp_put_error(client, "ERR the state machine's result makes no sense");
+    resp_put_error(client, "ERR the state machine's result is invalid");
     resp_client_close(client, OCTO_RESP_CLOSING_MACHINE);
     return client->sent.calls;
 }

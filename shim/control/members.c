@@ -27,7 +27,7 @@ static enum octo_err ask(const struct octo_complaint *complaint, const char *req
         return octo_complain(complaint, OCTO_ERR_OLD_RELEASE,
                              "the node does not know that request: upgrade it");
     if (code == OCTO_ERR_NOT_LEADER && leader != 0)
-        (void)snprintf(refusal, sizeof refusal, "node %u leads: it has to be asked", leader);
+        (void)snprintf(refusal, sizeof refusal, "node %u leads: send the request to it", leader);
     else if (code == OCTO_ERR_NOT_FOUND)
         (void)snprintf(refusal, sizeof refusal, NO_MEMBER);
     else if (code == OCTO_ERR_TIMED_OUT)

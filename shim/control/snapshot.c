@@ -24,6 +24,6 @@ enum octo_err octo_shim_snapshot(const char *directory, octo_index *index, char 
         return OCTO_ERR_OK;
     }
     if (sscanf((const char *)bytes, "{\"error\":\"%255[^\"]", refusal) != 1)
-        return octo_complain(&complaint, OCTO_ERR_MALFORMED, "the node's answer makes no sense");
+        return octo_complain(&complaint, OCTO_ERR_MALFORMED, "the node's answer is invalid");
     return octo_complain(&complaint, OCTO_ERR_NOT_READY, refusal);
 }

@@ -33,7 +33,7 @@ static enum octo_err ask(const char *directory, const char *request, octo_node_i
     if (sscanf(text, "{\"leader\":%u}", leader) == 1)
         return OCTO_ERR_OK;
     if (sscanf(text, "{\"error\":\"%255[^\"]", refusal) != 1)
-        return octo_complain(&complaint, OCTO_ERR_MALFORMED, "the node's answer makes no sense");
+        return octo_complain(&complaint, OCTO_ERR_MALFORMED, "the node's answer is invalid");
     return octo_complain(&complaint, OCTO_ERR_NOT_READY, refusal);
 }
 

@@ -75,8 +75,7 @@ static bool scenario_add(struct farm_arguments *arguments, const struct octo_sce
             continue;
         if (arguments->scenarios[i].digest == scenario->digest)
             return true; /* given twice */
-        farm_complain("two scenarios are called '%s' and say different things: each wants a name "
-                      "of its own",
+        farm_complain("two scenarios are called '%s' but differ: give each its own name",
                       scenario->name);
         return false;
     }
@@ -333,7 +332,9 @@ static bool outputs_differ(const struct farm_arguments *arguments)
             return false;
         }
         if (is_of_database(output, database) || is_of_baseline(arguments, output)) {
-            farm_complain("%s is the database or of it: an output wants a file of its own", output);
+            farm_complain(
+                "%s is the database or one of its files: an output wants a file of its own",
+                output);
             return false;
         }
         for (int j = 0; j < i; j++) {
@@ -362,7 +363,7 @@ static bool finish(struct farm_arguments *arguments)
     if (!outputs_differ(arguments))
         return false;
     if (arguments->pictures && (page == NULL || strcmp(page, "-") == 0)) {
-        farm_complain("--pictures wants --html FILE: they stand beside the page");
+        farm_complain("--pictures wants --html FILE: the pictures are written beside the page");
         return false;
     }
     if (arguments->command == FARM_MERGE && has_outputs(arguments)) {
@@ -378,7 +379,7 @@ static bool finish(struct farm_arguments *arguments)
         return false;
     }
     if (arguments->command == FARM_REPORT && files > 1 && arguments->files[1][0] == '-') {
-        farm_complain("'%.60s' comes too late: flags stand before the name of the database",
+        farm_complain("'%.60s' comes too late: flags must come before the name of the database",
                       arguments->files[1]);
         return false;
     }
@@ -396,7 +397,7 @@ static bool finish(struct farm_arguments *arguments)
         return false;
     }
     if (arguments->mended && arguments->db == NULL) {
-        farm_complain("--mended goes on with a database: name it with --db");
+        farm_complain("--mended reuses a database: name it with --db");
         return false;
     }
     for (uint32_t i = 0; i < arguments->scenario_count && !arguments->relative_paths; i++) {

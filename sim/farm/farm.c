@@ -141,7 +141,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     enum sim_exit status = farm_report(&farm.store, arguments);
     if (interrupted)
         farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,
-                      arguments->db == NULL ? "" : "; the same command goes on from here");
+                      arguments->db == NULL ? "" : "; the same command resumes from here");
     if (!farm_store_close(&farm.store) || !good || (interrupted && status == SIM_EXIT_OK))
         status = SIM_EXIT_HARNESS;
     return status;
@@ -219,7 +219,7 @@ int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         farm_complain("cannot write to standard output: %s",
-                      errno == 0 ? "not all of it was taken" : strerror(errno));
+                      errno == 0 ? "the write was incomplete" : strerror(errno));
         status = SIM_EXIT_HARNESS;
     }
     return (int)status;

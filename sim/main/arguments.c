@@ -324,7 +324,8 @@ static const char *bundle_flaw(const struct sim_arguments *arguments)
     if (arguments->pack != NULL && (arguments->many || arguments->sweep != NULL || folder))
         return "--pack is for one run: give --seed or --replay PLAN";
     if (arguments->pack != NULL && (sim_stops(arguments) || arguments->check_determinism))
-        return "--pack stores one whole run: it goes without --until and --check-determinism";
+        return "--pack stores one whole run, so it cannot be combined with --until and "
+               "--check-determinism";
     if (arguments->near != 0 && (arguments->replay == NULL || folder))
         return "--near is for one plan or bundle: give --replay PLAN";
     if (arguments->near != 0 &&
@@ -346,8 +347,8 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
         arguments->replay != NULL || arguments->near != 0 || arguments->sweep != NULL ||
         arguments->branches || arguments->check_determinism || arguments->strict ||
         arguments->fail_on_warning)
-        return "--verify takes its runs from the plan: it goes without --seed, --scenario, "
-               "--replay, --strict and the like";
+        return "--verify takes its runs from the plan, so it cannot be combined with --seed, "
+               "--scenario, --replay, --strict and the like";
     if (arguments->trace != NULL || arguments->html != NULL || sim_stops(arguments) ||
         arguments->dump != 0 || arguments->history != NULL || arguments->keep != NULL ||
         arguments->pack != NULL)
@@ -381,15 +382,15 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = "--seed and --seeds exclude each other: give one run or a range";
     else if (arguments->replay != NULL &&
              (arguments->many || given != 0 || arguments->scenario_name != NULL))
-        text = "--replay takes the run from the plan: it goes without --seed, --seeds, --scenario, "
-               "--host, --nodes, --ops, --faults and the like";
+        text = "--replay takes the run from the plan, so it cannot be combined with --seed, "
+               "--seeds, --scenario, --host, --nodes, --ops, --faults and the like";
     else if (arguments->strict && arguments->replay == NULL)
         text = "--strict is for a replay: give --replay PLAN";
     else if (arguments->many && arguments->record != NULL)
         text = "--record is for one run: give --seed, not --seeds";
     else if (arguments->check_determinism &&
              (arguments->record != NULL || arguments->replay != NULL))
-        text = "--check-determinism goes without --record and --replay";
+        text = "--check-determinism cannot be combined with --record and --replay";
     else if (arguments->many && arguments->trace != NULL)
         text = "--trace is for one run: give --seed, not --seeds";
     else if (arguments->many && arguments->html != NULL)
@@ -408,15 +409,15 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = "--keep-going is for many runs: give --seeds A..B";
     else if (arguments->check_determinism &&
              (arguments->trace != NULL || arguments->html != NULL || looks))
-        text = "--check-determinism goes without --trace, --html, --until and --dump";
+        text = "--check-determinism cannot be combined with --trace, --html, --until and --dump";
     else if ((arguments->history != NULL || arguments->keep != NULL) &&
              arguments->check_determinism)
-        text = "--check-determinism goes without --history and --keep";
+        text = "--check-determinism cannot be combined with --history and --keep";
     else if ((arguments->history != NULL || arguments->keep != NULL) &&
              (arguments->many || sim_is_folder(arguments->replay)))
         text = "--history and --keep are for one run: give --seed or --replay PLAN";
     else if (arguments->json && arguments->dump != 0)
-        text = "--dump is for people: it goes without --json";
+        text = "--dump prints text, and cannot be combined with --json";
     if (text != NULL) {
         sim_complain(program, "%s", text);
         return false;

@@ -82,9 +82,8 @@ static bool tool_run(struct sim_program *program, int argc, char **argv, int *st
     } else if (farm_main != NULL) {
         *status = farm_main(argc - 1, argv + 1, program->machine);
     } else {
-        sim_complain(program,
-                     "this program was made without a farm: link octo-farm, with the flags "
-                     "of pkg-config (docs/farm.md)");
+        sim_complain(program, "this program was built without a farm: link octo-farm, with the "
+                              "flags of pkg-config (docs/farm.md)");
         *status = SIM_EXIT_USAGE;
     }
     return true;
@@ -116,7 +115,7 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         sim_complain(&program, "cannot write to standard output: %s",
-                     errno == 0 ? "not all of it was taken" : strerror(errno));
+                     errno == 0 ? "the write was incomplete" : strerror(errno));
         return SIM_EXIT_HARNESS;
     }
     return (int)status;

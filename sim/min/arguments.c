@@ -125,9 +125,8 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
     arguments->users = name_take(argc, argv, machine);
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (take_all(arguments, argc, argv) != 0 && arguments->plan != NULL)
-        refuse("%s",
-               "the plan says which run it is: it goes without --seed, --nodes, --ops and the "
-               "like");
+        refuse("%s", "the plan says which run it is, so it cannot be combined with --seed, "
+                     "--nodes, --ops and the like");
     if (arguments->html != NULL &&
         ((arguments->output != NULL && command_same_file(arguments->html, arguments->output)) ||
          (arguments->plan != NULL && command_same_file(arguments->html, arguments->plan))))

@@ -153,15 +153,15 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         return EXIT_HARNESS;
     }
     if (before->signature[0] == '\0') {
-        min_complain("this run breaks nothing: there is nothing to minimize%s",
+        min_complain("this run does not fail: there is nothing to minimize%s",
                      arguments->users ? ". If it failed among other seeds, " SIM_CONFIRM_CAUSE
                                       : "");
         return EXIT_HELD;
     }
     if (strncmp(before->signature, VACUOUS, strlen(VACUOUS)) == 0) {
-        min_complain("this run breaks nothing, but shows nothing, either (%s): there is nothing to "
-                     "minimize",
-                     before->signature);
+        min_complain(
+            "this run does not fail, but is inconclusive (%s): there is nothing to minimize",
+            before->signature);
         return EXIT_HELD;
     }
     if (best->count > MIN_LINES_MAX) {
@@ -179,7 +179,7 @@ static int take_run(const struct arguments *arguments, struct min_search *search
     } else if (!min_normalize(best, search->machine, UINT64_MAX, &again) ||
                strcmp(again.signature, before->signature) != 0) {
         min_complain(
-            "the recording of this run does not break as the run did (%s); " SIM_CONFIRM_CAUSE,
+            "the recording of this run does not fail as the run did (%s); " SIM_CONFIRM_CAUSE,
             before->signature);
         return EXIT_HARNESS;
     }
@@ -364,7 +364,7 @@ static int plan_finish(const struct program *program, struct min_search *search,
     free(times.items);
     if (!confirmed) {
         min_complain(
-            "the shortest plan does not break when it is replayed once more; " SIM_CONFIRM_CAUSE);
+            "the shortest plan does not fail when it is replayed again; " SIM_CONFIRM_CAUSE);
         return EXIT_HARNESS;
     }
     if (!min_no_return_mark(&search->best, summary->no_return))

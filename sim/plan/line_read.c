@@ -164,7 +164,7 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
                plan_refuse(error, text, "fault= wants a fault kind");
     if (strcmp(word, "bits") == 0)
         return (fields->bits = plan_number(text, 16, UINT64_MAX, &line->bits)) ||
-               plan_refuse(error, text, "bits= wants up to 16 hex digits, small letters");
+               plan_refuse(error, text, "bits= wants up to 16 hex digits, lowercase letters");
     if (identity_parse(word, text, key, &known))
         return true;
     if (!known && strcmp(word, "life") != 0 && strcmp(word, "try") != 0) {

@@ -59,7 +59,7 @@ static bool named_add(struct named *named, const char *line, char error[OCTO_PLA
     if (text == NULL) {
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%s",
                        named->waits ? "out of memory"
-                                    : "lines with '|' stand right behind 'scenario'");
+                                    : "lines with '|' must directly follow 'scenario'");
         return false;
     }
     memcpy(text + named->size, line, length + 1);
@@ -327,7 +327,7 @@ static bool line_read(struct source *source, char text[TEXT_BYTES], char *why, s
     for (; byte != EOF && byte != '\n' && byte != '\r' && why[0] == '\0';
          byte = byte_read(source)) {
         if ((byte < ' ' && byte != '\t') || byte == 0x7f)
-            (void)snprintf(why, why_bytes, "has a byte that is no text (0x%02x)", (unsigned)byte);
+            (void)snprintf(why, why_bytes, "has a byte that is not text (0x%02x)", (unsigned)byte);
         else if (size == TEXT_BYTES - 2)
             (void)snprintf(why, why_bytes, "is longer than %u bytes", TEXT_BYTES - 2);
         else
@@ -455,7 +455,7 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     if (!plan_line_read(text, plan, &line, reason)) {
         if (plan->count > 0 && is_late_header(start))
             (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES,
-                           "'%.40s' is a header: headers stand before the lines", start);
+                           "'%.40s' is a header: headers must come before the other lines", start);
         return false;
     }
     if (line.timed && line.key.purpose != OCTO_PLAN_OP &&

@@ -117,8 +117,8 @@ bool actions_name(const struct entries *entries, struct octo_scenario *scenario)
             return entries_refuse(entries, entry->line, "'actions' wants lines of 'name: command'");
         if (!name_fits(entry->key, PROGRAMS_NAME_BYTES - 1))
             return entries_refuse(entries, entry->line,
-                                  "the name of an action begins with a small letter, and has up to "
-                                  "%u of those, digits, '-' and '_'; not '%s'",
+                                  "the name of an action begins with a lowercase letter, and has "
+                                  "up to %u of those, digits, '-' and '_'; not '%s'",
                                   PROGRAMS_NAME_BYTES - 1, entry->key);
         if (cluster->action_count == PROGRAMS_ACTIONS_MAX)
             return entries_refuse(entries, entry->line, "a scenario has at most %u actions",
@@ -145,7 +145,7 @@ static bool target_read(const struct apply *apply, struct programs_action *actio
 
     if (action->targets != 0)
         return entries_refuse(apply->entries, apply->entry->line,
-                              "'on' names the target too, so it goes without 'target'");
+                              "'on' names the target too, so it cannot be combined with 'target'");
     action->aim = strcasecmp(word, "leader") == 0     ? OCTO_SIM_LEADER
                   : strcasecmp(word, "follower") == 0 ? OCTO_SIM_FOLLOWER
                                                       : 0;

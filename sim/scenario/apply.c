@@ -28,14 +28,15 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
     if (scenario->summary[0] == '\0')
         return entries_refuse(entries, 0, "the scenario wants a 'summary' of one line");
     if (scenario->options.crash_cycles > 0 && tuning->crash_target != OCTO_SIM_TARGET_DRAWN)
-        return entries_refuse(
-            entries, 0, "'crash-cycles' chooses whom to crash: it goes without 'crash-target'");
+        return entries_refuse(entries, 0,
+                              "'crash-cycles' chooses the nodes to crash, so it cannot be combined "
+                              "with 'crash-target'");
     if (tuning_has(tuning, OCTO_TUNE_RELEASE) && tuning_has(tuning, OCTO_TUNE_ROOM_APART))
         return entries_refuse(entries, 0, "nodes of 'release: 1' cannot have 'room-apart'");
     if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
         (!tuning_has(tuning, OCTO_TUNE_VOTERS) || scenario->options.transport))
-        return entries_refuse(entries, 0,
-                              "'successors' wants 'voters', and goes without 'transport'");
+        return entries_refuse(
+            entries, 0, "'successors' wants 'voters', and cannot be combined with 'transport'");
     if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
         tuning->values[OCTO_TUNE_VOTERS] >= scenario->options.node_count)
         return entries_refuse(entries, 0,

@@ -99,7 +99,7 @@ bool octo_sim_host_narrow(struct octo_sim_options *options, char error[OCTO_SCEN
             continue;
         if (host != OCTO_SIM_HOST_DRAWN) {
             (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES,
-                           "'%s' needs the host '%s', but the host is '%s'", setting,
+                           "'%s' needs 'host: %s', but the run has 'host: %s'", setting,
                            host_names[hosts[i]], host_names[host]);
             return false;
         }

@@ -25,7 +25,7 @@ static bool set_name(const struct apply *apply)
     const size_t size = strlen(value);
 
     if (size == 0 || size >= OCTO_SCENARIO_NAME_BYTES || strspn(value, NAME_LETTERS) != size)
-        return value_refuse(apply, "a name of up to 47 small letters, digits and '-'");
+        return value_refuse(apply, "a name of up to 47 lowercase letters, digits and '-'");
     memcpy(apply->scenario->name, value, size + 1);
     return true;
 }
@@ -145,7 +145,7 @@ static bool set_transport(const struct apply *apply)
         return true;
     if (transport == NULL)
         return entries_refuse(apply->entries, apply->entry->line,
-                              "'transport: %s' is not to be had: this program was made without a "
+                              "'transport: %s' is not available: this program was built without a "
                               "transport (octo_sim_transport_use, sim/sim.h)",
                               apply->entry->value);
     char wants[64];
@@ -293,9 +293,9 @@ static bool links_named(const struct apply *apply, octo_node_id *a, octo_node_id
         rest = plan_node_parse(rest + 1, b);
     if (rest != NULL && *rest == '\0' && *a != *b)
         return true;
-    return entries_refuse(apply->entries, apply->entry->line,
-                          "'%s' is no link: n2 is all of node 2, n1-n3 the one between two nodes",
-                          key);
+    return entries_refuse(
+        apply->entries, apply->entry->line,
+        "'%s' is not a link: n2 is all of node 2, n1-n3 the one between two nodes", key);
 }
 
 static bool set_link(const struct apply *apply, bool lossy)

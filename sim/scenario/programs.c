@@ -446,7 +446,7 @@ static const char *flaw(const struct octo_sim_options *options)
     const octo_time_ns time = tuning->engine_values[PROGRAMS_TIME];
 
     if (programs == NULL)
-        return "the host 'programs' needs a scenario with 'host: programs' (docs/scenarios.md)";
+        return "the engine 'programs' needs a scenario with 'host: programs' (docs/scenarios.md)";
     if (programs->cluster.role_count == 0 && programs->texts[PROGRAMS_NODE] == NULL)
         return "the section 'programs' needs the command 'node'";
     if (programs->cluster.role_count > 0 &&

@@ -188,10 +188,11 @@ static bool role_add(const struct apply *apply, struct programs_cluster *cluster
     const char *const name = entry->key;
 
     if (!name_fits(name, ROLE_NAME_MAX) || strchr(name, '_') != NULL)
-        return entries_refuse(apply->entries, entry->line,
-                              "the name of a role is part of host names, so it begins with a small "
-                              "letter, and has up to %u of those, digits and '-'; not '%s'",
-                              ROLE_NAME_MAX, name);
+        return entries_refuse(
+            apply->entries, entry->line,
+            "the name of a role is part of host names, so it begins with a lowercase letter, and "
+            "has up to %u of those, digits and '-'; not '%s'",
+            ROLE_NAME_MAX, name);
     if (role_name_is_reserved(name))
         return entries_refuse(
             apply->entries, entry->line,
@@ -262,15 +263,15 @@ static const char *role_flaw(const struct programs_role *role)
     if (role->texts[PROGRAMS_NODE] == NULL && !has_words && service->image == NULL)
         return "needs the command 'node', a 'command' or an 'image'";
     if (role->texts[PROGRAMS_NODE] != NULL && has_words)
-        return "has 'node', which goes without 'command' and 'entrypoint'";
+        return "has 'node', which cannot be combined with 'command' and 'entrypoint'";
     if (service->image != NULL && role->texts[PROGRAMS_ROOT] != NULL)
-        return "has an 'image', which goes without 'root'";
+        return "has an 'image', which cannot be combined with 'root'";
     if (service->upgrade_image != NULL && service->image == NULL)
         return "needs an 'image' for its 'upgrade-image'";
     if (service->hostname != NULL && role->count > 1)
         return "has several nodes, which cannot share a 'hostname'; use 'aliases'";
     if (service->job && (role->serves || names_match(restart, "always")))
-        return "is a job, which goes without 'serves' and 'restart: always'";
+        return "is a job, which cannot be combined with 'serves' and 'restart: always'";
     return NULL;
 }
 

@@ -226,8 +226,8 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
 
 static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
 {
-    static const char wants[] = "'cut' wants whom from: 'cut n1 from n3', 'from the others', 'from "
-                                "clients'";
+    static const char wants[] =
+        "'cut' wants the other side: 'cut n1 from n3', 'from the others', 'from clients'";
 
     if (take(sentence, "to"))
         step->action = OCTO_SIM_MUTE;
@@ -241,7 +241,7 @@ static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
 static bool take_clock(struct sentence *sentence, struct octo_sim_step *step)
 {
     octo_time_ns by = 0;
-    static const char wants[] = "'step clock' wants by how much, up to a day: 'by 5s', 'by -5s'";
+    static const char wants[] = "'step clock' wants an amount, up to a day: 'by 5s', 'by -5s'";
 
     if (!take(sentence, "by") || next(sentence) == NULL)
         return refuse(sentence, wants);
@@ -266,15 +266,14 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
                refuse(sentence, "'pause' wants an end: 'for 2s' or 'until 9s'");
     if (step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN)
         return entries_refuse(sentence->entries, sentence->line,
-                              "roll back and run go without 'for' and 'until'");
+                              "roll back and run take no 'for' or 'until'");
     if (step->action == OCTO_SIM_DAMAGE)
         return entries_refuse(sentence->entries, sentence->line,
-                              "corrupt and truncate go without 'for' and 'until'");
+                              "corrupt and truncate take no 'for' or 'until'");
     if (once)
-        return entries_refuse(
-            sentence->entries, sentence->line,
-            "start, restart, upgrade, erase log, heal and step clock are over at once: they go "
-            "without 'for' and 'until'");
+        return entries_refuse(sentence->entries, sentence->line,
+                              "start, restart, upgrade, erase log, heal and step clock have no "
+                              "duration, so they take no 'for' or 'until'");
     if (!length && sentence->step.trigger.kind != EVENT_NONE)
         return entries_refuse(sentence->entries, sentence->line,
                               "a step with a trigger ends with 'for', not 'until'");
@@ -358,7 +357,7 @@ static const char *programs_flaw(const struct sentence *sentence, const struct o
         return "only stop, kill, start, restart, pause, cut and heal apply to a client";
     if (sentence->step.clients != 0 &&
         (sentence->step.from_clients != 0 || (step->from & OCTO_SIM_CLIENTS) != 0))
-        return "'cut' parts a client from nodes, not from other clients";
+        return "'cut' separates a client from nodes, not from other clients";
     for (octo_node_id id = 1; id <= sentence->nodes; id++) {
         if (host_count(erased & programs_peers(sentence->options, id)) >
             programs_counts(sentence->options, id).erase_budget)

@@ -21,8 +21,8 @@ static bool variable_add(const struct apply *apply, struct vary *vary)
 
     if (*name == '\0' || name[environment_name_size(name)] != '\0')
         return entries_refuse(entries, entry->line,
-                              "'%s' is no name of an environment variable: use letters, digits "
-                              "and '_', and begin with a letter",
+                              "'%s' is not a valid name for an environment variable: use letters, "
+                              "digits and '_', and begin with a letter",
                               name);
     if (environment_is_reserved(name))
         return entries_refuse(entries, entry->line, "'%s' cannot vary, because %s", name,

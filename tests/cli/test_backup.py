@@ -169,8 +169,8 @@ class Backup(FolderCase):
         cluster.control("backup", cluster.place(1), "-o", file)
         whole = file.read_bytes()
         bad = cluster.path / "bad"
-        cases = {"no backup": b"something else entirely" * 9, "is empty": b"",
-                 "not whole": whole[:-100], "first bytes": whole[:40] + b"?" + whole[41:],
+        cases = {"not a backup": b"something else entirely" * 9, "is empty": b"",
+                 "incomplete": whole[:-100], "first bytes": whole[:40] + b"?" + whole[41:],
                  "follows": whole + b"x",
                  "damaged": whole[:len(whole) // 2] + b"???" + whole[len(whole) // 2 + 3:]}
         new = cluster.path / "new"
@@ -183,7 +183,7 @@ class Backup(FolderCase):
         self.refused("restore", "--config", cluster.config(1), "--directory", new,
                      cluster.path / "nothing", why="No such file")
         self.refused("restore", "--config", cluster.config(1), "--directory", new,
-                     cluster.path, why="no file")
+                     cluster.path, why="not a file")
         cluster.end(1, signal.SIGTERM)
         self.refused("restore", "--config", cluster.config(1), file, why="data already")
         self.refused("restore", "--config", cluster.config(1), "--directory", new,

@@ -97,7 +97,7 @@ class Installed(unittest.TestCase):
         self.assertIn("5 runs", done.stdout)
         done = execute(program, "farm")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertIn("made without a farm: link octo-farm", done.stderr)
+        self.assertIn("built without a farm: link octo-farm", done.stderr)
         program = self.build(pathlib.Path(LEASE).read_text(), "octo-farm")
         self.assertEqual(execute(program, "farm", "--scenario", "swarm", "--seeds", "1..1").returncode, 0)
 

@@ -42,7 +42,7 @@ BAD_USAGE = [
     (["--junit", "x", "--html", "x"], "two outputs"),
     (["--html", "/nonexistent/x.html"], "cannot write /nonexistent/x.html"),
     (["merge", "--html", "x", "out.db", "in.db"], "with report"),
-    (["report", "x.db", "--html", "x"], "flags stand before"),
+    (["report", "x.db", "--html", "x"], "flags must come before"),
     (["--baseline", "/nonexistent/x.db"], "/nonexistent/x.db"),
     (["--baseline", "x", "--db", "x"], "another database"),
     (["--baseline", "x", "--junit", "x"], "is the database"),
@@ -235,7 +235,7 @@ class Farm(FolderCase):
         done = run(*words)
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("is of another build of this program", done.stderr)
-        self.assertIn("--mended goes on with it", done.stderr)
+        self.assertIn("--mended reuses it", done.stderr)
         self.assertEqual(table(database), before)
         done = run(*words, "--mended")
         self.assertEqual(done.returncode, 0)

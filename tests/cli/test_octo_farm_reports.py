@@ -182,7 +182,7 @@ class Reports(FolderCase):
                 self.assertIn("is of another farm", run(*words).stderr)
         refused = run("--scenario", "upgrade", "--host", "server")
         self.assertEqual(refused.returncode, 2)
-        self.assertIn("needs the host 'kernel'", refused.stderr)
+        self.assertIn("needs 'host: kernel'", refused.stderr)
 
     def test_standard_output_takes_one_form_and_the_text_goes_elsewhere(self):
         done = run("report", "--ndjson", "-", self.db)

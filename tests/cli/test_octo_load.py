@@ -102,7 +102,7 @@ class Usage(FolderCase):
         self.assertIn("standard output", done.stderr)
         errors = octo_load("--connect", mock.address, "--mix", "set=1", "--time", "100ms",
                            "--history", "/dev/full", status=3).stderr
-        self.assertIn("not whole", errors)
+        self.assertIn("incomplete", errors)
 
     def test_nobody_listens(self):
         ports = free_ports(2)
@@ -201,7 +201,7 @@ class Mocked(FolderCase):
         counts, recorded = self.load(answer)
         self.assertGreater(counts["unknown"], 0)
         self.assertGreater(counts["ok"], counts["unknown"])
-        self.assertEqual(counts["errors"], {"it answered what was not asked": counts["unknown"]})
+        self.assertEqual(counts["errors"], {"it sent a reply without a request": counts["unknown"]})
         others = max(each.client for each in recorded.operations) - 1
         self.assertIn(counts["unknown"] - others, (0, 1)) # the last one may have none after it
 

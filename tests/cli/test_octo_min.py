@@ -66,7 +66,7 @@ class Usage(unittest.TestCase):
     def test_a_run_that_breaks_nothing(self):
         done = octo_min("--seed", 1, "--nodes", 3, "--ops", 20)
         self.assertEqual((done.returncode, done.stdout), (1, ""))
-        self.assertIn("breaks nothing", done.stderr)
+        self.assertIn("does not fail", done.stderr)
 
     def test_a_run_that_breaks_becomes_a_plan_with_its_story(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -98,7 +98,7 @@ class Usage(unittest.TestCase):
                                 "faults:\n  partition-leader: on\n")
             done = octo_min("--scenario", scenario, "--seed", 1)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
-            self.assertIn("shows nothing, either (non-vacuous: the scenario turns", done.stderr)
+            self.assertIn("is inconclusive (non-vacuous: the scenario turns", done.stderr)
 
     def test_a_plan_is_found_again_under_its_own_name(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -88,9 +88,9 @@ BAD_USAGE = [
     (["--dump", "1", "--json"], "--json"),
     (["--host", "both"], "kernel, server or any"),
     (["--replay", "x", "--host", "kernel"], "--replay"),
-    (["--host", "server", "--unbounded"], "'unbounded' needs the host 'kernel'"),
-    (["--scenario", "node-requests", "--host", "server"], " needs the host 'kernel'"),
-    (["--scenario", "servers-allocations", "--host", "kernel"], "'connection-reset' needs the host 'server'"),
+    (["--host", "server", "--unbounded"], "'unbounded' needs 'host: kernel'"),
+    (["--scenario", "node-requests", "--host", "server"], " needs 'host: kernel'"),
+    (["--scenario", "servers-allocations", "--host", "kernel"], "'connection-reset' needs 'host: server'"),
     (["--ops", "0"], "1 to 100000"),
     (["--ops", "100001"], "1 to 100000"),
     (["--faults", "some"], "swarm, none, all or disk"),
@@ -477,7 +477,7 @@ class Plans(FolderCase):
     def test_a_bad_plan_is_refused(self):
         for text, wants in (("octo-plan 9\n", f"{self.plan}:1: expected 'octo-plan 1'"),
                             ("octo-plan 2\nhost any\n", f"{self.plan}:2: host wants kernel, server or programs"),
-                            ("octo-plan 2\nhost server\nunbounded 1\n", "needs the host 'kernel'"),
+                            ("octo-plan 2\nhost server\nunbounded 1\n", "needs 'host: kernel'"),
                             ("octo-plan 1\nnodes 0\n", f"{self.plan}:2: nodes wants")):
             self.plan.write_text(text)
             done = sim("--replay", self.plan)

@@ -239,7 +239,7 @@ class Verify(Directory):
             bad = self.bad(findings)
             self.assertEqual([(o["file"], o["offset"], o["twin"]) for o in bad],
                              [(f"{topic}-0000000002", 512, "yes")])
-            self.assertIn("copies them back", bad[0]["remedy"])
+            self.assertIn("restores them", bad[0]["remedy"])
             self.assertFalse(summary["recovering"])
             self.agree(summary)
             self.kernel(summary, f"save {self.path}")
@@ -352,7 +352,7 @@ class Verify(Directory):
         text, findings, summary = self.look(1)
         self.assertFalse(summary["starts"])
         self.assertEqual((summary["cluster"], summary["node"]), (7, 2))
-        self.assertIn("found out", text)
+        self.assertIn("inferred", text)
         self.assertEqual(summary["last"], 9)
         self.damage("identity", 16, 16)
         text = run("verify", self.path).stdout
@@ -495,7 +495,7 @@ class Explain(Directory):
     def test_the_story(self):
         self.made(RICH + " snapshot 1 5 append 2 10 tail 1 10")
         text = self.look(0, "explain")[0]
-        for words in ("node 2 of cluster 7", "voted for node 2", "index 5", "marker that counts",
+        for words in ("node 2 of cluster 7", "voted for node 2", "index 5", "latest valid commit marker",
                       "writes them again", "None was found", "The next start"):
             self.assertIn(words, text)
 

@@ -41,7 +41,7 @@ class Usage(FolderCase):
                 # These are read in this order, so the words before the last are accepted.
                 (GOOD + "log-level: DEBUG\nlog-format: Json\ntransport: TCP\ndigest-check: loud\n", "digest-check wants"),
                 (GOOD + "log-level: loud\n", "log-level wants error, warning, info or debug"),
-                (GOOD + "  1000000000: 127.0.0.1:7102\n", "is no node"),
+                (GOOD + "  1000000000: 127.0.0.1:7102\n", "is not a node ID"),
                 (GOOD + "  16: 127.0.0.1:7102\n", "leave the earlier one out"),
                 (GOOD + "  2: 127.0.0.1:7102\n", "1.pub"),
                 (GOOD + "client-listen: 0.0.0.0:7001\n", "password"),

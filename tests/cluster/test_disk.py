@@ -157,7 +157,7 @@ class Samples(Disk):
         before = content()
         self.cluster.start(2)
         self.assertEqual(self.cluster.processes.pop(2).wait(), 1, self.cluster.log(2))
-        self.assertIn("no state of octod's", self.cluster.log(2))
+        self.assertIn("not hold a state of octod", self.cluster.log(2))
         self.assertEqual(content(), before)
 
 

@@ -112,7 +112,7 @@ class Bundles(Packed):
         flipped = [whole[:at] + bytes([whole[at] ^ 4]) + whole[at + 1:] for at in places]
         for data in [*flipped, whole[:1], whole[:30], whole[:len(whole) // 2], whole[:-1], whole + b"\0"]:
             self.bundle.write_bytes(data)
-            self.assertRegex(self.replay(status=2).stderr, "damaged|neither a plan nor a bundle|no text")
+            self.assertRegex(self.replay(status=2).stderr, "damaged|neither a plan nor a bundle|not text")
         self.bundle.write_bytes(whole[:12] + b"\3" + whole[13:])
         self.assertIn("has format 3", self.replay(status=2).stderr)
 

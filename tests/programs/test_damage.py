@@ -83,7 +83,7 @@ class Steps(Files):
                 ("steps:\n  - at 1s corrupt n1\n", {}, 12, "want files and a node"),
                 ("steps:\n  - at 1s corrupt /etc/* of n1\n", {}, 12, "within the working directory"),
                 ("steps:\n  - at 1s corrupt a of c1\n", {}, 12, "wants a node of the scenario"),
-                ("steps:\n  - at 1s corrupt a of n1 for 1s\n", {}, 12, "go without 'for'"),
+                ("steps:\n  - at 1s corrupt a of n1 for 1s\n", {}, 12, "take no 'for'"),
                 ("steps:\n  - at 1s truncate a of n1 to half\n", {}, 12, "'to' wants the size"),
                 ("steps:\n  - at 1s corrupt a of all\n", {}, 12, "more than a minority"),
                 ("steps:\n  - at 1s corrupt a of n1\n  - at 1s erase log of n2\n", {}, 13, "more than a minority"),

@@ -224,7 +224,7 @@ class Commands(Reports):
 
     def test_refusals_give_advice_that_helps(self):
         self.scenario(check="true")
-        self.assertIn("--check-determinism goes without --history and --keep",
+        self.assertIn("--check-determinism cannot be combined with --history and --keep",
                       self.report("--check-determinism", "--keep", "kept", status=2))
         self.scenario(check="true", more="steps:\n  - at 1s hang disk of n1\n")
         self.assertIn("programs do not support", self.report(status=2))

@@ -141,7 +141,7 @@ class Mistakes(Services):
         for keys, message in [
                 ({"command": "echo $HOME"}, "runs without a shell"), ({"command": "echo 'a"}, "quotes in pairs"),
                 ({"command": []}, "needs the command"), ({"command": [["a"]]}, "holds only texts"),
-                ({"node": "x"}, "goes without 'command'"), ({"environment": "A=1 B=2"}, "a list of NAME=VALUE"),
+                ({"node": "x"}, "cannot be combined with 'command'"), ({"environment": "A=1 B=2"}, "a list of NAME=VALUE"),
                 ({"hostname": "a b"}, "up to 63"), ({"hostname": "x", "count": 2}, "cannot share"),
                 ({"hostname": "web1"}, "could be confused"), ({"aliases": ["x"] * 17}, "more than 16"),
                 ({"depends-on": "cache"}, "roles of this scenario"), ({"depends-on": "web"}, "cycle"),

@@ -56,10 +56,10 @@ class Values(Case):
     def test_mistakes_are_reported_with_their_line(self):
         many = ", ".join(map(str, range(33)))
         for text, line, message in [
-                ("vary:\n  A-B: [1]", 2, "'A-B' is no name of an environment variable"),
-                ("vary:\n  1A: [1]", 2, "'1A' is no name"),
-                ("vary:\n  '': [1]", 2, "'' is no name"),
-                ("vary:\n  A=B: [1]", 2, "'A=B' is no name"),
+                ("vary:\n  A-B: [1]", 2, "'A-B' is not a valid name for an environment variable"),
+                ("vary:\n  1A: [1]", 2, "'1A' is not a valid name"),
+                ("vary:\n  '': [1]", 2, "'' is not a valid name"),
+                ("vary:\n  A=B: [1]", 2, "'A=B' is not a valid name"),
                 ("vary:\n  OCTO_NODE: [1]", 2, "the names that begin with OCTO_ are reserved"),
                 ("vary:\n  ANTITHESIS_OUTPUT_DIR: [a]", 2, "Octo sets it"),
                 ("vary:\n  A: []", 2, "'A' needs at least one value"),

@@ -281,7 +281,7 @@ Test(plan, bad_text_is_refused_with_its_line)
         {"octo-plan 1\nexpect\n", "2: expect wants a text"},
         {"octo-plan 1\ncrash window=1\n", "2: a window's strike wants fault="},
         {"octo-plan 1\nmessage-latency by=n1 none\n", "2: this decision always comes"},
-        {"octo-plan 1\nexpect \033[2J\n", "2: has a byte that is no text (0x1b)"},
+        {"octo-plan 1\nexpect \033[2J\n", "2: has a byte that is not text (0x1b)"},
         {"\xff\xfeo", "1: is empty: expected 'octo-plan 1'"},
         {"\xef\xbb\xbf"
          "octo-plan 1\nnodes 99\n",

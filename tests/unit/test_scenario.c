@@ -140,7 +140,7 @@ Test(scenario, without_a_transport_its_scenario_is_refused_by_name)
     struct octo_scenario scenario;
 
     cr_assert(not(octo_scenario_load("transport", &scenario, error)));
-    cr_assert(ne(ptr, strstr(error, "made without a"), NULL), "%s", error);
+    cr_assert(ne(ptr, strstr(error, "built without a"), NULL), "%s", error);
     for (uint32_t i = 0; i < octo_scenario_count(); i++) {
         octo_scenario_at(i, &scenario);
         cr_assert(ne(str, scenario.name, "transport"));

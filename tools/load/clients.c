@@ -235,7 +235,7 @@ static void take(struct client *client, const struct answer *answer, uint64_t no
 
     if (outcome == LOAD_NONSENSE) {
         leave(client);
-        fail(client, "it answered what was not asked", now);
+        fail(client, "it sent a reply without a request", now);
         return;
     }
     gap_end(&client->node->gap, now);

@@ -101,7 +101,7 @@ static void on_opened(void *owner)
 static void on_answered(void *owner, const struct answer *answer, uint64_t now)
 {
     struct node *node = owner;
-    char why[NODE_WHY_BYTES] = "it answered what was not asked";
+    char why[NODE_WHY_BYTES] = "it sent a reply without a request";
 
     gap_end(&node->gap, now);
     if (node->greetings > 0 && login_take(&node->nodes->login, answer, &node->greetings, why)) {
@@ -189,7 +189,7 @@ bool login_take(const struct login *login, const struct answer *answer, uint32_t
         return true;
     }
     if (answer->kind != ANSWER_ERROR)
-        (void)snprintf(why, NODE_WHY_BYTES, "%s was answered with nonsense", command);
+        (void)snprintf(why, NODE_WHY_BYTES, "%s got an invalid reply", command);
     else if (answer->size > 6 && memcmp(answer->bytes, "NOAUTH", 6) == 0)
         (void)snprintf(why, NODE_WHY_BYTES, "it wants a password: --password-file");
     else

@@ -203,7 +203,8 @@ static bool rate_read(struct load_options *options)
     if (size > 2 && strcmp(word + size - 2, "/s") == 0)
         word[size - 2] = '\0';
     return command_number(word, 1, RATE_MAX, &options->rate) ||
-           refuse("rate", options->rate_text, "operations a second (1 to 10000000), as in 5000/s");
+           refuse("rate", options->rate_text,
+                  "operations per second (1 to 10000000), as in 5000/s");
 }
 
 /* Finds the text in `words`. Its position is the value. */

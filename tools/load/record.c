@@ -100,7 +100,7 @@ bool record_close(struct record *record)
     free(record->value);
     free(record->expected);
     if (error != 0)
-        command_complain(&load_command, "the history in '%s' is not whole: %s",
+        command_complain(&load_command, "the history in '%s' is incomplete: %s",
                          record->workload->options->history, strerror(error));
     return error == 0;
 }

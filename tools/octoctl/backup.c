@@ -287,7 +287,9 @@ int octoctl_recover(int argc, char **argv)
     if (verdict != COMMAND_RUN)
         return verdict == COMMAND_SHOWN ? EXIT_DONE : EXIT_USAGE;
     if (given.word_count == 0 || backup.output == NULL) {
-        command_complain(&command, "wants what is left of the nodes, and -o FILE; see --help");
+        command_complain(
+            &command,
+            "wants the directories or backups of the surviving nodes, and -o FILE; see --help");
         return EXIT_USAGE;
     }
     if (octo_shim_recover(places, given.word_count, backup.output, told, &best, why, sizeof why) !=

@@ -46,7 +46,7 @@ static json_t *ask(const char *directory, const char *request, struct verdict *v
         return NULL;
     json_t *object = json_loads((const char *)bytes, JSON_REJECT_DUPLICATES, NULL);
     if (object == NULL)
-        verdict_set(verdict, false, directory, "the node's answer makes no sense");
+        verdict_set(verdict, false, directory, "the node's answer is invalid");
     return object;
 }
 
@@ -147,7 +147,7 @@ static void judge(const char *directory, bool trust_old, struct verdict *verdict
     else if (json_is_integer(json_object_get(answer, "ready")))
         agree(verdict, directory, number(answer, "ready"), number(answer, "trusted"));
     else if (answer != NULL)
-        verdict_set(verdict, false, directory, "the node's answer makes no sense");
+        verdict_set(verdict, false, directory, "the node's answer is invalid");
     unverified_warn(json_object_get(answer, "unverified"));
     json_decref(answer);
 }

@@ -21,7 +21,7 @@ static json_t *status_ask(const struct command *command, const char *directory)
     }
     json_t *object = json_loads((const char *)bytes, JSON_REJECT_DUPLICATES, NULL);
     if (object == NULL)
-        command_complain(command, "%s: the node's answer makes no sense", directory);
+        command_complain(command, "%s: the node's answer is invalid", directory);
     return object;
 }
 
@@ -71,7 +71,7 @@ static int add(const struct command *command, const char *const *words)
         command_complain(command, "%s", why);
         return err == OCTO_ERR_RANGE ? EXIT_USAGE : EXIT_FAILED;
     }
-    printf("%s: node %u is a learner: octoctl init --joins on its machine, and start it\n",
+    printf("%s: node %u is a learner: run octoctl init --joins on its computer, and start it\n",
            words[0], node.id);
     return EXIT_DONE;
 }

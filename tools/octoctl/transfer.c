@@ -8,7 +8,7 @@ static bool node_parse(const struct command *command, const char *word, octo_nod
     char quoted[80];
 
     if (!command_number(word, 1, OCTO_NODE_ID_MAX, &number)) {
-        command_complain(command, "'%s' is no node: 1 to %u",
+        command_complain(command, "'%s' is not a node ID from 1 to %u",
                          command_quote(word, quoted, sizeof quoted), OCTO_NODE_ID_MAX);
         return false;
     }
@@ -49,7 +49,7 @@ int octoctl_transfer(int argc, char **argv)
         return EXIT_DONE;
     }
     if (err == OCTO_ERR_NOT_LEADER && leader != 0)
-        command_complain(&command, "%s: node %u leads: it has to be asked", words[0], leader);
+        command_complain(&command, "%s: node %u leads: send the request to it", words[0], leader);
     else
         command_complain(&command, "%s", why);
     return EXIT_FAILED;

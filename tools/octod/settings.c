@@ -146,9 +146,9 @@ static bool section_take(const struct command *command, struct settings *setting
     uint64_t id;
 
     if (!is_nodes && strcmp(entry->section, "clients") != 0)
-        return refuse(command, settings, entry, "is in a section that there is not");
+        return refuse(command, settings, entry, "is in an unknown section");
     if (!command_number(entry->key, 1, OCTO_NODE_ID_MAX, &id))
-        return refuse(command, settings, entry, "is no node: 1 to 999999999");
+        return refuse(command, settings, entry, "is not a node ID from 1 to 999999999");
     struct octo_shim_node *node = &settings->nodes[octo_slot((octo_node_id)id) - 1];
     if (node->id != 0 && node->id != id)
         return refuse(command, settings, entry,

@@ -39,8 +39,8 @@ static void tell_owner(const struct survey *survey, FILE *out)
              wide(owner->cluster), owner->nodes);
     else if (owner->source == SOURCE_NONE)
         tell(survey, out, "identity",
-             "Whose directory this is cannot be read, and nothing in it tells. Without that no "
-             "checksum can be verified: give --cluster ID and --node N.");
+             "The directory's identity cannot be read or inferred. Without it, no checksum can be "
+             "verified: give --cluster ID and --node N.");
     else
         tell(survey, out, "identity",
              "The identity cannot be read. %s this is the directory of node %u of cluster %llu.",
@@ -123,7 +123,7 @@ static void tell_log(const struct survey *survey, FILE *out)
         tell(survey, out, "log", "No record of the log can be read.");
     } else {
         tell(survey, out, "log",
-             "Its records stand in segment %u, offset %u, to segment %u, offset %u: %llu entries, "
+             "Its records run from segment %u, offset %u, to segment %u, offset %u: %llu entries, "
              "%llu markers, %llu bases, %llu cuts; %llu of them do not count. The log holds index "
              "%llu to %llu.",
              (unsigned)(survey->first_place >> 32), (unsigned)survey->first_place,
@@ -134,8 +134,8 @@ static void tell_log(const struct survey *survey, FILE *out)
     }
     if (log->marked)
         tell(survey, out, "marker",
-             "The marker that counts stands in segment %u, offset %u: what was acknowledged ends "
-             "at sequence %llu, index %llu of term %llu.",
+             "The latest valid commit marker is in segment %u, offset %u: what was acknowledged "
+             "ends at sequence %llu, index %llu of term %llu.",
              (unsigned)(marker->place >> 32), (unsigned)marker->place, wide(marker->sequence),
              wide(marker->at.index), wide(marker->at.term));
     else
@@ -147,7 +147,7 @@ static void tell_log(const struct survey *survey, FILE *out)
              wide(marker->floor_index), wide(marker->floor_term));
     if (survey->tail <= survey->last)
         tell(survey, out, "tail",
-             "Index %llu to %llu stand after it, whole, and were not acknowledged by this node. It "
+             "Index %llu to %llu follow it intact, and were not acknowledged by this node. It "
              "keeps them, and writes them again.",
              wide(survey->tail), wide(survey->last));
 }
@@ -166,7 +166,7 @@ static void tell_damage(const struct survey *survey, FILE *out)
                                 ? text_of("%s, byte %llu: ", finding->file, wide(finding->offset))
                                 : text_of("%s: ", finding->file);
         tell(survey, out, "damage", "%s%s%s. Then: %s.", where, finding->what,
-             strcmp(finding->other_copy, "yes") == 0 ? "; the twin has it" : "",
+             strcmp(finding->other_copy, "yes") == 0 ? "; the other copy has it" : "",
              finding->remedy[0] != '\0' ? finding->remedy : "see below");
     }
     if (told == 0)
@@ -217,7 +217,7 @@ static void tell_boot(const struct survey *survey, FILE *out)
         return;
     }
     tell(survey, out, "next", "The next start %sends with the log at index %llu%s.",
-         survey->status == TOOL_SOUND ? "" : "repairs what it can from the twins, and ",
+         survey->status == TOOL_SOUND ? "" : "repairs what it can from the other log copy, and ",
          wide(survey->last),
          survey->recovering ? ", recovering: it neither campaigns nor acknowledges what it lost"
                             : "");
@@ -227,9 +227,9 @@ static void tell_hints(const struct survey *survey, FILE *out)
 {
     if (survey->recovering)
         tell(survey, out, "hint",
-             "Before starting it: if a copy of one of the damaged files exists, of either topic "
-             "and as new as the damage, put it in its place and look again. A node that comes up "
-             "recovering needs peers that hold what it lost; start them first, and do not wipe "
+             "Before starting it: if a copy of one of the damaged files exists, from either log "
+             "copy and as new as the damage, put it in its place and look again. A node that comes "
+             "up recovering needs peers that hold what it lost; start them first, and do not wipe "
              "one of them meanwhile.");
     if (!survey->starts && survey->owner.source != SOURCE_NONE && !survey->owner.contradicted)
         tell(survey, out, "hint",

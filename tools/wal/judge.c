@@ -69,7 +69,7 @@ static void judge_identity(struct survey *survey)
     refuses(survey, "the identity cannot be read");
     if (owner->source == SOURCE_GUESSED)
         found(survey, SEVERITY_NOTE, "identity",
-              "cluster %llu and node %u were found out: other files verify with them",
+              "cluster %llu and node %u were inferred: other files verify with them",
               wide(owner->cluster), owner->node);
 }
 
@@ -137,8 +137,9 @@ static void judge_snapshots(struct survey *survey)
             found(survey, SEVERITY_DAMAGE, name, "the snapshot is damaged: %s", snapshot->why);
         finding->placed = true;
         finding->offset = snapshot->damaged_at;
-        finding->remedy = survey->snapshot != NULL ? "another one counts; the node removes this one"
-                                                   : "the log must do, or a peer's snapshot";
+        finding->remedy = survey->snapshot != NULL
+                              ? "another one counts; the node removes this one"
+                              : "the node recovers from the log, or from a peer's snapshot";
     }
     if (!survey->spare)
         found(survey, SEVERITY_NOTE, "", "no spare snapshot: the next one has no space in reserve")
@@ -219,15 +220,15 @@ static void judge_files(struct survey *survey)
         for (uint32_t log_copy = 0; log_copy < LOG_COPIES; log_copy++) {
             file_name(kinds[log_copy], segment->number, name);
             if (segment->unreadable[log_copy] > 0)
-                found(survey, SEVERITY_DAMAGE, name, "the disk does not give %llu of its bytes",
+                found(survey, SEVERITY_DAMAGE, name, "%llu of its bytes cannot be read",
                       wide(segment->unreadable[log_copy]))
-                    ->remedy = "they count as zeros: the twin must do";
+                    ->remedy = "they count as zeros: the node uses the other copy";
             if (segment->present[log_copy])
                 continue;
             struct finding *finding = found(survey, used ? SEVERITY_DAMAGE : SEVERITY_NOTE, name,
-                                            "the file is not there, and its twin is");
+                                            "the file is missing, but its other copy exists");
             finding->other_copy = "yes";
-            finding->remedy = used ? "the node makes it anew from the twin"
+            finding->remedy = used ? "the node recreates it from the other copy"
                                    : "it holds nothing yet: a segment was being prepared";
         }
     }
@@ -250,7 +251,7 @@ static void judge_records(struct survey *survey, const struct lack *lack)
     finding->offset = lack->offset;
     finding->bytes = lack->end - lack->offset;
     finding->other_copy = "yes";
-    finding->remedy = "the node copies them back from the twin when it starts";
+    finding->remedy = "the node restores them from the other copy when it starts";
 }
 
 static void judge_rubble(struct survey *survey, const struct lack *lack, bool lost)
@@ -267,14 +268,14 @@ static void judge_rubble(struct survey *survey, const struct lack *lack, bool lo
               name);
     struct finding *finding =
         found(survey, guilty ? SEVERITY_DAMAGE : SEVERITY_NOTE, name,
-              lack->version ? "what stands in %s is no record of a version that this program knows"
-                            : "what stands in %s is no valid record",
+              lack->version ? "the data in %s is not a record of a version that this program knows"
+                            : "the data in %s is not a valid record",
               where[lack->log_copies]);
     finding->placed = true;
     finding->offset = lack->offset;
     finding->bytes = lack->end - lack->offset;
     finding->other_copy = guilty ? "no" : "";
-    finding->remedy = guilty  ? "what stood here is lost on this disk"
+    finding->remedy = guilty  ? "this data is lost on this disk"
                       : after ? "never acknowledged: the log ends before it"
                               : "nothing is missing: a failed write, or something replaced since";
 }
@@ -308,7 +309,7 @@ static void judge_loss(struct survey *survey)
     } else if (survey->recovering) {
         finding = found(survey, SEVERITY_DAMAGE, "",
                         "entries from index %llu on, up to %llu, were acknowledged and are lost "
-                        "here, in both topics",
+                        "here, in both log copies",
                         wide(survey->last + 1), wide(survey->watermark.index));
         finding->other_copy = "no";
         finding->remedy = text_of("the node comes up recovering: it votes as if its log ended at "
@@ -326,7 +327,7 @@ static void judge_log(struct survey *survey)
     boot_foresee(survey);
     if (survey->segment_count == 0)
         found(survey, held ? SEVERITY_DAMAGE : SEVERITY_NOTE, "",
-              "there is no segment of the log in either topic")
+              "there is no segment of the log in either copy")
             ->remedy = "the node makes new ones";
     judge_files(survey);
     for (uint32_t i = 0; i < survey->lack_count; i++) {
@@ -369,7 +370,7 @@ void survey_judge(struct survey *survey)
               "a node is running on this directory%s%s; what you see may change",
               directory->who[0] != '\0' ? ", process " : "", directory->who);
     for (uint32_t i = 0; i < directory->stranger_count; i++)
-        found(survey, SEVERITY_NOTE, "", "'%s' is no file of a node's; nodes do not touch it",
+        found(survey, SEVERITY_NOTE, "", "'%s' is not one of a node's files; nodes do not touch it",
               directory->strangers[i]);
     judge_identity(survey);
     if (survey->owner.source == SOURCE_NONE) {

@@ -33,7 +33,7 @@ static bool header_ok(struct walk *walk, uint64_t cluster)
         return bad(walk, "the file ends within the header");
     const uint8_t *at = file->bytes;
     if (octo_get_u32(at) != OCTO_SNAPSHOT_MAGIC)
-        return bad(walk, "this is no snapshot");
+        return bad(walk, "this is not a snapshot");
     snapshot->cluster = octo_get_u64(at + 16);
     const uint64_t before = at[4] == 1 ? 0 : octo_get_u64(at);
     if (octo_get_u64(at + 8) != octo_hash(at + 16, 48, octo_mix(snapshot->cluster) ^ before))
@@ -44,7 +44,7 @@ static bool header_ok(struct walk *walk, uint64_t cluster)
     if (!content_zeros(file, 5, 3) ||
         (at[4] <= OCTO_SNAPSHOT_MEMBERS ? !content_zeros(file, 52, at[4] == 1 ? 12 : 4)
                                         : octo_get_u32(at + 52) > octo_get_u32(at + 48)))
-        return bad(walk, "the header is not as the format says");
+        return bad(walk, "the header is malformed");
     snapshot->headed = true;
     snapshot->position =
         (struct position){octo_get_u64(at + 24), octo_get_u64(at + 32), octo_get_u64(at + 40)};
@@ -62,7 +62,7 @@ static bool last_ok(struct walk *walk, const uint8_t *data)
     const struct snapshot *snapshot = walk->snapshot;
 
     if (octo_get_u64(data) != snapshot->raw_bytes)
-        return bad(walk, "the last block tells of another number of bytes");
+        return bad(walk, "the last block gives a different size");
     if (octo_get_u64(data + 8) != XXH3_64bits_digest(walk->hash))
         return bad(walk, "the last block's hash is not that of the content");
     return true;
@@ -102,7 +102,7 @@ static bool block_ok(struct walk *walk, bool *last)
         return bad(walk, "the block has another number");
     if (stored == 0 || stored > OCTO_BLOCK_RAW_MAX || raw > OCTO_BLOCK_RAW_MAX ||
         (raw == 0 ? stored != LAST_STORED : stored > raw) || !content_zeros(file, walk->at + 24, 8))
-        return bad(walk, "the block is not as the format says");
+        return bad(walk, "the block is malformed");
     const uint64_t bytes = OCTO_BLOCK_HEADER_BYTES + octo_align_up(stored, 8);
     if (bytes > there)
         return bad(walk, "the file ends within the block");

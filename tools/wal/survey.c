@@ -203,7 +203,7 @@ bool survey_make(struct survey *survey, const struct tool_arguments *arguments)
         complain("%s: %s", quoted(arguments->path),
                  survey->directory.stranger_count == 0
                      ? "an empty directory; no node was ever formatted in it"
-                     : "not a node's directory: no file in it has a name that a node gives");
+                     : "not a node's directory: no file in it has the name of a node's file");
         return false;
     }
     owner_find(&survey->owner, &survey->directory, arguments);

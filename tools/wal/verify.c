@@ -171,7 +171,7 @@ static void finding_print(const struct finding *finding, FILE *out)
         fprintf(out, "at byte %llu: ", wide(finding->offset));
     fprintf(out, "%s", finding->what);
     if (strcmp(finding->other_copy, "yes") == 0)
-        fprintf(out, "; the twin has it");
+        fprintf(out, "; the other copy has it");
     else if (strcmp(finding->other_copy, "no") == 0)
         fprintf(out, "; there is no other copy here");
     if (finding->remedy[0] != '\0')

@@ -238,7 +238,7 @@ static bool build_agrees(struct farm_store *store, const struct farm_arguments *
 
     if (differs && !arguments->mended) {
         farm_complain(
-            "%s is of %s: --mended goes on with it, runs first what failed, and the rest anew",
+            "%s is of %s: --mended reuses it, and repeats its runs with the failures first",
             store->path, change);
         return false;
     }
@@ -291,7 +291,7 @@ static bool is_readable(struct farm_store *store)
                       store->path, (const char *)sqlite3_column_text(get, 0), FORMAT);
         good = false;
     } else if (!good && !store->failed) {
-        farm_complain("%s is no database of a farm", store->path);
+        farm_complain("%s is not a farm database", store->path);
     }
     (void)sqlite3_finalize(get);
     return good;

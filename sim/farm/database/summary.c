@@ -131,7 +131,7 @@ static void check_runs(const struct farm_summary *summary, struct farm_store *st
     const bool counted = farm_store_step(store, row);
     if (counted && (number(row, 0) != total->runs ||
                     total->runs != total->ok + total->undecided + farm_tally_failed(total)))
-        farm_store_damaged(store, "a run is of no scenario, or has a verdict that there is not");
+        farm_store_damaged(store, "a run has an unknown scenario or verdict");
     (void)sqlite3_finalize(row);
 }
 

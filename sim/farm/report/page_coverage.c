@@ -103,7 +103,7 @@ static void put_never(FILE *out, const struct map *map)
         farm_markup(out, map->names->name[i]);
         any = true;
     }
-    fputs(any ? "</p>\n" : "<p class=\"names\">Each of them came about.</p>\n", out);
+    fputs(any ? "</p>\n" : "<p class=\"names\">Each of them occurred.</p>\n", out);
 }
 
 /* The page's texts for each kind. */
@@ -120,12 +120,12 @@ static struct words words_of(enum farm_kind kind)
     if (kind == FARM_PROBES)
         return (struct words){"Marks",
                               "States of the protocol, and rare paths of the program: in how many "
-                              "runs of each scenario each came about.",
+                              "runs of each scenario each occurred.",
                               "marks-map", "Marks by scenario"};
-    return (struct words){"Marks of the machine",
-                          "What the machine's own tests look out for: in how many runs of each "
-                          "scenario it came about.",
-                          "own-marks-map", "Marks of the machine by scenario"};
+    return (struct words){
+        "Marks of the machine",
+        "What the machine's own tests look out for: in how many runs of each scenario it occurred.",
+        "own-marks-map", "Marks of the machine by scenario"};
 }
 
 static void put_map(const struct map *map)
@@ -139,8 +139,7 @@ static void put_map(const struct map *map)
     fputs("<div class=\"wide\">\n", map->page->out);
     farm_page_svg(map->page, words.svg, width, height, words.title,
                   "A row for each scenario, a column for each name; the stronger its colour, the "
-                  "more runs. What "
-                  "never came about is named above.");
+                  "more runs. What never occurred is named above.");
     put_columns(map->page->out, map);
     for (uint32_t i = 0; i < map->page->summary->scenario_count; i++)
         put_row(map->page->out, map, i);

@@ -202,7 +202,7 @@ void farm_page_checks(const struct farm_page *page)
 
     farm_page_section(page, "checks", "Checks",
                       "A case is exempted if an injected fault excuses it. It is not judged if the "
-                      "host or the size of the cluster does not allow that.");
+                      "engine or the size of the cluster does not allow that.");
     table_begin(page->out, heads, sizeof heads / sizeof heads[0]);
     for (uint32_t i = 0; i < cases->count; i++) {
         if (farm_check_shown(&cases->checks[i]))

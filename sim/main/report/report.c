@@ -418,7 +418,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     if (sums->last != arguments->last && !sums->interrupted) {
         const unsigned long long next = sums->last + 1;
         fprintf(program->out,
-                "  stopped at the first failure, before seed %llu; --keep-going goes on\n", next);
+                "  stopped at the first failure, before seed %llu; --keep-going continues\n", next);
     }
     sum_never(program, sums);
     sim_observations_warn(program->out, &sums->observations, sums->runs);

@@ -239,7 +239,7 @@ bool sim_determinism_witness(const struct sim_program *program, int *status)
         return false;
     *status = SIM_EXIT_HARNESS;
     if (sscanf(text, "%d %" SCNu64 " %" SCNxPTR, &descriptor, &seed, &apart) != 3) {
-        sim_complain(program, WITNESS_VARIABLE " is set: it is not for you");
+        sim_complain(program, WITNESS_VARIABLE " is set, but is only for internal use");
         return true;
     }
     FILE *pipe = fdopen(descriptor, "wb");

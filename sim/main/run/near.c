@@ -20,7 +20,7 @@ struct tries {
 static const char *flaw(const struct octo_plan *plan)
 {
     if (plan->options.host != OCTO_SIM_HOST_PROGRAMS)
-        return "--near is for plans of programs; --branch gives other plans another future";
+        return "--near is for plans of programs; --branch varies the schedule of other plans";
     if (plan->expect[0] == '\0')
         return "--near needs a plan that records a failure, in its line 'expect'";
     if (plan->base != OCTO_BASE_CALM)

@@ -15,8 +15,8 @@ bool sim_pack_begin(const char *name, const struct octo_sim_options *options, co
                     struct min_output *output)
 {
     if (options->host != OCTO_SIM_HOST_PROGRAMS) {
-        octo_complain_as(name, "--pack is for scenarios with 'host: programs'; any other plan "
-                               "needs no files, so it travels as it is");
+        octo_complain_as(name, "--pack is for scenarios with 'host: programs'; other plans need no "
+                               "files, and can be sent as they are");
         return false;
     }
     if (strcmp(path, "-") == 0)

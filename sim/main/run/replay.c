@@ -70,7 +70,7 @@ static void programs_judge(const struct sim_program *program, const struct octo_
     (void)snprintf(outcome->stale, sizeof outcome->stale,
                    "this is not the run that was packed, whose trace hash was %016" PRIx64 "%s%s",
                    packed->hash, doubt != NULL ? "; " : "", doubt != NULL ? doubt : "");
-    changes_add(plan, "Octo is another build of its release, or the host shows through\n",
+    changes_add(plan, "Octo is another build of its release, or the run depends on the host\n",
                 outcome->stale, sizeof outcome->stale);
 }
 
