@@ -34,6 +34,6 @@ _octo_sim()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --known --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
-        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
+        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

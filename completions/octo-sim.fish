@@ -23,6 +23,7 @@ complete -c octo-sim -l sweep -r -F -d 'cut the power at each file operation in 
 complete -c octo-sim -l calls -d 'add every system call to the trace'
 complete -c octo-sim -l env -x -d 'set an environment variable, also in a replay'
 complete -c octo-sim -l memory-hash -d 'also report a hash of all their memory'
+complete -c octo-sim -l cost -d 'report where the CPU time went'
 complete -c octo-sim -l fail-on-warning -d 'exit with status 1 if a run has a warning'
 complete -c octo-sim -l no-checkpoints -d 'start the programs anew for every run'
 complete -c octo-sim -l record -r -F -d 'save the run as a plan'

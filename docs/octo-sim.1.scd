@@ -269,6 +269,9 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	For programs: set this variable for all of them, for example to turn on debug logs in
 	a replay. It may be given for up to 8 names, and a recorded plan keeps them.
 
+*--cost*
+	For programs: report where the CPU time went, and how to save some.
+
 *--memory-hash*
 	For programs: also report a hash of their writable memory at the end of the run.
 

@@ -340,6 +340,8 @@ test('programs-debugging', python, args: [runner, files('programs/test_debugging
   'Until', 'Commands', 'Sources'], depends: [debugged, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-gdb', python, args: [runner, files('programs/test_debugging.py'), meson.project_build_root(), 'Gdb'],
   depends: [debugged, octo_sim], suite: ['cli', 'slow'], kwargs: usual)
+test('programs-cost', python, args: [runner, files('programs/test_cost.py'), meson.project_build_root()],
+  depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson.project_build_root()],
   depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],

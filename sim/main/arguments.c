@@ -176,6 +176,8 @@ static const struct command_flag flags[] = {
      COMMAND_SWITCH, INTO(check_determinism)},
     {"memory-hash", 0, "", "programs: also report a hash of all their memory", COMMAND_SWITCH,
      INTO(memory_hash)},
+    {"cost", 0, "", "programs: report where the CPU time went, and how to save some",
+     COMMAND_SWITCH, INTO(cost)},
     SIM_CHECKPOINTS_FLAG,
 };
 
@@ -416,6 +418,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     else if ((arguments->history != NULL || arguments->keep != NULL) &&
              (arguments->many || sim_is_folder(arguments->replay)))
         text = "--history and --keep are for one run: give --seed or --replay PLAN";
+    else if (arguments->cost && (arguments->check_determinism || sim_inspects(arguments)))
+        text = "--cost goes without --check-determinism, --exec, --stacks and --gdb";
     else if (arguments->json && arguments->dump != 0)
         text = "--dump prints text, and cannot be combined with --json";
     if (text != NULL) {
@@ -478,6 +482,10 @@ bool sim_inspection_fits(const struct sim_program *program)
         sim_complain(
             program,
             "--history, --keep, --calls and --memory-hash are for scenarios with 'host: programs'");
+        return false;
+    }
+    if (!programs && program->arguments.cost) {
+        sim_complain(program, "--cost is for scenarios with 'host: programs'");
         return false;
     }
     if (!programs && environment_given.count > 0) {

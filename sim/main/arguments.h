@@ -37,7 +37,7 @@ struct sim_arguments {
     octo_node_id dump; /* 0: none */
     bool strict, fail_on_warning, no_checkpoints, check_determinism, counters, json, quiet;
     const char *history, *keep; /* These four are copied to programs_inspection. */
-    bool calls, memory_hash;
+    bool calls, memory_hash, cost;
     bool shown; /* --help or --version has been answered: nothing is left to do. */
 };
 

@@ -6,10 +6,12 @@
 #include "sim/main/run/interruption.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/seed_range.h"
+#include "sim/main/report/cost.h"
 #include "sim/main/report/scenario_list.h"
 #include "sim/main/run/single.h"
 #include "sim/main/run/sweep.h"
 #include "sim/main/run/verify.h"
+#include "sim/results/cost.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -57,6 +59,19 @@ static enum sim_exit dispatch(struct sim_program *program)
                      "note: the machine's 'query' is never called: 'reads' has to say which "
                      "commands only read (kernel/machine.h)");
     return done;
+}
+
+static enum sim_exit dispatch_metered(struct sim_program *program)
+{
+    if (!cost_open()) {
+        sim_complain(program, "there is no memory for --cost");
+        return SIM_EXIT_HARNESS;
+    }
+    const enum sim_exit status = dispatch(program);
+    if (status != SIM_EXIT_USAGE)
+        sim_cost_report(program);
+    cost_close();
+    return status;
 }
 
 static int (*farm_main)(int argc, char **argv, const struct octo_machine *machine);
@@ -111,7 +126,9 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
         return SIM_EXIT_USAGE;
     if (sim_confirm_asked() && program.arguments.many) /* The program ignores its command line. */
         return SIM_EXIT_USAGE;
-    const enum sim_exit status = dispatch(&program);
+    const enum sim_exit status = program.arguments.cost && !program.arguments.shown
+                                     ? dispatch_metered(&program)
+                                     : dispatch(&program);
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         sim_complain(&program, "cannot write to standard output: %s",

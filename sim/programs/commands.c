@@ -1,6 +1,7 @@
 /* This starts the commands of a scenario with their variables, and passes their ends and the
  * engine's items on. */
 #include "sim/programs/debug/debug.h"
+#include "sim/programs/linux/meter.h"
 #include "sim/programs/supervisor.h"
 
 #include <ctype.h>
@@ -85,6 +86,22 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
     free(text);
 }
 
+static void command_meter(const struct programs *programs, uint32_t computer,
+                          enum programs_text command)
+{
+#define TEXT_KEY(name, key) key,
+    static const char *const keys[] = {PROGRAMS_TEXTS(TEXT_KEY)};
+#undef TEXT_KEY
+    const struct programs_role *const role =
+        programs_role(programs, computer <= LINUX_CLIENT ? computer : 0);
+
+    meter_command(computer, keys[programs->makes_images ? PROGRAMS_SETUP_ONCE : command],
+                  role != NULL ? role->name : "",
+                  command == PROGRAMS_NODE     ? START_UNTIL_LISTEN
+                  : command == PROGRAMS_INVOKE ? START_UNTIL_INPUT
+                                               : START_UNTIL_CONNECT);
+}
+
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
 {
     struct computer_state *const state = &run_of(world)->computers[computer];
@@ -92,6 +109,7 @@ void command_start(struct octo_world *world, uint32_t computer, enum programs_te
     command_reset(world, computer);
     state->operates |= command == PROGRAMS_CLIENT;
     state->command = command;
+    command_meter(run_of(world)->programs, computer, command);
     supervisor_prepare(world, computer);
     if (node_has(world, computer, command))
         shell_start(world, computer, command);

@@ -1,5 +1,6 @@
 /* The keys of a role replace the settings of its image, as those of a compose file do. */
 #include "sim/programs/supervisor.h"
+#include "sim/programs/linux/meter.h"
 #include "sim/programs/inputs/image_config.h"
 
 #include <ctype.h>
@@ -204,6 +205,7 @@ static void health_begin(struct octo_world *world, octo_node_id id)
     words_add(&words, own, own == NULL ? test + 1 : NULL);
     node->health_runs = true;
     node->health_since = world->now;
+    meter_command(LINUX_HEALTH + id, "health", "", START_UNTIL_CONNECT);
     linux_start_program(run_of(world)->model, id, LINUX_HEALTH + id, words.items);
     words_release(&words);
 }

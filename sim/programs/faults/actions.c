@@ -1,4 +1,5 @@
 /* This runs the actions of the operator, each on its own computer or on its target. */
+#include "sim/programs/linux/meter.h"
 #include "sim/programs/state.h"
 
 #include <stdlib.h>
@@ -127,6 +128,7 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     if (action->effect == ACTION_STARTS_BEFORE)
         spare_start(world, target);
     command_reset(world, computer);
+    meter_command(computer, "action", action->name, START_UNTIL_CONNECT);
     char *const text = command_of(world, action, target);
     if (action->effect == ACTION_RUNS_THERE)
         linux_start_guest(run->model, target, computer, text);

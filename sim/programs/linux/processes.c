@@ -1,6 +1,7 @@
 /* The life of processes and threads: clone and exit. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/launch.h"
+#include "sim/programs/linux/meter.h"
 #include "sim/programs/linux/threads.h"
 
 #include <linux/sched.h>
@@ -435,6 +436,7 @@ void process_exit(struct process *process, int status, bool reported)
     if (WIFEXITED(status))
         loops_judge(process, false);
     (void)futexes_release_all(process);
+    meter_exit(process);
     tracer_kill(process->threads->tracee);
     while (process->threads != NULL)
         thread_remove(process->threads);

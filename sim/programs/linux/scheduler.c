@@ -4,6 +4,7 @@
  * A thread's draws are keyed by its count of steps. A write to the terminal is no step: it draws
  * nothing and does not end a stretch, so that more logging leaves the schedule as it is. */
 #include "sim/programs/linux/debug.h"
+#include "sim/programs/linux/meter.h"
 #include "sim/programs/linux/threads.h"
 
 #include <inttypes.h>
@@ -164,6 +165,7 @@ static void thread_compute(struct thread *thread)
     for (loops_begin(thread);;) {
         breakpoints_watch(thread);
         tracer_run(thread->tracee, loop_may_wait(thread), stop);
+        meter_stop(thread);
         if (stop->kind == STOP_ENDLESS && loop_learn(thread))
             continue;
         struct breakpoint *const breakpoint = breakpoint_reached(thread);
@@ -345,7 +347,7 @@ void linux_interrupt(struct linux_model *model)
     model->interrupted = true;
 }
 
-static void thread_run(struct thread *thread)
+static void thread_turn(struct thread *thread)
 {
     struct linux_model *const model = model_of(thread);
     struct octo_world *const world = model->world;
@@ -375,6 +377,13 @@ static void thread_run(struct thread *thread)
         }
     }
     thread_sleep(thread, STREAK_NS);
+}
+
+static void thread_run(struct thread *thread)
+{
+    meter_turn_begin(thread);
+    thread_turn(thread);
+    meter_turn_end();
 }
 
 void thread_item(struct linux_model *model, const struct octo_item *item)

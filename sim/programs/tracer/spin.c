@@ -42,6 +42,11 @@ uint64_t process_cpu_ns(pid_t pid)
     return (uint64_t)time.tv_sec * OCTO_SECOND + (uint64_t)time.tv_nsec;
 }
 
+uint64_t tracer_cpu_ns(const struct tracee *tracee)
+{
+    return process_cpu_ns(tracee->process->pid);
+}
+
 static void watchdog_look(int signal)
 {
     const int saved = errno;

@@ -1,0 +1,68 @@
+#include "sim/results/cost.h"
+
+#include "kernel/kernel.h"
+
+#include <stdatomic.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <time.h>
+
+#define SEARCHED_ROWS 64u
+
+struct cost_account *cost_account;
+
+bool cost_open(void)
+{
+    void *const memory = mmap(NULL, sizeof *cost_account, PROT_READ | PROT_WRITE,
+                              MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+    if (memory == MAP_FAILED)
+        return false;
+    cost_account = memory;
+    cost_account->opened_ns = cost_total_ns();
+    for (size_t table = 0; table < COST_TABLES; table++)
+        cost_account->rows[table][COST_ROWS].names = (struct cost_names){.name = "(others)"};
+    return true;
+}
+
+void cost_close(void)
+{
+    if (cost_account != NULL)
+        (void)munmap(cost_account, sizeof *cost_account);
+    cost_account = NULL;
+}
+
+struct cost_row *cost_row(enum cost_table table, uint64_t key)
+{
+    key |= 1ull << 63;
+    for (uint64_t i = 0; i < SEARCHED_ROWS; i++) {
+        struct cost_row *const row = &cost_account->rows[table][(key + i) % COST_ROWS];
+        uint64_t found = 0;
+        if (atomic_compare_exchange_strong(&row->key, &found, key) || found == key)
+            return row;
+    }
+    return &cost_account->rows[table][COST_ROWS];
+}
+
+uint64_t cost_own_ns(void)
+{
+    struct timespec time = {0};
+
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return (uint64_t)time.tv_sec * OCTO_SECOND + (uint64_t)time.tv_nsec;
+}
+
+static uint64_t usage_ns(const struct rusage *usage)
+{
+    return (uint64_t)(usage->ru_utime.tv_sec + usage->ru_stime.tv_sec) * OCTO_SECOND +
+           (uint64_t)(usage->ru_utime.tv_usec + usage->ru_stime.tv_usec) * 1000;
+}
+
+uint64_t cost_total_ns(void)
+{
+    struct rusage own, children;
+
+    if (getrusage(RUSAGE_SELF, &own) != 0 || getrusage(RUSAGE_CHILDREN, &children) != 0)
+        return 0;
+    return usage_ns(&own) + usage_ns(&children);
+}
