@@ -346,6 +346,13 @@ test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson
   depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+counters = []
+foreach name, flag : {'counter': '-pie', 'counter-fixed': '-no-pie'}
+  counters += executable(name, 'programs/counter.c', c_args: ['-D_GNU_SOURCE', '-fPIE'], link_args: flag,
+    dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none', 'b_pie=false'])
+endforeach
+test('programs-counter', python, args: [runner, files('programs/test_counter.py'), meson.project_build_root()],
+  depends: [counters, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-processor', python, args: [runner, files('programs/test_processor.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
 test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],

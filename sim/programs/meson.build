@@ -24,6 +24,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/processor.c', 'tracer/sites.c', 'tracer/startup.c', 'tracer/watches.c', 'tracer/trial.c',
     'tracer/vsyscall.c',
     'linux/ancillary.c', 'linux/multicast.c', 'linux/netlink.c', 'linux/ports.c', 'linux/unix.c',
+    'tracer/counters.c',
     'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/run.c', 'tracer/spin.c', 'tracer/storage.c', 'tracer/vdso.c',
     'linux/loader.c', 'linux/meter.c', 'linux/crashes.c', 'inputs/facts.c',
     'linux/diagnosis.c', 'linux/mounts.c', 'linux/proc.c', 'linux/proc_memory.c', 'linux/proc_net.c',

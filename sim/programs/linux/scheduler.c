@@ -6,6 +6,7 @@
 #include "sim/programs/linux/debug.h"
 #include "sim/programs/linux/meter.h"
 #include "sim/programs/linux/threads.h"
+#include "sim/scenario/programs.h"
 
 #include <inttypes.h>
 #include <sys/syscall.h>
@@ -25,7 +26,7 @@
 #define READINGS      2000 /* of the clock, after which a thread yields */
 #define READINGS_IDLE 250  /* once it only polls */
 #define EVENTS_MAX    20000000u
-#define TICKS_PER_NS  2u /* of the time-stamp counter */
+#define FREE_READINGS 128u /* of the time-stamp counter between two stops, at most */
 
 /* A thread has one valid item. If it wants to run later than that, the item is queued again when it
  * comes, which spares the queue most of the timeouts that never expire. */
@@ -152,6 +153,28 @@ static void thread_spin(struct thread *thread)
     thread_sleep(thread, ns);
 }
 
+/* Some readings of a hot site remain stops. There the thread can be preempted, and time passes for
+ * a loop that waits for the counter. */
+static void counter_read(struct thread *thread)
+{
+    const struct address_space *const space = thread->process->space;
+    const uint64_t address = thread->call.address;
+    const struct map *const map = maps_find(space, address);
+
+    stop_record(thread, "reads the time-stamp counter");
+    if (programs_rules(&model_of(thread)->world->options) >= 3 && space->users == 1 &&
+        map != NULL && map->inode != NULL && !map->shared &&
+        map->protection == (PROT_READ | PROT_EXEC)) {
+        tracer_counter_count(thread->tracee, map->inode->handle,
+                             map->offset + (address - map->start));
+        thread->computer->clock->free_readings = octo_range(
+            model_draw(thread->computer, DRAW_PREEMPTION, (uint64_t)thread->id, thread->steps),
+            FREE_READINGS + 1);
+    }
+    tracer_counter(thread->tracee);
+    thread_pace(thread, 1);
+}
+
 /* Runs a thread through a stretch (threads.h). */
 static void thread_compute(struct thread *thread)
 {
@@ -212,10 +235,7 @@ static bool thread_advance(struct thread *thread)
         thread->progress = 0;
         return true;
     case STOP_COUNTER:
-        stop_record(thread, "reads the time-stamp counter");
-        computer->clock->monotonic_ns += TRACER_READING_NS;
-        tracer_counter(thread->tracee, TICKS_PER_NS * computer->clock->monotonic_ns);
-        thread_pace(thread, 1);
+        counter_read(thread);
         break;
     case STOP_FAULT:
         stop_record(thread, "faults");

@@ -168,6 +168,9 @@ struct tracee *tracer_clone(struct tracee *parent, uint64_t flags, uint64_t stac
     const bool thread = (flags & CLONE_THREAD) != 0;
     const uint64_t real = thread ? CLONE_THREAD | CLONE_SIGHAND | CLONE_VM | CLONE_FS | CLONE_FILES
                                  : (flags & CLONE_VM) | CLONE_PARENT | SIGCHLD;
+
+    if (!thread && (flags & CLONE_VM) != 0) /* Neither would learn of the other's changes. */
+        counters_drop(parent, 0, UINT64_MAX);
     const int64_t tid = tracee_call(parent, SYS_clone, (const uint64_t[6]){real});
 
     if (tid <= 0 || !WIFSTOPPED(tracee_wait((pid_t)tid))) {
@@ -228,6 +231,7 @@ int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struc
     const int64_t error = file != NULL ? file_lend(tracee, file) : 0;
     if (error != 0)
         return error;
+    counters_drop(tracee, arguments[0], size);
     if ((flags & MAP_FIXED) != 0)
         watches_drop(tracee, arguments[0], size);
     const int64_t address = tracee_call(
@@ -251,6 +255,10 @@ int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_
 {
     const uint64_t address = arguments[0], size = arguments[1];
 
+    counters_drop(tracee, address, size);
+    if (number == SYS_mremap)
+        counters_drop(tracee, (arguments[3] & MREMAP_FIXED) != 0 ? arguments[4] : address,
+                      arguments[2]);
     if (number == SYS_mprotect || number == SYS_munmap || number == SYS_mremap)
         watches_drop(tracee, address, size);
     if (number == SYS_mremap && (arguments[3] & MREMAP_FIXED) != 0)
@@ -302,6 +310,7 @@ int64_t tracer_exec(struct tracee *tracee, const struct exec *exec)
                                        exec->environment, AT_EMPTY_PATH});
     tracee->registers.orig_rax = UINT64_MAX;
     tracee->changed = false;
+    tracee->call_tid = 0;
     (void)ptrace(PTRACE_SETREGS, tracee->tid, NULL, &tracee->registers);
     (void)ptrace(PTRACE_CONT, tracee->tid, NULL, NULL);
     /* A parked first thread exits now, and this one takes its ID. */
@@ -410,8 +419,7 @@ struct tracer *tracer_create(bool first_core)
     sim_limits_watch();
     sim_file_limit_watch();
     tracer->never_traps = patches_cpuid();
-    if (!tracer->never_traps)
-        processor_claim();
+    processor_claim(!tracer->never_traps);
     /* Every file of every node is a descriptor of this process. */
     storage_handles_raise();
     if (sched_getaffinity(0, sizeof tracer->cores, &tracer->cores) != 0 || core < 0)

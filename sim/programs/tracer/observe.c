@@ -173,6 +173,8 @@ int observed_resume(struct tracee *tracee)
 {
     int status = tracee == own.tracee ? OWN_STOP : tracee_resume(tracee, PTRACE_SYSEMU, 0);
 
+    if (status == OWN_STOP) /* An observer is to see only the program's own code. */
+        counters_lift(tracee, 0, UINT64_MAX);
     while (status == OWN_STOP) {
         status = advance(tracee);
         if (status == OWN_STOP && ++own.stops % STOPS_NOTICED == 0)

@@ -73,6 +73,7 @@ bool code_replace(const struct tracee *tracee, uint64_t address, uint8_t before,
 
 bool tracer_breakpoint_set(const struct tracee *tracee, uint64_t address, uint8_t *before)
 {
+    counters_lift(tracee, address, address + 1);
     const uint64_t aligned = address - address % 8, shift = 8 * (address % 8);
     const uint64_t word = (uint64_t)ptrace(PTRACE_PEEKTEXT, tracee->tid, aligned, NULL);
 

@@ -9,7 +9,10 @@
 
 #include <asm/prctl.h>
 #include <cpuid.h>
+#include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -97,13 +100,14 @@ static void host_examine(void)
     host.known = true;
 }
 
-/* ---- The tracer's own cpuid ------------------------------------------------------------------ */
+/* ---- The tracer's own traps ------------------------------------------------------------------ */
 
 /* The kernel writes a register of the processor whenever it switches between a thread that traps
- * cpuid and one that does not. In a virtual machine that makes each stop a fifth slower. So the
- * tracer traps its own cpuid too, and stops doing so at its first fault of any kind. */
+ * cpuid or rdtsc and one that does not. In a virtual machine, either makes a stop a fifth slower.
+ * So the tracer traps them too, and stops doing so at its first fault of any kind. */
 static struct {
     volatile sig_atomic_t on;
+    bool ends_at_fork;
     struct sigaction before;
 } own_trap;
 
@@ -113,28 +117,37 @@ void processor_release(void)
         return;
     own_trap.on = false;
     (void)syscall(SYS_arch_prctl, ARCH_SET_CPUID, 1);
+    (void)prctl(PR_SET_TSC, (long)PR_TSC_ENABLE);
     (void)sigaction(SIGSEGV, &own_trap.before, NULL);
 }
 
-/* The instruction runs again. If it was no cpuid, the former handler gets the fault. */
+/* The instruction runs again. If it was not trapped, the former handler gets the fault. */
 static void own_fault(int signal, siginfo_t *info, void *context)
 {
+    const int saved = errno;
+
     (void)context;
     processor_release();
+    errno = saved;
     if (info->si_code <= 0)
         (void)raise(signal);
 }
 
-void processor_claim(void)
+void processor_claim(bool cpuid_too)
 {
     const struct sigaction action = {.sa_sigaction = own_fault,
                                      .sa_flags = SA_SIGINFO | SA_ONSTACK};
 
-    processor_release(); /* A forked simulator may have inherited the trap. */
+    if (own_trap.on)
+        return;
     host_examine();
-    own_trap.on = sigaction(SIGSEGV, &action, &own_trap.before) == 0;
-    if (own_trap.on && syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) != 0)
-        processor_release();
+    if (!own_trap.ends_at_fork) /* The trap of rdtsc would outlast execve. */
+        own_trap.ends_at_fork = pthread_atfork(NULL, NULL, processor_release) == 0;
+    own_trap.on = own_trap.ends_at_fork && sigaction(SIGSEGV, &action, &own_trap.before) == 0;
+    if (own_trap.on && cpuid_too)
+        (void)syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0);
+    if (own_trap.on)
+        (void)prctl(PR_SET_TSC, (long)PR_TSC_SIGSEGV);
 }
 
 /* ---- cpuid ----------------------------------------------------------------------------------- */

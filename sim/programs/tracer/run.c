@@ -2,6 +2,7 @@
  * filter of the host can see it, and the kernel then skips the call. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
+#include "sim/programs/tracer/memo.h"
 #include "sim/programs/tracer/observe.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/base/host_limits.h"
@@ -18,6 +19,7 @@
 #include <unistd.h>
 
 #define NO_CALL         UINT64_MAX /* in orig_rax: the kernel restarts no call, and keeps rax */
+#define RESTART_RESULT  (-512)     /* ERESTARTSYS; the others are lower */
 #define CALL_BYTES      2u         /* of the instruction `syscall` */
 #define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
 #define THOROUGH_NS     200000000u /* Until a program has spun, probes are short for this long. */
@@ -26,6 +28,7 @@
 #define MEMORY_TICKS    8u         /* of the watchdog, between two looks at a process's size */
 #define CODE_SEGMENT    0x33u      /* of 64-bit programs */
 #define CODE_SEGMENT_32 0x23u      /* which a far jump or sysenter can load */
+#define SPUN_KEY        1u         /* in the memo, whose other keys are hashes */
 #define PUSH_FLAGS      0x9cu      /* the opcode of pushf */
 
 int tracee_wait(pid_t tid)
@@ -65,14 +68,30 @@ const char *tracer_loss(const struct tracee *tracee)
     return limit != NULL ? limit : "it was killed from outside the simulator";
 }
 
+/* Most calls change only rax, and one register is much faster to store than all. The call's number
+ * then stays in orig_rax, which matters only with a result that makes the kernel restart it. */
+static void registers_store(struct tracee *tracee)
+{
+    struct user_regs_struct *const registers = &tracee->registers;
+    const int64_t result = (int64_t)registers->rax;
+
+    tracee->call_registers.rax = registers->rax;
+    const bool only_returns = tracee->call_tid == tracee->tid && result > RESTART_RESULT &&
+                              memcmp(registers, &tracee->call_registers, sizeof *registers) == 0;
+    registers->orig_rax = NO_CALL;
+    if (only_returns)
+        (void)ptrace(PTRACE_POKEUSER, tracee->tid, offsetof(struct user, regs.rax), result);
+    else
+        (void)ptrace(PTRACE_SETREGS, tracee->tid, NULL, registers);
+}
+
 int tracee_resume(struct tracee *tracee, int request, int signal)
 {
     if (tracee->lost)
         return 0;
-    if (tracee->changed) {
-        tracee->registers.orig_rax = NO_CALL;
-        (void)ptrace(PTRACE_SETREGS, tracee->tid, NULL, &tracee->registers);
-    }
+    if (tracee->changed)
+        registers_store(tracee);
+    tracee->call_tid = 0;
     tracee->changed = false;
     (void)ptrace((enum __ptrace_request)request, tracee->tid, NULL, (long)signal);
     const int status = tracee_wait(tracee->tid);
@@ -140,18 +159,6 @@ void tracer_repeat(struct tracee *tracee, uint64_t number)
 {
     tracee->registers.rip -= CALL_BYTES;
     tracer_return(tracee, (int64_t)number);
-}
-
-void tracer_counter(struct tracee *tracee, uint64_t ticks)
-{
-    octo_assert(tracee->length != 0);
-    tracee->registers.rdx = ticks >> 32;
-    if (tracee->asks_core)
-        tracee->registers.rcx = 0;
-    tracee->registers.rip += tracee->length;
-    tracee->registers.eflags &= ~(uint64_t)RESUME_FLAG;
-    tracee->length = 0;
-    tracer_return(tracee, (uint32_t)ticks);
 }
 
 uint64_t tracer_address(const struct tracee *tracee)
@@ -236,9 +243,14 @@ static bool is_protection_fault(const siginfo_t *signal)
 static bool signal_describe(struct tracee *tracee, struct stop *stop)
 {
     const int signal = stop->signal.si_signo;
+    const struct counter_site *const hot = counter_site_of(tracee);
     struct instruction instruction;
     uint8_t opcode;
 
+    if (hot != NULL && is_protection_fault(&stop->signal)) {
+        stop->kind = STOP_COUNTER;
+        return counter_trap(tracee, hot);
+    }
     stop->kind = STOP_FAULT;
     if (is_protection_fault(&stop->signal) && processor_fetch(tracee, &instruction, &opcode)) {
         if (opcode == PAUSE_PATCH && pause_answer(tracee))
@@ -295,6 +307,8 @@ static bool call_describe(struct tracee *tracee, struct stop *stop)
         tracer_return(tracee, base_control(tracee, (uint32_t)arguments[0], arguments[1]));
         return false;
     }
+    tracee->call_tid = tracee->tid;
+    tracee->call_registers = *registers;
     stop->kind = STOP_CALL;
     stop->number = registers->orig_rax;
     memcpy(stop->arguments, arguments, sizeof arguments);
@@ -344,6 +358,9 @@ bool tracee_step(struct tracee *tracee)
         return false;
     if (opcode == PAUSE_PATCH && pause_answer(tracee))
         return true;
+    const struct counter_site *const hot = counter_site_of(tracee);
+    if (hot != NULL) /* The reading is one step, with or without its jump. */
+        counters_lift(tracee, hot->address, hot->address + 1);
     const int status = observed_step(tracee, opcode);
     if (tracee->lost)
         return false;
@@ -355,7 +372,8 @@ bool tracee_step(struct tracee *tracee)
         return true;
     if (WSTOPSIG(status) != SIGTRAP)
         return known && ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &signal) == 0 &&
-               is_protection_fault(&signal) && processor_answer(tracee, &instruction);
+               is_protection_fault(&signal) &&
+               (hot != NULL ? counter_step(tracee, hot) : processor_answer(tracee, &instruction));
     return true;
 }
 
@@ -413,6 +431,7 @@ static bool limit_is_met(const struct tracee *tracee, struct stop *stop)
     if (tracee->lost || tick < tracer->memory_tick)
         return tracee->lost;
     tracer->memory_tick = tick + MEMORY_TICKS;
+    processor_claim(!tracer->never_traps); /* if a fault or a fork has ended that */
     const bool large = memory_resident(tracee->tid) > (uint64_t)TRACER_MEMORY_MIB << 20;
     stop->kind = large ? STOP_MEMORY : STOP_SLOW;
     return large || is_too_slow(tracee->process);
@@ -460,7 +479,10 @@ static bool run_sampled(struct tracee *tracee, bool endless, struct stop *stop)
 
 /* A program that has spun will do so on its other nodes, after its restarts and in later runs. This
  * decides only how soon a loop is found, and never where it stops. */
-static bool has_spun;
+static bool has_spun(void)
+{
+    return memo_find(SPUN_KEY) != NULL;
+}
 
 uint32_t tracer_endless_seconds(void)
 {
@@ -477,7 +499,7 @@ static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
 
     for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
         computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
-        if (spin_probe(tracee, has_spun || computed_ns >= THOROUGH_NS))
+        if (spin_probe(tracee, has_spun() || computed_ns >= THOROUGH_NS))
             return true;
         const bool endless =
             computed_ns >= tracer_endless_seconds() * OCTO_SECOND && !observed_is_slowed(tracee);
@@ -499,7 +521,8 @@ void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop)
         (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, may_wait, stop);
     if (tracee->spins) {
         stop->kind = STOP_SPIN;
-        has_spun = true;
+        if (!has_spun())
+            (void)memo_keep(SPUN_KEY, &(bool){true}, sizeof(bool));
     } else if (stop->kind == STOP_ENDLESS) { /* That time is undone, or ends the run. */
         tracee->process->marked_cpu_ns = process_cpu_ns(tracee->process->pid);
     }

@@ -202,6 +202,7 @@ static void process_reset(struct tracee *tracee, const uint8_t *random)
     process->has_handler = false;
     memset(process->cycles, 0, sizeof process->cycles);
     process->pauses = (struct pauses){.budget = 0};
+    process->counters = (struct counters){.count = 0};
     process->watches = (struct watches){.count = 0};
     memcpy(process->first_random, random, TRACER_RANDOM_BYTES);
     process->random = octo_hash(random, TRACER_RANDOM_BYTES, 0);

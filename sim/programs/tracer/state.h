@@ -81,6 +81,20 @@ struct pauses {
     int64_t budget;              /* of the clock, at the latest one */
 };
 
+#define COUNTER_SITES 32u
+#define COUNTER_SLOTS 251u
+
+/* These are the hot instructions that read the time-stamp counter. */
+struct counters {
+    struct counter_site {
+        uint64_t address, landing, stub; /* The last two are in one page. */
+        uint8_t original[7], jump[7];    /* They differ only in the instruction's own bytes. */
+        uint8_t length, jump_length;
+    } sites[COUNTER_SITES];
+    uint32_t count;
+    uint16_t stops[COUNTER_SLOTS]; /* of the others, by their address */
+};
+
 struct area {
     struct area *next;
     int descriptor;
@@ -103,6 +117,7 @@ struct traced_process {
     uint64_t auxiliary[21][2];     /* the vector that its program began with */
     struct watches watches;
     struct pauses pauses;
+    struct counters counters;
     uint64_t cycles[CYCLES_KEPT];            /* hashes of the loops in which it has spun */
     uint64_t marked_cpu_ns, marked_clock_ns; /* for STOP_SLOW */
 };
@@ -125,6 +140,10 @@ struct tracee {
     bool asks_core;                   /* That instruction is rdtscp. */
     uint64_t watched[TRACER_WATCHES]; /* the addresses in its debug registers, or 0 */
     struct user_regs_struct registers;
+    /* While `call_tid` equals `tid`, it is stopped in a call, and the kernel has these registers.
+     */
+    pid_t call_tid;
+    struct user_regs_struct call_registers;
     struct alternate_stack stack;
 };
 
@@ -200,9 +219,10 @@ void program_begin(struct tracee *tracee, const uint8_t *random);
 
 /* ---- processor.c ---- */
 
-/* Between processor_claim and processor_release, this thread switches faster to one that traps
- * cpuid. */
-void processor_claim(void);
+/* After processor_claim, this thread switches faster to a tracee. That lasts until
+ * processor_release, or until it runs cpuid or rdtsc itself. A child of fork does not inherit it.
+ */
+void processor_claim(bool cpuid_too);
 void processor_release(void);
 
 struct instruction;
@@ -241,6 +261,19 @@ void watches_drop(struct tracee *tracee, uint64_t from, uint64_t size);
 bool watch_step(struct tracee *tracee);
 /* watch_enter returns false unless a watch has caused the fault. Then the thread can run on. */
 bool watch_enter(struct tracee *tracee, const siginfo_t *fault);
+
+/* ---- counters.c ---- */
+
+/* counter_site_of returns the hot site at which a thread is about to read the counter, or NULL.
+ * counter_step performs that reading, or returns false if it must be a stop. counter_trap does so
+ * after a fault there, but returns true for a stop, which is then STOP_COUNTER. */
+const struct counter_site *counter_site_of(const struct tracee *tracee);
+bool counter_step(struct tracee *tracee, const struct counter_site *site);
+bool counter_trap(struct tracee *tracee, const struct counter_site *site);
+/* counters_lift must precede a breakpoint in code that has run, and leaves no mark on the run.
+ * counters_drop must precede any call that changes the maps or the rights of whole pages. */
+void counters_lift(const struct tracee *tracee, uint64_t from, uint64_t to);
+void counters_drop(struct tracee *tracee, uint64_t from, uint64_t size);
 
 /* ---- frames.c ---- */
 

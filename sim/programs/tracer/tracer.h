@@ -23,6 +23,7 @@
 #define TRACER_AREA_BYTES   0x100000u
 #define TRACER_USER         1000u /* the user and group ID outside of containers */
 #define TRACER_READING_NS   20u   /* Each reading of a clock advances it by this much. */
+#define TRACER_TICKS_PER_NS 2u    /* of the time-stamp counter */
 
 struct tracer;
 struct tracee; /* a thread, which is stopped except during tracer_run */
@@ -39,7 +40,8 @@ struct shared_clock {
     uint64_t monotonic_ns;
     uint64_t wall_offset_ns;
     int64_t budget;
-    uint64_t until_slow; /* readings */
+    uint64_t until_slow;    /* readings */
+    uint64_t free_readings; /* of the time-stamp counter at hot sites, before one is a stop */
 };
 
 /* tracer_unsupported returns why this system cannot trace programs, or NULL if it can. */
@@ -99,7 +101,11 @@ const char *tracer_refusal(const struct tracer *tracer);
  * with this number again. */
 void tracer_return(struct tracee *tracee, int64_t result);
 void tracer_repeat(struct tracee *tracee, uint64_t number);
-void tracer_counter(struct tracee *tracee, uint64_t ticks);
+/* After STOP_COUNTER, tracer_counter reads the clock for the thread. Before that,
+ * tracer_counter_count may count the stop, so that its site can become hot. The code must be at
+ * this offset of a file of storage.h, in a read-only private map that no other process shares. */
+void tracer_counter(struct tracee *tracee);
+void tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset);
 
 /* These return false if any part of the range is not mapped suitably. */
 bool tracer_read(const struct tracee *tracee, uint64_t address, void *bytes, size_t size);
