@@ -4,8 +4,9 @@
 usage: test_docs.py BUILD [--update] [PAGE]...
 
 In a code block of language `console`, a line that starts with "$ " is a command and the lines after it are its output.
-"..." stands for any text, or, as a whole line, for any lines. Each page runs in a folder of its own, which has the
-examples and build/tools. A comment in the line before a block changes what happens to it:
+"..." stands for any text, or, as a whole line, for any lines. "seed N" stands for the seed that the last search has
+reported as broken, so no page depends on what a certain seed of programs draws. Each page runs in a folder of its own,
+which has the examples and build/tools. A comment in the line before a block changes what happens to it:
 
     <!-- file: NAME -->        the block is saved under that name
     <!-- kernel bug: NAME -->  from here on the programs have this planted bug, or "none"
@@ -71,23 +72,30 @@ def matching(shown, printed, shape=str):
     return ways.get(len(printed))
 
 
-def run_block(text, folder, update, problems):
-    """Runs the commands of a block; returns the block, with today's numbers if `update` is set."""
+def run_block(text, folder, update, problems, seeds):
+    """Runs the commands of a block; returns the block, with today's numbers if `update` is set.
+
+    `seeds` collects the failing seeds of the page."""
+    def with_seed(part):
+        return re.sub(r"(?<=seed )N\b", seeds[-1], part) if seeds else part
+
     def run(match):
-        command, shown = match[1], match[2].splitlines()
+        command, shown = with_seed(match[1]), match[2].splitlines()
         done = subprocess.run(command, shell=True, cwd=folder, text=True, timeout=WORK_SECONDS, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               env={**os.environ, "PATH": f"{folder}/build/tools:{os.environ['PATH']}"})
         printed = done.stdout
         if done.returncode != 0 and set(shown) <= {"..."}:
             problems.append(f"$ {command}\nexits with status {done.returncode}, which the page does not show")
-        if matching(shown, printed.splitlines()) is not None:
+        if "seed N: broken" in match[2]:
+            seeds.extend(re.findall(r"(?m)^seed (\d+): broken", printed)[:1])
+        if matching(list(map(with_seed, shown)), printed.splitlines()) is not None:
             return match[0]
         fresh = matching(shown, printed.splitlines(), lambda line: NUMBER.sub("#", line)) if update else None
         if fresh is None:
             problems.append(f"$ {command}\n--- the page shows\n{match[2]}--- it prints\n{printed[-6000:]}")
             return match[0]
-        return f"$ {command}\n" + "".join(line + "\n" for line in fresh)
+        return f"$ {match[1]}\n" + "".join(line + "\n" for line in fresh)
     return COMMAND.sub(run, text)
 
 
@@ -111,7 +119,7 @@ def runs_program(build, name):
 def check_page(page, build, update):
     """Returns the page's problems, and how many commands it has."""
     problems, commands = list(broken_links(page)), 0
-    skipping = False
+    skipping, seeds = False, []
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         link_tools(build, folder, "none")
@@ -143,7 +151,7 @@ def check_page(page, build, update):
                     problems.append(f"this block shows a command, so its language must be console:\n{text}")
                 return match[0]
             commands += len(COMMAND.findall(text))
-            return match[0].replace(text, run_block(text, folder, update, problems))
+            return match[0].replace(text, run_block(text, folder, update, problems, seeds))
         fresh = BLOCK.sub(block, page.read_text())
     if fresh != page.read_text():
         page.write_text(fresh)

@@ -239,15 +239,58 @@ class BuiltIn(unittest.TestCase):
                 self.assertTrue(requests("ended", "no answer came in time"))
 
 
+def table(path, name):
+    """The text of an initializer or a macro in the simulator's source."""
+    found = re.search(rf"#define {name}\((?:.*\\\n)*.*|\b{name}\[\w*\] = [^;]*", (ROOT / "sim" / path).read_text())
+    return found[0]
+
+
+def names(path, name):
+    return set(re.findall(r'"([a-z-]+)"', table(path, name)))
+
+
+def fixed_keys():
+    """The keys that the reader of scenarios knows, for each section whose keys the user does not choose."""
+    counts = names("scenario/roles.c", "count_keys")
+    shared = re.findall(r"PROGRAMS_(\w+)", table("scenario/roles.c", "role_texts"))
+    keys = {
+        "programs": names("scenario/programs.h", "PROGRAMS_TEXTS") | names("scenario/programs.c", "number_keys") |
+        counts | {"compose-ignore"},
+        "roles": names("scenario/roles.c", "keys") | names("scenario/service.c", "SERVICE_KEYS") | counts |
+        {name.lower().replace("_", "-") for name in shared},
+        "actions": names("scenario/actions.c", "keys"),
+    }
+    pairs = table("sim.h", "OCTO_TUNES") + table("scenario/keys.c", "plain_keys")
+    for section, key in re.findall(r'"([a-z]*)", "([a-z-]+)"', pairs):
+        keys.setdefault(section, set()).add(key)
+    return keys
+
+
 class Documentation(unittest.TestCase):
-    def test_every_key_is_documented(self):
-        text = (ROOT / "docs" / "scenarios.md").read_text()
-        tunes = re.findall(r"^    T\(\w+, \"([a-z]+)\", \"([a-z-]+)\"",
-                           (ROOT / "sim" / "sim.h").read_text(), re.M)
-        self.assertGreater(len(tunes), 30)
-        for section, key in tunes:
-            self.assertIn(f"`{section}`", text)
-            self.assertIn(f"`{key}`", text)
+    def setUp(self):
+        text = (ROOT / "docs/scenarios.md").read_text().replace("## Top-level keys", "## ``")
+        self.sections = {name: part for part in text.split("\n## ")
+                         for name in re.findall(r"`([a-z-]*)`", part.splitlines()[0])}
+
+    def test_every_section_has_a_heading(self):
+        self.assertEqual(set(self.sections), names("scenario/keys.c", "sections") | {""})
+
+    def test_each_section_lists_exactly_its_keys(self):
+        known = fixed_keys()
+        for key in known.pop("require"):  # Its other keys are the names of faults and coverage probes.
+            self.assertIn(f"| `{key}: ", self.sections["require"])
+        self.assertGreater(len(known), 10)
+        for section, keys in known.items():
+            with self.subTest(section):
+                rows = "".join(re.findall(r"(?m)^\| Key.*\n((?:\|.*\n)+)", self.sections[section])).splitlines()
+                listed = [key for row in rows for key in re.findall(r"`(.*?)`", row.split("|")[1])]
+                self.assertCountEqual(listed, keys)
+
+    def test_every_kind_of_fault_is_listed(self):
+        kinds = set(json.loads(sim("--nodes", "1", "--ops", "1", "--faults", "none", "--json").stdout)["faults"])
+        kinds |= names("scenario/programs.h", "PROGRAMS_FAULTS")
+        self.assertGreater(len(kinds), 70)
+        self.assertEqual(kinds - set(re.findall(r"`(.*?)`", self.sections["faults"])), set())
 
     def test_its_example_runs(self):
         text = (ROOT / "docs" / "scenarios.md").read_text().split("```yaml\n")[1].split("```")[0]

@@ -89,15 +89,13 @@ class Failures(Case):
         self.needs("redis-server", module="redis")
         self.failing_run("consistency: lost", scenario=EXAMPLES / "redis-everysec.yaml")
 
-    def test_the_example_of_the_readme(self):
-        for path in WATCH, WATCH.with_name("client.py"):
-            self.assertIn(path.read_text(), (HERE.parent.parent / "README.md").read_text())
+    def test_a_watch_misses_a_delete(self):
         self.needs("etcdctl")
         self.failing_run("consistency: (lost|skipped)", scenario=WATCH)
 
 
 class Minimized(Case):
-    def test_the_example_of_the_readme_needs_one_compaction(self):
+    def test_the_missed_delete_needs_one_compaction(self):
         self.needs("etcdctl")
         lines = minimized(self, WATCH, "consistency: (lost|skipped)")
         self.assertEqual(lines.count("action"), 1, lines)
