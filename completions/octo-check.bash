@@ -9,7 +9,7 @@ _octo_check()
         return
         ;;
     -m | --model)
-        mapfile -t COMPREPLY < <(compgen -W 'register cas-register kv set list-append log queue lock' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W 'register cas-register kv set list-append log queue lock bank' -- "$word")
         return
         ;;
     --isolation)
@@ -37,7 +37,7 @@ _octo_check()
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '-f --format -m --model --isolation --consistency --duplicates
+        mapfile -t COMPREPLY < <(compgen -W '-f --format -m --model --isolation --consistency --duplicates --negative-balances
             --initial --failed-cas --nil-read --steps --memory --html --json -q --quiet -h --help --version' -- "$word")
     else
         compopt -o filenames

@@ -1,10 +1,11 @@
 # fish completion for octo-check
 complete -c octo-check -s f -l format -x -a 'octo edn json log' -d 'by default detected from the content'
-complete -c octo-check -s m -l model -x -a 'register cas-register kv set list-append log queue lock' -d 'by default detected from the operations'
+complete -c octo-check -s m -l model -x -a 'register cas-register kv set list-append log queue lock bank' -d 'by default detected from the operations'
 complete -c octo-check -l isolation -x -a 'read-committed snapshot-isolation serializable strict-serializable' -d 'isolation level of list-append transactions'
 complete -c octo-check -l consistency -x -a 'eventual linearizable' -d 'whether a set may have stale reads'
 complete -c octo-check -l duplicates -d 'allow at-least-once delivery in a log or a queue'
-complete -c octo-check -l initial -x -d 'initial value of every key'
+complete -c octo-check -l negative-balances -d 'allow overdrawn accounts in a bank'
+complete -c octo-check -l initial -x -d 'initial value of every key, or total of a bank'
 complete -c octo-check -l failed-cas -x -a 'different nothing' -d 'meaning of a failed compare-and-set'
 complete -c octo-check -l nil-read -x -a 'absent unwritten nothing' -d 'meaning of a read of nil'
 complete -c octo-check -l steps -x -d 'step limit of the search'

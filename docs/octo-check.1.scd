@@ -26,9 +26,9 @@ it prints the longest order that it found, the operation that cannot follow it,
 the value that this operation requires, and the operations that write that
 value.
 
-For transactions, sets, logs, queues and locks, it prints the name of an anomaly
+For transactions, sets, logs, queues, locks and banks, it prints an anomaly
 and the operations that show it. For a dependency cycle, it gives the reason for
-each edge. Histories of other workloads, such as banks, long-fork and read-write
+each edge. Histories of other workloads, such as long-fork and read-write
 register transactions, are refused.
 
 A history of *octo-sim*(1) has the settings of its scenario, which replace the
@@ -44,8 +44,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *-m*, *--model* _MODEL_
 	Use the model _register_ (read, write), _cas-register_ (read, write, cas), _kv_
 	(get, put, append, delete, cas; keys are initially empty), _set_ (add, read),
-	_list-append_ (txn), _log_ (send, poll), _queue_ (enqueue, dequeue, drain) or
-	_lock_ (acquire, release; also called _mutex_).
+	_list-append_ (txn), _log_ (send, poll), _queue_ (enqueue, dequeue, drain,
+	abandon), _bank_ (transfer, read) or _lock_ (acquire, release; also called _mutex_).
 
 *--isolation* _LEVEL_
 	Check list-append transactions for _read-committed_, _snapshot-isolation_,
@@ -61,10 +61,14 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Allow at-least-once delivery in a log or a queue. A history of another model is
 	refused.
 
+*--negative-balances*
+	Allow overdrawn accounts in a bank.
+
 *--initial* _VALUE_
 	Set the initial value of every register or key, in the syntax of the file. By default a key
 	is initially absent (nil), or empty in the _kv_ model of Jepsen and Porcupine.
-	The initial value is never inferred from the history.
+	The initial value is never inferred from the history. For a bank, give its
+	total, by default 100, or its balances, such as _[100 0 0]_.
 
 *--failed-cas* _MEANING_
 	Set the meaning of a failed compare-and-set. With _different_, the key held a
@@ -129,12 +133,12 @@ _operation_, _client_, _called\_line_, _answered\_line_, _needs_
 	and response, and the value that it requires.
 
 _level_, _checked_, _stale\_reads_
-	For transactions, sets, logs, queues and locks: the guarantee that was checked,
+	For transactions, sets, logs, queues, locks and banks: the guarantee that was checked,
 	the number of operations that were evidence, and the stale reads of a set.
 
 _excused_
-	The missing elements of a queue, compacted records of a log, or holds of a lock
-	with an unknown end, if there are any.
+	The missing elements of a queue, compacted records of a log, holds of a lock
+	with an unknown end, or inexact final reads of a bank, if there are any.
 
 _anomaly_, _why_, _cycle_, _citations_
 	For those models, unless the history is valid: the anomaly's name, a sentence

@@ -59,7 +59,8 @@ static void find(const struct history *history, size_t size)
 {
     const struct octo_ops_options options = {.isolation = (enum octo_isolation)(size % 5),
                                              .linearizable = size % 3 == 0,
-                                             .duplicates = size % 3 == 1};
+                                             .duplicates = size % 3 == 1,
+                                             .negative_balances = size % 3 == 2};
     struct octo_json object = {.put = discard};
     struct octo_ops_finding finding;
     FILE *const out = fopen("/dev/null", "w");
@@ -123,6 +124,24 @@ static void workload_seeds(const char *directory)
     SEED_TEXT(directory, "queue",
               "0 :invoke :enqueue 1\n0 :ok :enqueue 1\n0 :invoke :enqueue 2\n0 :ok :enqueue 2\n"
               "1 :invoke :dequeue\n0 :invoke :drain\n0 :ok :drain [2]\n1 :ok :dequeue 1\n");
+    SEED_TEXT(directory, "bank",
+              "{:process 0 :type :invoke :f :transfer :value {:from 0 :to 1 :amount 3}\n"
+              ":octo/check {:initial [5 5]}}{:process 0 :type :ok :f :transfer}\n"
+              "{:process 0 :type :invoke :f :read}\n"
+              "{:process 0 :type :ok :f :read :value [5 5] :final? true}\n");
+    SEED_TEXT(directory, "balances",
+              "0 :invoke :read\n"
+              "0 :ok :read {\"0\" 100, :a 0}\n"
+              "0 :invoke :transfer {:from 0, :to :a, :amount 3}\n"
+              "1 :invoke :read\n"
+              "1 :ok :read {0 97N}\n");
+    SEED_TEXT(directory, "abandon",
+              "0 :invoke :enqueue 1\n"
+              "0 :info :enqueue 1\n"
+              "1 :invoke :abandon\n"
+              "1 :ok :abandon 1\n"
+              "2 :invoke :dequeue\n"
+              "2 :ok :dequeue nil\n");
     SEED_TEXT(directory, "lock",
               "0 :invoke :acquire\n1 :invoke :acquire\n0 :ok :acquire\n0 :invoke :release\n"
               "1 :ok :acquire\n0 :ok :release\n2 :invoke :acquire\n2 :ok :acquire 5\n"

@@ -11,6 +11,7 @@ oracle_sources = files(
   'history/append/graph.c',
   'history/append/index.c',
   'history/append/orders.c',
+  'history/bank.c',
   'history/checker.c',
   'history/clients.c',
   'history/linearizable.c',

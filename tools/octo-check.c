@@ -27,7 +27,11 @@ static const struct command_flag flags[] = {
     COMMAND_HEADING("Input"),
     {"format", 'f', "FORMAT", "octo, edn, json or log; by default detected from the content",
      COMMAND_TEXT, COMMAND_INTO(struct options, format)},
-    {"initial", 0, "VALUE", "initial value of every key, in the file's syntax; by default none",
+    {"negative-balances", 0, "", "for a bank: allow overdrawn accounts", COMMAND_SWITCH,
+     COMMAND_INTO(struct options, checks.negative_balances)},
+    {"initial", 0, "VALUE",
+     "initial value of every key, in the file's syntax; for a bank, its total (default 100) or a "
+     "list of its balances",
      COMMAND_TEXT, COMMAND_INTO(struct options, history.initial)},
     {"failed-cas", 0, "MEANING",
      "different: the key held a different value; nothing: it may have failed for any reason; the "
@@ -40,8 +44,8 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("What to check"),
     {"model", 'm', "MODEL",
-     "register, cas-register, kv, set, list-append, log, queue or lock; by default detected from "
-     "the operations",
+     "register, cas-register, kv, set, list-append, log, queue, lock or bank; by default "
+     "detected from the operations",
      COMMAND_TEXT, COMMAND_INTO(struct options, model)},
     {"isolation", 0, "LEVEL",
      "for list-append: read-committed, snapshot-isolation, serializable or strict-serializable "
@@ -72,8 +76,8 @@ static const struct command command = {
     .name = "octo-check",
     .usage = "octo-check [FLAG]... FILE...",
     .about = "Checks recorded client histories: registers for linearizability, transactions for\n"
-             "isolation, and sets, logs, queues and locks for their guarantees. Reads histories\n"
-             "from octo-sim, octo-load, Jepsen and Porcupine. '-' is standard input.\n",
+             "isolation, and sets, logs, queues, locks and banks for their guarantees. Reads\n"
+             "histories from octo-sim, octo-load, Jepsen and Porcupine. '-' is standard input.\n",
     .examples = "  %1$s history.edn\n"
                 "  %1$s --isolation snapshot-isolation --html cycle.html history.edn\n",
     .notes = "Exit status:\n"
@@ -119,7 +123,7 @@ static bool options_settle(struct options *options)
     uint32_t format, model, refusal, nil_read, isolation, consistency;
     const char *name = options->model;
 
-    if (name != NULL && (strcmp(name, "bank") == 0 || strcmp(name, "rw-register") == 0)) {
+    if (name != NULL && strcmp(name, "rw-register") == 0) {
         command_complain(&command, "the model %s cannot be checked; see --help", name);
         return false;
     }
@@ -225,7 +229,7 @@ static const char *level_of(const struct history *history, const struct octo_ops
         return history_isolation_names[checks->isolation];
     if (history->model == HISTORY_MODEL_SET)
         return checks->linearizable ? "linearizable" : "eventual";
-    if (history->model == HISTORY_MODEL_LOCK)
+    if (history->model == HISTORY_MODEL_LOCK || history->model == HISTORY_MODEL_BANK)
         return NULL;
     return checks->duplicates ? "at-least-once" : "exactly-once";
 }
@@ -346,6 +350,7 @@ static struct octo_ops_options checks_of(const struct options *options,
     if (options->consistency != NULL)
         checks.linearizable = options->checks.linearizable;
     checks.duplicates |= options->checks.duplicates;
+    checks.negative_balances = options->checks.negative_balances;
     return checks;
 }
 
@@ -387,6 +392,8 @@ static bool flags_fit(const struct options *options, struct history *history)
     else if (options->checks.duplicates && model != HISTORY_MODEL_LOG &&
              model != HISTORY_MODEL_QUEUE)
         flag = "duplicates";
+    else if (options->checks.negative_balances && model != HISTORY_MODEL_BANK)
+        flag = "negative-balances";
     if (flag != NULL)
         (void)snprintf(history->error, sizeof history->error, "--%s does not apply to the model %s",
                        flag, history_model_names[model]);

@@ -1,4 +1,4 @@
-/* Findings, tables and final reads for the checkers of sets, logs, queues and locks. */
+/* Findings, tables and final reads for the checkers of sets, logs, queues, locks and banks. */
 #include "oracle/history/checker.h"
 
 #include <stdarg.h>
@@ -6,14 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CITATIONS_MAX 4u
-
 bool octo_checker_begin(struct checker *checker, const struct octo_ops *history,
                         struct octo_arena scratch, struct octo_ops_finding *finding)
 {
     *checker = (struct checker){history->ops, history->count, scratch, finding, NULL};
     *finding = (struct octo_ops_finding){.verdict = OCTO_OPS_VALID};
-    checker->citations = octo_checker_alloc(checker, CITATIONS_MAX, sizeof *checker->citations);
+    checker->citations =
+        octo_checker_alloc(checker, CHECKER_CITATIONS_MAX, sizeof *checker->citations);
     finding->citations = checker->citations;
     return checker->citations != NULL;
 }
@@ -35,7 +34,7 @@ void octo_checker_cite(struct checker *checker, uint32_t op, const char *format,
     if (op == OCTO_OP_NEVER)
         return;
     octo_assert(op < checker->count);
-    octo_assert(checker->finding->citation_count < CITATIONS_MAX);
+    octo_assert(checker->finding->citation_count < CHECKER_CITATIONS_MAX);
     struct octo_citation *const citation = &checker->citations[checker->finding->citation_count++];
     citation->op = op;
     va_start(list, format);

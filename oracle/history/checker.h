@@ -1,4 +1,4 @@
-/* What the checkers of sets, logs, queues and locks share. Private to oracle/history/.
+/* What the checkers of sets, logs, queues, locks and banks share. Private to oracle/history/.
  *
  * A function that returns bool returns false once the finding is complete: there is a violation,
  * or the verdict is undecided. So a checker is a chain of steps joined by &&. */
@@ -8,6 +8,8 @@
 #include "oracle/history/operations.h"
 
 #include <inttypes.h>
+
+#define CHECKER_CITATIONS_MAX 8u
 
 struct checker {
     const struct octo_op *ops;
@@ -25,7 +27,7 @@ bool octo_checker_begin(struct checker *checker, const struct octo_ops *history,
  * verdict is undecided. */
 void *octo_checker_alloc(struct checker *checker, size_t count, size_t item_bytes);
 
-/* octo_checker_cite adds one of at most four citations. It ignores the operation OCTO_OP_NEVER. */
+/* octo_checker_cite adds a citation. It ignores the operation OCTO_OP_NEVER. */
 void octo_checker_cite(struct checker *checker, uint32_t op, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

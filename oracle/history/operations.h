@@ -1,4 +1,4 @@
-/* Histories of transactions, sets, logs, queues and locks, and what a checker finds in one.
+/* Histories of transactions, sets, logs, queues, locks and banks, and what a checker finds in one.
  * docs/histories.md defines the anomalies. Registers have their own form (linearizable.h).
  *
  * A checker is a pure function of a history. It takes its memory from `scratch`, and the arrays of
@@ -12,13 +12,15 @@
 enum octo_op_function {
     OCTO_OP_TXN = 1,
     OCTO_OP_ADD,
-    OCTO_OP_READ, /* of a set */
+    OCTO_OP_READ, /* of a set or a bank */
     OCTO_OP_SEND,
     OCTO_OP_POLL,
     OCTO_OP_ENQUEUE,
     OCTO_OP_DEQUEUE,
     OCTO_OP_ACQUIRE,
     OCTO_OP_RELEASE,
+    OCTO_OP_TRANSFER,
+    OCTO_OP_ABANDON, /* It receives an element of a queue, and never acknowledges it. */
 };
 
 enum octo_op_outcome {
@@ -33,6 +35,8 @@ enum octo_op_outcome {
 /* Keys and elements are only compared for equality. A reader numbers those that are not integers
  * from here on, and replaces these numbers in the texts of a finding. */
 #define OCTO_OP_NAMED INT64_C(9000000000000000000)
+
+#define OCTO_OP_AMOUNT_MAX INT64_C(1000000000) /* of a transfer, so that no sum overflows */
 
 /* One part of a transaction. Only the reads of a transaction that is OK have a list. */
 struct octo_micro_op {
@@ -52,11 +56,13 @@ struct octo_op {
     bool undelivered; /* No byte of this INFO dequeue can reach a node, so it excuses nothing. */
     uint32_t process; /* Processes are numbered from 0, without gaps. */
     uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
-    int64_t value;  /* the element that is added, sent or enqueued; the offset of a poll */
+    int64_t value;  /* the element that is added, sent or enqueued; a poll's offset; an amount */
     int64_t result; /* a send's offset, a dequeued element, a fencing token, a poll's `first` */
     const struct octo_micro_op *micro_ops; /* of a transaction */
-    const int64_t *list; /* the elements of a set; the offsets and values of a poll, alternating */
-    uint32_t count;      /* of micro-operations, elements or records */
+    /* The elements of a set; the offsets and values of a poll, or the accounts and balances of a
+     * bank, alternating; the source and the target of a transfer. */
+    const int64_t *list;
+    uint32_t count; /* of micro-operations, elements, records or balances */
 };
 
 /* The operations are sorted by `invoked`. */
@@ -72,10 +78,21 @@ enum octo_isolation {
     OCTO_STRICT_SERIALIZABLE,
 };
 
+/* What a bank begins with. The total is from 0 to OCTO_OPENING_MAX, and so is each balance. */
+#define OCTO_OPENING_MAX INT64_C(1000000000000000)
+struct octo_opening {
+    bool given;
+    int64_t total;
+    const int64_t *balances; /* of the accounts from 0 on */
+    uint32_t count;          /* 0: only the total is known */
+};
+
 struct octo_ops_options {
     enum octo_isolation isolation; /* list-append */
     bool linearizable;             /* set: a stale read before the final ones is a violation */
     bool duplicates;               /* log, queue: at-least-once delivery is allowed */
+    bool negative_balances;        /* bank: accounts may be overdrawn */
+    struct octo_opening opening;   /* bank */
 };
 
 enum octo_ops_verdict { OCTO_OPS_VALID = 1, OCTO_OPS_VIOLATED, OCTO_OPS_UNDECIDED };
@@ -100,8 +117,10 @@ struct octo_ops_finding {
     bool cycle;           /* The last citation has an edge to the first. */
     uint32_t checked;     /* This many operations were evidence. 0: the verdict shows nothing. */
     uint32_t stale_reads; /* of a set, which are counted even where they are allowed */
-    /* Missing elements of a queue, compacted records of a log, or holds of a lock with an unknown
-     * end. A valid history says nothing about these. */
+    uint32_t redelivered; /* abandoned elements of a queue that were dequeued afterwards */
+    /* Missing elements of a queue, compacted records of a log, holds of a lock with an unknown
+     * end, or final reads of a bank that differ from its acknowledged transfers. A valid history
+     * says nothing about these. */
     uint32_t excused;
 };
 
@@ -110,6 +129,6 @@ typedef void octo_ops_checker(const struct octo_ops *history,
                               struct octo_ops_finding *finding);
 
 octo_ops_checker octo_check_list_append, octo_check_set, octo_check_log, octo_check_queue,
-    octo_check_lock;
+    octo_check_lock, octo_check_bank;
 
 #endif

@@ -1,10 +1,13 @@
-/* A queue whose order is not checked: what comes out went in, and what went in comes out. */
+/* A queue whose order is not checked: what comes out went in, and what went in comes out. An
+ * element that is abandoned stays in the queue. */
 #include "oracle/history/checker.h"
 
 struct item {
     uint32_t owed; /* enqueues that were acknowledged before the last dequeue began */
     uint32_t dequeues;
     uint32_t last_dequeue;
+    uint32_t last_end; /* the dequeue that completes last */
+    bool abandoned;
 };
 
 struct queue {
@@ -25,6 +28,9 @@ static bool dequeue_check(struct queue *queue, uint32_t op, bool duplicates)
     struct item *const item = &queue->items[number];
     if (item->dequeues++ < element->attempts || duplicates) {
         item->last_dequeue = op;
+        if (item->dequeues == 1 ||
+            checker->ops[op].completed > checker->ops[item->last_end].completed)
+            item->last_end = op;
         return true;
     }
     octo_checker_cite(checker, element->first, "enqueues %" PRId64, value);
@@ -34,11 +40,78 @@ static bool dequeue_check(struct queue *queue, uint32_t op, bool duplicates)
                                "%" PRId64 " was dequeued more often than it was enqueued", value);
 }
 
+static bool delivers(const struct octo_op *op, enum octo_op_function function)
+{
+    return op_succeeded(op, function) && op->result != OCTO_OP_NIL;
+}
+
+/* This follows the checks of all dequeues. */
+static bool abandon_check(struct queue *queue, uint32_t op, bool duplicates)
+{
+    struct checker *const checker = &queue->checker;
+    const int64_t value = checker->ops[op].result;
+    uint32_t number;
+
+    if (!octo_elements_observe(checker, &queue->elements, op, value, &number))
+        return false;
+    const struct element *const element = &queue->elements.items[number];
+    const struct item *const item = &queue->items[number];
+    const bool returns =
+        item->dequeues > 0 && checker->ops[item->last_end].completed > checker->ops[op].invoked;
+    checker->finding->redelivered += returns;
+    if (returns || item->dequeues < element->attempts || duplicates)
+        return true;
+    octo_checker_cite(checker, element->first, "enqueues %" PRId64, value);
+    octo_checker_cite(checker, item->last_end, "returns %" PRId64, value);
+    octo_checker_cite(checker, op, "receives %" PRId64 " again", value);
+    return octo_checker_report(checker, "duplicated",
+                               "%" PRId64 " was delivered after it had been dequeued", value);
+}
+
+/* Marks and counts the elements that were abandoned before the last dequeue began, and never
+ * dequeued. `first` gets the first such operation. */
+static uint32_t abandoned_mark(struct queue *queue, struct last_read last, uint32_t *first)
+{
+    const struct checker *const checker = &queue->checker;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < checker->count; i++) {
+        const struct octo_op *const op = &checker->ops[i];
+        if (!delivers(op, OCTO_OP_ABANDON) || op->completed > checker->ops[last.op].invoked)
+            continue;
+        struct item *const item =
+            &queue->items[octo_numbering_find(&queue->elements.numbering, op->result)];
+        if (item->dequeues > 0 || item->abandoned)
+            continue;
+        item->abandoned = true;
+        if (count++ == 0)
+            *first = i;
+    }
+    return count;
+}
+
+/* `op` is the enqueue or the abandon that makes an element due. Returns that element. */
+static int64_t missing_cite(struct queue *queue, uint32_t op)
+{
+    struct checker *const checker = &queue->checker;
+
+    if (checker->ops[op].function == OCTO_OP_ENQUEUE) {
+        octo_checker_cite(checker, op, "acknowledges %" PRId64, checker->ops[op].value);
+        return checker->ops[op].value;
+    }
+    const int64_t value = checker->ops[op].result;
+    const uint32_t number = octo_numbering_find(&queue->elements.numbering, value);
+    octo_checker_cite(checker, queue->elements.items[number].first, "enqueues %" PRId64, value);
+    octo_checker_cite(checker, op, "receives %" PRId64 ", and does not acknowledge it", value);
+    return value;
+}
+
 static void losses_check(struct queue *queue, struct last_read last)
 {
     struct checker *const checker = &queue->checker;
     uint32_t owed = 0, missing = 0, excused = 0;
-    uint32_t first = OCTO_OP_NEVER, drain = OCTO_OP_NEVER;
+    uint32_t first = OCTO_OP_NEVER, drain = OCTO_OP_NEVER, abandon = OCTO_OP_NEVER;
+    const uint32_t abandoned = abandoned_mark(queue, last, &abandon);
 
     for (uint32_t i = 0; i < checker->count; i++) {
         const struct octo_op *const op = &checker->ops[i];
@@ -51,17 +124,18 @@ static void losses_check(struct queue *queue, struct last_read last)
         struct item *const item =
             &queue->items[octo_numbering_find(&queue->elements.numbering, op->value)];
         owed++;
-        if (++item->owed > item->dequeues && missing++ == 0)
+        if (++item->owed > item->dequeues + item->abandoned && missing++ == 0)
             first = i;
     }
     if (owed > 0)
         octo_checker_count_evidence(checker);
+    const bool lost = missing > excused;
+    missing += abandoned;
     if (missing <= excused) {
         checker->finding->excused = missing;
         return;
     }
-    const int64_t value = checker->ops[first].value;
-    octo_checker_cite(checker, first, "acknowledges %" PRId64, value);
+    const int64_t value = missing_cite(queue, lost ? first : abandon);
     octo_checker_cite(checker, drain, "may have removed any number of elements");
     octo_checker_cite(checker, last.op, "is the %s dequeue",
                       last.final ? "final" : "last successful");
@@ -69,6 +143,11 @@ static void losses_check(struct queue *queue, struct last_read last)
         (void)octo_checker_report(checker, NULL, "%" PRId64 " was never dequeued, but %s", value,
                                   last.final ? "the outcome of a drain is indeterminate"
                                              : "the queue was not drained");
+    else if (!lost)
+        (void)octo_checker_report(checker, "not-redelivered",
+                                  "%" PRId64 " was abandoned, and never dequeued (%u missing, %u "
+                                  "excused by indeterminate dequeues)",
+                                  value, missing, excused);
     else
         (void)octo_checker_report(checker, "lost",
                                   "%" PRId64 " was acknowledged, but never dequeued (%u of %u "
@@ -94,12 +173,16 @@ void octo_check_queue(const struct octo_ops *history, const struct octo_ops_opti
     if (queue.items == NULL)
         return;
     for (uint32_t i = 0; i < history->count; i++) {
-        if (!op_succeeded(&history->ops[i], OCTO_OP_DEQUEUE) ||
-            history->ops[i].result == OCTO_OP_NIL)
+        if (!delivers(&history->ops[i], OCTO_OP_DEQUEUE))
             continue;
         if (!dequeue_check(&queue, i, options->duplicates))
             return;
         delivered = true;
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (delivers(&history->ops[i], OCTO_OP_ABANDON) &&
+            !abandon_check(&queue, i, options->duplicates))
+            return;
     }
     if (delivered)
         octo_checker_count_evidence(checker);

@@ -14,8 +14,9 @@
 static const char *operation_text(const struct history *history, uint32_t number,
                                   char out[OPERATION_BYTES])
 {
-    static const char *const names[] = {"",     "txn",     "add",     "read",    "send",
-                                        "poll", "enqueue", "dequeue", "acquire", "release"};
+    static const char *const names[] = {"",        "txn",     "add",      "read",
+                                        "send",    "poll",    "enqueue",  "dequeue",
+                                        "acquire", "release", "transfer", "abandon"};
     static const char *const outcomes[] = {"", "", " (failed)", " (indeterminate)"};
     const struct octo_op *const op = &history->ops[number];
     const struct history_source *const source = &history->sources[number];

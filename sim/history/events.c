@@ -455,11 +455,12 @@ bool events_settle(struct history *history, struct events *events,
 {
     bool good = events_model_settle(history, events, options) && events_order(history, events);
 
-    if (good && history_has_ops(history) && options->initial != NULL)
+    const bool opens = history->model == HISTORY_MODEL_BANK && options->initial != NULL;
+    if (good && history_has_ops(history) && options->initial != NULL && !opens)
         good = history_refuse(history, 0, "the model %s starts empty, and takes no initial value",
                               history_model_names[history->model]);
     good = good && (history_has_ops(history) ? ops_settle(history, events)
                                              : registers_settle(history, events, options));
     events_drop(events);
-    return good;
+    return good && (!opens || op_opening_read(history, options->initial));
 }

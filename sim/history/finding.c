@@ -8,7 +8,8 @@
 #define SCRATCH_BYTES_MIN (64u << 10)
 
 const char *const history_model_names[] = {
-    "", "register", "cas-register", "kv", "set", "list-append", "log", "queue", "lock", NULL};
+    "",    "register", "cas-register", "kv",   "set", "list-append",
+    "log", "queue",    "lock",         "bank", NULL};
 const char *const history_isolation_names[] = {
     "", "read-committed", "snapshot-isolation", "serializable", "strict-serializable", NULL};
 
@@ -16,6 +17,8 @@ const char *history_excuse_text(enum history_model model)
 {
     if (model == HISTORY_MODEL_QUEUE)
         return "elements that an indeterminate dequeue may have taken";
+    if (model == HISTORY_MODEL_BANK)
+        return "final reads that indeterminate transfers may explain";
     return model == HISTORY_MODEL_LOG ? "compacted records"
                                       : "holds of the lock with an unknown end";
 }
@@ -74,9 +77,10 @@ static void keys_check(const struct history *history, const struct octo_ops_opti
         [HISTORY_MODEL_LOG] = octo_check_log,
         [HISTORY_MODEL_QUEUE] = octo_check_queue,
         [HISTORY_MODEL_LOCK] = octo_check_lock,
+        [HISTORY_MODEL_BANK] = octo_check_bank,
     };
     const uint32_t *const keys = history->store->keys;
-    uint32_t checked = 0, stale_reads = 0, excused = 0;
+    uint32_t checked = 0, stale_reads = 0, redelivered = 0, excused = 0;
 
     for (uint32_t begin = 0, end = 0;
          begin < history->count && finding->verdict != OCTO_OPS_VIOLATED; begin = end) {
@@ -87,12 +91,14 @@ static void keys_check(const struct history *history, const struct octo_ops_opti
                                  scratch, &found);
         checked += found.checked;
         stale_reads += found.stale_reads;
+        redelivered += found.redelivered;
         excused += found.excused;
         if (found.verdict != OCTO_OPS_VALID && found.verdict != finding->verdict)
             finding_keep(history, &found, begin, finding);
     }
     finding->checked = checked;
     finding->stale_reads = stale_reads;
+    finding->redelivered = redelivered;
     finding->excused = excused;
 }
 
@@ -121,6 +127,7 @@ void history_find(const struct history *history, const struct octo_ops_options *
     struct octo_arena scratch;
 
     octo_assert(history_has_ops(history));
+    settled.opening = history->store->opening;
     if (settled.isolation == 0)
         settled.isolation = OCTO_STRICT_SERIALIZABLE;
     if (!history_scratch_map(&scratch, memory_bytes)) {

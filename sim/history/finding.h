@@ -1,4 +1,4 @@
-/* Verdicts on histories of sets, transactions, logs, queues and locks. */
+/* Verdicts on histories of sets, transactions, logs, queues, locks and banks. */
 #ifndef OCTO_SIM_HISTORY_FINDING_H
 #define OCTO_SIM_HISTORY_FINDING_H
 
@@ -23,14 +23,14 @@ bool history_scratch_map(struct octo_arena *scratch, size_t bytes) OCTO_MUST_USE
 void history_scratch_unmap(const struct octo_arena *scratch);
 
 /* history_find runs the checker of the history's model. An isolation of 0 means strict
- * serializability. It takes up to `memory_bytes` of memory while it runs; if that is not
- * enough, the verdict is undecided. The `op` of a citation is an index into history->ops and
- * history->sources. history_finding_free frees the citations. */
+ * serializability, and the opening of a bank is the history's. It takes up to `memory_bytes` of
+ * memory while it runs; if that is not enough, the verdict is undecided. The `op` of a citation is
+ * an index into history->ops and history->sources. history_finding_free frees the citations. */
 void history_find(const struct history *history, const struct octo_ops_options *options,
                   size_t memory_bytes, struct octo_ops_finding *finding);
 void history_finding_free(struct octo_ops_finding *finding);
 
-/* history_excuse_text says what `excused` of a finding counts, for a queue, a log or a lock. */
+/* history_excuse_text says what `excused` of a finding counts. */
 const char *history_excuse_text(enum history_model model);
 
 /* A history_locator writes where an operation happened, such as "c2 at 4512 ms". */

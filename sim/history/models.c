@@ -4,8 +4,6 @@
 
 #include <stdlib.h>
 
-#define NO_BANKS "this is a history of a bank, which cannot be checked"
-
 /* ---- Words ----------------------------------------------------------------------------------- */
 
 uint8_t events_type(const struct history *history, struct history_slice word)
@@ -48,6 +46,8 @@ static const struct function {
     {"drain", EVENT_DRAIN, false},
     {"acquire", EVENT_OPS + OCTO_OP_ACQUIRE, false},
     {"release", EVENT_OPS + OCTO_OP_RELEASE, false},
+    {"transfer", EVENT_OPS + OCTO_OP_TRANSFER, false},
+    {"abandon", EVENT_OPS + OCTO_OP_ABANDON, false},
     {NULL, 0, false},
 };
 
@@ -76,12 +76,10 @@ bool events_refuse_kind(struct history *history, uint32_t at, struct history_sli
 {
     char shown[HISTORY_SHOWN_BYTES];
 
-    if (history_is(history, events_name(history, word), "transfer"))
-        return history_refuse(history, at, NO_BANKS);
     return history_refuse(history, at,
                           "%s is no operation that can be judged: read, write, cas, get, put, "
-                          "append, delete, txn, add, send, poll, enqueue, dequeue, drain, acquire "
-                          "and release are",
+                          "append, delete, txn, add, send, poll, enqueue, dequeue, drain, "
+                          "abandon, acquire, release and transfer are",
                           word.size == 0 ? "an event without :f"
                                          : history_shown(history, word, shown));
 }
@@ -148,6 +146,8 @@ static enum history_model model_of(uint8_t kind)
         [EVENT_OPS + OCTO_OP_DEQUEUE] = HISTORY_MODEL_QUEUE,
         [EVENT_OPS + OCTO_OP_ACQUIRE] = HISTORY_MODEL_LOCK,
         [EVENT_OPS + OCTO_OP_RELEASE] = HISTORY_MODEL_LOCK,
+        [EVENT_OPS + OCTO_OP_TRANSFER] = HISTORY_MODEL_BANK,
+        [EVENT_OPS + OCTO_OP_ABANDON] = HISTORY_MODEL_QUEUE,
         [EVENT_DRAIN] = HISTORY_MODEL_QUEUE,
     };
 
@@ -155,7 +155,8 @@ static enum history_model model_of(uint8_t kind)
 }
 
 /* The first invocation other than a read gives the family, because sets have reads too. A process
- * with a name may inject faults, so it counts only if no process with a number decides. */
+ * with a name may inject faults, so it counts only if no process with a number decides. What it
+ * transfers or abandons may be the leadership, so that never counts. */
 static enum history_model model_detect(const struct history *history, const struct events *events)
 {
     enum history_model model = HISTORY_MODEL_SEEN;
@@ -167,7 +168,9 @@ static enum history_model model_detect(const struct history *history, const stru
         if (decided || event->type != EVENT_INVOKE || event->kind == OCTO_HISTORY_READ)
             continue;
         decided = !events_is_named(history, event->process);
-        if (decided || model == HISTORY_MODEL_SEEN)
+        if (decided ||
+            (model == HISTORY_MODEL_SEEN && event->kind != EVENT_OPS + OCTO_OP_TRANSFER &&
+             event->kind != EVENT_OPS + OCTO_OP_ABANDON))
             model = model_of(event->kind);
     }
     if (model >= HISTORY_MODEL_SET)
@@ -184,6 +187,8 @@ static bool is_bank(const struct history *history, const struct events *events)
 
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
+        if (event->kind == EVENT_OPS + OCTO_OP_TRANSFER)
+            continue;
         if (event->kind != OCTO_HISTORY_READ)
             return false;
         balances = balances || (event->type == EVENT_OK && event->value.size > 0 &&
@@ -197,7 +202,8 @@ static bool is_in_model(const struct history *history, uint8_t kind)
     if (!history_has_ops(history))
         return model_of(kind) <= history->model;
     return model_of(kind) == history->model ||
-           (kind == OCTO_HISTORY_READ && history->model == HISTORY_MODEL_SET);
+           (kind == OCTO_HISTORY_READ &&
+            (history->model == HISTORY_MODEL_SET || history->model == HISTORY_MODEL_BANK));
 }
 
 static bool model_refuse(struct history *history, const struct event *event)
@@ -224,7 +230,7 @@ bool events_model_settle(struct history *history, struct events *events,
         options->model != HISTORY_MODEL_SEEN ? options->model : model_detect(history, events);
     if (options->model == HISTORY_MODEL_SEEN && options->initial == NULL &&
         is_bank(history, events))
-        return history_refuse(history, events->items[0].at, NO_BANKS);
+        history->model = HISTORY_MODEL_BANK;
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         const bool same_family = !history_has_ops(history) && event->kind < EVENT_OPS;

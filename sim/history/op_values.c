@@ -1,4 +1,5 @@
-/* The values of operations: elements, lists, records and micro-operations, in EDN or JSON. */
+/* The values of operations: elements, lists, records, balances and micro-operations, in EDN or
+ * JSON. */
 #include "sim/history/ops.h"
 
 #include <stdlib.h>
@@ -301,6 +302,104 @@ static bool transaction_complete(struct op_reader *reader, struct history_slice 
     return edn_peek(&edn) == EDN_END || refuse(reader, same, form);
 }
 
+/* ---- Banks ----------------------------------------------------------------------------------- */
+
+/* Finds a member of a map. False: the form is no map, or has no such member. */
+static bool member_find(const struct history *history, struct history_slice map, const char *wanted,
+                        struct history_slice *value)
+{
+    struct edn edn = {.text = history->text, .at = map.at, .end = map.at + map.size};
+    struct history_slice name;
+
+    if (edn_peek(&edn) != EDN_MAP)
+        return false;
+    (void)edn_enter(&edn);
+    while (item_next(&edn, &name) && item_next(&edn, value)) {
+        if (history_is(history, events_name(history, name), wanted))
+            return true;
+    }
+    return false;
+}
+
+/* The keys of JSON are strings, so "3" is the account 3. */
+static bool account_read(struct op_reader *reader, struct history_slice form, int64_t *account)
+{
+    return is_integer(reader->history, events_name(reader->history, form), account) ||
+           op_element_read(reader, form, account);
+}
+
+static bool transfer_read(struct op_reader *reader, struct history_slice form, struct octo_op *op)
+{
+    struct history *const history = reader->history;
+    struct history_slice from, to, amount;
+
+    if (!member_find(history, form, "from", &from) || !member_find(history, form, "to", &to) ||
+        !member_find(history, form, "amount", &amount))
+        return refuse(reader, "{:from ACCOUNT, :to ACCOUNT, :amount N}", form);
+    if (!is_integer(history, amount, &op->value) || op->value < 0 || op->value > OCTO_OP_AMOUNT_MAX)
+        return refuse(reader, "an amount from 0 to 10^9", amount);
+    int64_t *const accounts = block_reserve(history, 2 * sizeof *accounts);
+    if (accounts == NULL)
+        return false;
+    block_commit(history, 2 * sizeof *accounts);
+    op->list = accounts;
+    return account_read(reader, from, &accounts[0]) && account_read(reader, to, &accounts[1]);
+}
+
+/* A list has the balances of the accounts from 0 on. */
+static bool balances_read(struct op_reader *reader, struct history_slice form, struct octo_op *op)
+{
+    struct history *const history = reader->history;
+    struct edn edn = {.text = history->text, .at = form.at, .end = form.at + form.size};
+    const enum edn_form found = edn_peek(&edn);
+    struct history_slice item;
+
+    if (op_is_nil(history, form))
+        return true;
+    if (found != EDN_MAP && found != EDN_LIST)
+        return refuse(reader, "a map or a list of balances", form);
+    (void)edn_enter(&edn);
+    int64_t *pair = block_reserve(history, 2 * sizeof *pair * form.size);
+    if (pair == NULL)
+        return false;
+    for (op->list = pair; item_next(&edn, &item); op->count++, pair += 2) {
+        pair[0] = op->count;
+        pair[1] = OCTO_OP_NIL;
+        if (found == EDN_MAP && !account_read(reader, item, &pair[0]))
+            return false;
+        if ((found == EDN_MAP && !item_next(&edn, &item)) ||
+            (!op_is_nil(history, item) && !is_integer(history, item, &pair[1])))
+            return refuse(reader, "an integer as a balance", item);
+    }
+    block_commit(history, 2 * sizeof *pair * op->count);
+    return true;
+}
+
+bool op_opening_read(struct history *history, const char *text)
+{
+    int64_t *const balances = block_reserve(history, (strlen(text) + 1) * sizeof *balances);
+    const bool listed = *text == '[';
+    int64_t total = 0;
+    uint32_t count = 0;
+
+    if (balances == NULL)
+        return false;
+    for (text += listed;; total += balances[count++]) {
+        text += strspn(text, ", \t\n");
+        const char *const end = integer_scan(text, &balances[count]);
+        if (end == text || *text == '-' || balances[count] > OCTO_OPENING_MAX - total)
+            break;
+        text = end;
+    }
+    if (listed ? count == 0 || strcmp(text, "]") != 0 : count != 1 || *text != '\0')
+        return history_refuse(history, 0,
+                              "the initial value of a bank is its total, from 0 to 10^15, or the "
+                              "balances of its accounts, such as [100 0 0]");
+    block_commit(history, count * sizeof *balances);
+    history->store->opening = (struct octo_opening){true, total, balances, listed ? count : 0};
+    return true;
+}
+
 /* ---- Operations ------------------------------------------------------------------------------ */
 
 bool op_invocation_read(struct op_reader *reader, struct history_slice value, struct octo_op *op)
@@ -314,8 +413,11 @@ bool op_invocation_read(struct op_reader *reader, struct history_slice value, st
         return op_element_read(reader, value, &op->value);
     case OCTO_OP_POLL:
         return is_integer(reader->history, value, &op->value) || refuse(reader, "an offset", value);
+    case OCTO_OP_TRANSFER:
+        return transfer_read(reader, value, op);
     case OCTO_OP_READ:
     case OCTO_OP_DEQUEUE:
+    case OCTO_OP_ABANDON:
     case OCTO_OP_ACQUIRE:
         return op_is_nil(reader->history, value) || refuse(reader, "nil", value);
     case OCTO_OP_RELEASE:
@@ -332,12 +434,15 @@ bool op_completion_read(struct op_reader *reader, struct history_slice value, st
     case OCTO_OP_TXN:
         return transaction_complete(reader, value, op);
     case OCTO_OP_READ:
+        if (history->model == HISTORY_MODEL_BANK)
+            return balances_read(reader, value, op);
         return elements_read(reader, value, true, &op->list, &op->count);
     case OCTO_OP_SEND:
         return is_integer(history, value, &op->result) || refuse(reader, "an offset", value);
     case OCTO_OP_POLL:
         return records_read(reader, value, op);
     case OCTO_OP_DEQUEUE:
+    case OCTO_OP_ABANDON:
         if (op->drains)
             return elements_read(reader, value, true, &op->list, &op->count);
         return op_is_nil(history, value) || op_element_read(reader, value, &op->result);
@@ -347,6 +452,7 @@ bool op_completion_read(struct op_reader *reader, struct history_slice value, st
     case OCTO_OP_ADD:
     case OCTO_OP_ENQUEUE:
     case OCTO_OP_RELEASE:
+    case OCTO_OP_TRANSFER:
         break;
     }
     return true;
@@ -357,17 +463,10 @@ bool op_failure_read(struct op_reader *reader, const struct event *event,
                      struct history_slice value, struct octo_op *op)
 {
     const struct history *const history = reader->history;
-    struct edn edn = {.text = history->text, .at = value.at, .end = value.at + value.size};
-    struct history_slice name;
-    bool found = event->is_first;
 
     if (op->function != OCTO_OP_POLL)
         return true;
-    if (!found && edn_peek(&edn) == EDN_MAP) {
-        (void)edn_enter(&edn);
-        while (!found && item_next(&edn, &name) && item_next(&edn, &value))
-            found = history_is(history, events_name(history, name), "first");
-    }
+    const bool found = event->is_first || member_find(history, value, "first", &value);
     return !found || op_is_nil(history, value) || is_integer(history, value, &op->result) ||
            refuse(reader, "an offset as the value of :first", value);
 }

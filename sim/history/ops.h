@@ -1,4 +1,4 @@
-/* Events become the operations of sets, transactions, logs, queues and locks. Private to
+/* Events become the operations of sets, transactions, logs, queues, locks and banks. Private to
  * sim/history/. */
 #ifndef OCTO_SIM_HISTORY_OPS_H
 #define OCTO_SIM_HISTORY_OPS_H
@@ -11,6 +11,7 @@ struct history_store {
     struct history_slice *names;  /* the text of OCTO_OP_NAMED + index */
     uint32_t name_count, name_capacity;
     uint32_t *keys; /* of each operation, numbered from 0 */
+    struct octo_opening opening;
 };
 
 /* ops_settle pairs events, which are in order and belong to the history's model. It leaves the
@@ -32,6 +33,10 @@ bool op_invocation_read(struct op_reader *reader, struct history_slice value, st
 bool op_completion_read(struct op_reader *reader, struct history_slice value, struct octo_op *op);
 bool op_failure_read(struct op_reader *reader, const struct event *event,
                      struct history_slice value, struct octo_op *op);
+
+/* op_opening_read reads the initial value of a bank into the store: a total, or a list of balances.
+ */
+bool op_opening_read(struct history *history, const char *text);
 
 /* op_element_read gives the number of any value but nil. */
 bool op_element_read(struct op_reader *reader, struct history_slice form, int64_t *element);

@@ -25,6 +25,7 @@ enum history_model {
     HISTORY_MODEL_LOG = 6,
     HISTORY_MODEL_QUEUE = 7,
     HISTORY_MODEL_LOCK = 8,
+    HISTORY_MODEL_BANK = 9,
 };
 
 /* The meaning of a failed CAS. */

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
-const char *const generated_kind_names[] = {"",    "register", "set",  "list-append",
-                                            "log", "queue",    "lock", NULL};
+const char *const generated_kind_names[] = {"",      "register", "set",  "list-append", "log",
+                                            "queue", "lock",     "bank", NULL};
 
 static const struct {
     const char *name;
@@ -42,7 +42,7 @@ uint32_t generated_functions_of(enum generated_kind kind)
 
     for (enum generated_function function = 0; function < FUNCTION_COUNT; function++)
         bits |= (uint32_t)(functions[function].kind == kind) << function;
-    return bits;
+    return bits & ~(1u << FUNCTION_ABANDON);
 }
 
 struct generated_op generated_op_of(enum generated_function function, int64_t key, int64_t value)
@@ -82,6 +82,8 @@ uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TE
         put(text, &size, " %" PRId64,
             *argument == 'k'   ? op->parts[0].key
             : *argument == 'e' ? op->expected
+            : *argument == 'f' ? op->from
+            : *argument == 't' ? op->to
                                : op->parts[0].value);
     for (uint32_t i = 0; op->function == FUNCTION_TXN && i < op->count; i++) {
         const struct generated_part *const part = &op->parts[i];
@@ -114,6 +116,9 @@ uint32_t generated_op_json(const struct generated_op *op, const char *host,
         put(text, &size, "]");
     } else if (op->function == FUNCTION_CAS) {
         put(text, &size, "[%" PRId64 ",%" PRId64 "]", op->expected, first->value);
+    } else if (op->function == FUNCTION_TRANSFER) {
+        put(text, &size, "{\"from\":%" PRId64 ",\"to\":%" PRId64 ",\"amount\":%" PRId64 "}",
+            op->from, op->to, first->value);
     } else {
         put(text, &size, has_value(op) ? "%" PRId64 : "null", first->value);
     }
@@ -140,6 +145,9 @@ void generated_op_edn(const struct generated_op *op, FILE *out)
                 first->value);
     } else if (functions[op->function].kind == GENERATED_REGISTER) {
         fprintf(out, first->writes ? "[%" PRId64 " %" PRId64 "]" : "[%" PRId64 " nil]", first->key,
+                first->value);
+    } else if (op->function == FUNCTION_TRANSFER) {
+        fprintf(out, "{:from %" PRId64 ", :to %" PRId64 ", :amount %" PRId64 "}", op->from, op->to,
                 first->value);
     } else {
         fprintf(out, has_value(op) ? "%" PRId64 : "nil", first->value);
@@ -215,10 +223,15 @@ bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
                          *argument == 'o' ? GENERATED_NUMBER_MAX : GENERATED_VALUE_LIMIT - 1,
                          *argument == 'k'   ? &op->parts[0].key
                          : *argument == 'e' ? &op->expected
+                         : *argument == 'f' ? &op->from
+                         : *argument == 't' ? &op->to
                                             : &op->parts[0].value))
             return false;
     }
     if (function == FUNCTION_TXN && !parts_take(&words, op))
+        return false;
+    if (function == FUNCTION_TRANSFER &&
+        (op->from == op->to || op->from >= GENERATED_ACCOUNTS || op->to >= GENERATED_ACCOUNTS))
         return false;
     blanks_skip(&words);
     return words.at == words.end;
@@ -231,8 +244,9 @@ const char *generated_op_examples(enum generated_kind kind)
         [GENERATED_SET] = "'add VALUE' or 'read'",
         [GENERATED_LIST_APPEND] = "'txn r KEY, append KEY VALUE' with up to 16 parts",
         [GENERATED_LOG] = "'send VALUE' or 'poll OFFSET'",
-        [GENERATED_QUEUE] = "'enqueue VALUE' or 'dequeue'",
+        [GENERATED_QUEUE] = "'enqueue VALUE', 'dequeue' or 'abandon'",
         [GENERATED_LOCK] = "'acquire' or 'release'",
+        [GENERATED_BANK] = "'read' or 'transfer FROM TO AMOUNT' between two of the accounts 0 to 7",
     };
 
     octo_assert(kind != GENERATED_NONE);

@@ -16,10 +16,11 @@ enum generated_kind {
     GENERATED_LOG,
     GENERATED_QUEUE,
     GENERATED_LOCK,
+    GENERATED_BANK,
 };
 
-/* The table lists (name, text, workload, whether it writes a new value, its arguments). An argument
- * is a key, an expected value, a value or an offset. */
+/* The table lists (name, text, workload, whether it writes, its arguments). An argument
+ * is a key, an expected value, a value, an offset, or the account from or to which money moves. */
 /* clang-format off */
 #define GENERATED_FUNCTIONS(F) \
     F(READ,     "read",    REGISTER,    false, "k") \
@@ -33,7 +34,10 @@ enum generated_kind {
     F(DEQUEUE,  "dequeue", QUEUE,       false, "") \
     F(ENQUEUE,  "enqueue", QUEUE,       true,  "v") \
     F(ACQUIRE,  "acquire", LOCK,        false, "") \
-    F(RELEASE,  "release", LOCK,        false, "")
+    F(RELEASE,  "release", LOCK,        false, "") \
+    F(ABANDON,  "abandon", QUEUE,       false, "") \
+    F(BALANCES, "read",    BANK,        false, "") \
+    F(TRANSFER, "transfer", BANK,       true,  "ftv")
 /* clang-format on */
 
 enum generated_function {
@@ -50,17 +54,23 @@ enum generated_function {
 #define GENERATED_VALUE_LIMIT INT64_C(1000000000)
 #define GENERATED_NUMBER_MAX  INT64_C(8999999999999999999) /* of an offset, or in an answer */
 
+/* A bank has so many accounts, from 0 on, which the user opens with this balance each. */
+#define GENERATED_ACCOUNTS 8u
+#define GENERATED_BALANCE  100
+#define GENERATED_OPENING  "[100 100 100 100 100 100 100 100]"
+
 /* One part of a transaction, or what another function does. */
 struct generated_part {
     bool writes;
     int64_t key;
-    int64_t value; /* what is written; the offset of a poll */
+    int64_t value; /* what is written; the offset of a poll; the amount of a transfer */
 };
 
 struct generated_op {
     enum generated_function function;
     octo_node_id node;
     int64_t expected; /* by a compare-and-set */
+    int64_t from, to; /* the accounts of a transfer, which differ */
     uint32_t count;   /* Only a transaction has more than one part. */
     struct generated_part parts[GENERATED_PARTS_MAX];
 };
@@ -70,7 +80,8 @@ extern const char *const generated_kind_names[];
 
 const char *generated_function_name(enum generated_function function);
 /* generated_function_find returns FUNCTION_COUNT if the workload has no such function.
- * generated_functions_of returns its functions, as bits. */
+ * generated_functions_of returns those that every client of it knows, as bits. A client gets
+ * `abandon` only if its scenario names it. */
 enum generated_function generated_function_find(enum generated_kind kind, const char *name,
                                                 size_t size);
 uint32_t generated_functions_of(enum generated_kind kind);

@@ -340,6 +340,12 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     client->fenced = op->function == FUNCTION_ACQUIRE ? answer->count > 0 : client->fenced;
     client->refusals = client->holds && !ok ? client->refusals + 1 : 0;
     client->probed |= ok;
+    /* A broker may wait for an acknowledgement as long as its consumer lives. */
+    if (op->function == FUNCTION_ABANDON && !lost &&
+        (answer->count > 0 || answer->type == ANSWER_INFO)) {
+        (void)snprintf(client->exit, sizeof client->exit, "it has abandoned an element");
+        world_at(world, world->now, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    }
     if (ok)
         client->setbacks = 0;
     else if (!lost && (client->purpose == PURPOSE_PROBE || client->purpose == PURPOSE_RELEASE))

@@ -189,7 +189,7 @@ static void history_search(struct octo_world *world, const struct history *histo
     history_judgement_free(&judgement);
 }
 
-/* ---- Sets, transactions, logs, queues and locks ---------------------------------------------- */
+/* ---- Sets, transactions, logs, queues, locks and banks --------------------------------------- */
 
 /* Returns 0 for NULL. */
 static uint32_t name_number(const char *const *names, const char *name)
@@ -306,6 +306,11 @@ static void anomalies_search(struct octo_world *world, const struct history *his
                          finding.excused);
     if (finding.stale_reads > 0 && !run->history.counted)
         observations_add(&run->reached, OBSERVED_PROBE, "stale-reads", finding.stale_reads);
+    if (finding.redelivered > 0 && !run->history.counted)
+        observations_add(&run->reached, OBSERVED_PROBE, "redeliveries", finding.redelivered);
+    else if ((run->programs->functions >> FUNCTION_ABANDON & 1) != 0 &&
+             finding.verdict == OCTO_OPS_VALID && !run->history.counted)
+        observations_add(&run->reached, OBSERVED_MISSING_EVIDENCE, "a redelivery", 1);
     run->history.counted = true;
     if (finding.verdict == OCTO_OPS_VIOLATED)
         anomaly_report(world, history, &finding);
@@ -329,6 +334,14 @@ const char *operations_model(const struct octo_world *world)
                             : programs->texts[PROGRAMS_MODEL];
 }
 
+const char *operations_initial(const struct octo_world *world)
+{
+    const struct programs *const programs = run_of(world)->programs;
+
+    return programs->workload == GENERATED_BANK ? GENERATED_OPENING
+                                                : programs->texts[PROGRAMS_INITIAL];
+}
+
 static bool history_read(struct octo_world *world, struct history *history)
 {
     const struct programs_run *const run = run_of(world);
@@ -336,7 +349,7 @@ static bool history_read(struct octo_world *world, struct history *history)
         .format = HISTORY_FORMAT_LOG,
         .model = (enum history_model)name_number(history_model_names, operations_model(world)),
         .refusal = generates(world) ? HISTORY_REFUSAL_NOTHING : HISTORY_REFUSAL_SEEN,
-        .initial = run->programs->texts[PROGRAMS_INITIAL]};
+        .initial = operations_initial(world)};
     char *const copy = malloc(run->history.size + 1);
 
     octo_assert(copy != NULL);

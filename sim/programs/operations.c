@@ -163,8 +163,8 @@ static bool is_write(const struct printed_history *history, const struct printed
                      const struct history_event *invocation)
 {
     static const char *const writes[] = {
-        ":write",           ":cas", ":put",  ":append",  ":delete", ":set",
-        ":compare-and-set", ":add", ":send", ":enqueue", ":acquire"};
+        ":write",           ":cas", ":put",  ":append",  ":delete",  ":set",
+        ":compare-and-set", ":add", ":send", ":enqueue", ":acquire", ":transfer"};
     const char *const line = history->text + invocation->at;
 
     for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++) {
@@ -343,10 +343,10 @@ void operations_mark(struct octo_world *world, uint32_t event, const char *mark)
  * such thing, so it gets one that was never answered. */
 void operations_seal(struct octo_world *world)
 {
-    static const char *const reads[GENERATED_LOCK + 1] = {[GENERATED_SET] = ":read nil :final",
-                                                          [GENERATED_LOG] = ":poll 0 :final",
-                                                          [GENERATED_QUEUE] =
-                                                              ":dequeue nil :final"};
+    static const char *const reads[] = {[GENERATED_SET] = ":read nil :final",
+                                        [GENERATED_LOG] = ":poll 0 :final",
+                                        [GENERATED_QUEUE] = ":dequeue nil :final",
+                                        [GENERATED_BANK] = ":read nil :final"};
     struct programs_run *const run = run_of(world);
     const char *const read = reads[run->programs->workload];
 
@@ -398,7 +398,7 @@ static void settings_write(const struct octo_world *world, FILE *file)
         {":isolation :", programs->texts[PROGRAMS_ISOLATION]},
         {":consistency :", programs->linearizable ? "linearizable" : NULL},
         {":duplicates ", programs->duplicates ? "true" : NULL},
-        {":initial ", programs->texts[PROGRAMS_INITIAL]},
+        {":initial ", operations_initial(world)},
         {":failed-cas :", run->history.failed_cas ? "different" : NULL},
         {":lacks :", gaps[run->recovery.gap]},
     };

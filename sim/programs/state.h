@@ -371,5 +371,7 @@ bool operations_judge(struct octo_world *world);
 bool operations_show_anomaly(struct octo_world *world);
 /* operations_model returns the name of the history's model, or NULL if it is to be detected. */
 const char *operations_model(const struct octo_world *world);
+/* operations_initial returns the initial value of that model in EDN, or NULL for its default. */
+const char *operations_initial(const struct octo_world *world);
 
 #endif

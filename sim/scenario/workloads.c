@@ -4,10 +4,10 @@
 
 #include <strings.h>
 
-#define WORKLOADS "register, set, list-append, log, queue or lock"
+#define WORKLOADS "register, set, list-append, log, queue, lock or bank"
 
-static const char *const models[] = {"register", "cas-register", "kv",   "set", "list-append",
-                                     "log",      "queue",        "lock", NULL};
+static const char *const models[] = {"register", "cas-register", "kv",   "set",  "list-append",
+                                     "log",      "queue",        "lock", "bank", NULL};
 static const char *const isolations[] = {"read-committed", "snapshot-isolation", "serializable",
                                          "strict-serializable", NULL};
 static const char *const consistencies[] = {"eventual", "linearizable", NULL};
@@ -15,12 +15,12 @@ static const char *const consistencies[] = {"eventual", "linearizable", NULL};
 /* These are Jepsen's names of workloads that Octo cannot check. */
 static bool is_unsupported(const struct apply *apply)
 {
-    static const char *const names[] = {"bank", "rw-register", "read-write-register", "wr"};
+    static const char *const names[] = {"rw-register", "read-write-register", "wr"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcasecmp(apply->entry->value, names[i]) == 0)
             return !entries_refuse(apply->entries, apply->entry->line,
-                                   "'%s: %s' is not supported: Octo checks neither banks nor "
+                                   "'%s: %s' is not supported: Octo does not check "
                                    "read-write registers; 'list-append' tests transactions",
                                    apply->entry->key, names[i]);
     }
@@ -44,7 +44,7 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
         wants = WORKLOADS;
     } else if (key == PROGRAMS_MODEL) {
         words = models;
-        wants = "register, cas-register or kv, or set, list-append, log, queue or lock";
+        wants = "register, cas-register or kv, or set, list-append, log, queue, lock or bank";
     } else if (key == PROGRAMS_ISOLATION) {
         words = isolations;
         wants = "read-committed, snapshot-isolation, serializable or strict-serializable";
@@ -97,6 +97,9 @@ static bool functions_read(const struct entries *entries, struct programs *progr
         return entries_refuse(entries, line_of(entries, "functions"), "'functions' wants %s",
                               programs->functions == 0 ? "names such as 'read, write'"
                                                        : "both acquire and release for a lock");
+    if ((programs->functions & ~all) != 0 && (programs->functions & all) != all)
+        return entries_refuse(entries, line_of(entries, "functions"),
+                              "'functions' wants enqueue and dequeue with abandon");
     return true;
 }
 
@@ -110,7 +113,7 @@ static bool model_keys_fit(const struct entries *entries, const struct programs 
         {"isolation", " list-append ", "list-append"},
         {"consistency", " set ", "set"},
         {"duplicates", " log queue ", "log and queue"},
-        {"initial", " register cas-register kv ", "registers and kv"},
+        {"initial", " register cas-register kv bank ", "registers and kv, and to bank"},
     };
     const char *const model =
         programs->texts[programs->workload != GENERATED_NONE ? PROGRAMS_WORKLOAD : PROGRAMS_MODEL];
@@ -151,5 +154,10 @@ bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scen
         return entries_refuse(entries, line_of(entries, "workload"),
                               "'workload' needs the command 'invoke', which reads an operation, "
                               "performs it and prints the outcome");
+    if (programs->workload == GENERATED_BANK && line_of(entries, "initial") != 0)
+        return entries_refuse(
+            entries, line_of(entries, "initial"),
+            "the workload 'bank' takes no 'initial': it has %u accounts with %d each",
+            GENERATED_ACCOUNTS, GENERATED_BALANCE);
     return model_keys_fit(entries, programs) && (!generates || functions_read(entries, programs));
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests octo-check on histories of sets, transactions, logs, queues and locks.
+"""Tests octo-check on histories of sets, transactions, logs, queues, locks and banks.
 
 usage: test_octo_check_workloads.py PATH-TO-octo-check [unittest arguments]
 """
@@ -26,7 +26,7 @@ def overlap(first, second):
 
 def edn(value):
     if isinstance(value, dict):
-        return "{" + ", ".join(f":{key} {edn(item)}" for key, item in value.items()) + "}"
+        return "{" + ", ".join(f"{edn(key)} {edn(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list):
         return "[" + " ".join(map(edn, value)) + "]"
     return "nil" if value is None else f":{value}" if isinstance(value, str) else json.dumps(value)
@@ -52,9 +52,40 @@ STALE_SET = op("add", 1) + op("read", None, []) + op("read", None, [1])
 STALE_LIST = op("txn", [["append", 1, 1]]) + op("txn", [["r", 1, None]], [["r", 1, []]])
 WRITE_SKEW = overlap(op("txn", [["r", "x", None], ["append", "y", 1]]), op("txn", [["r", "y", None], ["append", "x", 1]], process=1))
 LOST = op("add", 1) + op("add", 2) + op("read", None, [1, 2]) + op("read", None, [1]) + op("read", None, [1])
+TRANSFER = {"from": 0, "to": 1, "amount": 3}
+MOVED = op("transfer", TRANSFER)
+OPENING = ["--initial", "[100 0]"]
+ABANDONED = op("enqueue", 1) + op("abandon", None, 1)
 
 # What it is, the events, the flags, and the anomaly, "ok" or "undecided".
 HISTORIES = [
+    ("a bank", op("transfer", TRANSFER, ["negative", 2, -1], outcome="fail") + NEMESIS + MOVED + op("read", None, {1: 3, 0: 97}), [], "ok"),
+    ("balances in a list", MOVED + op("read", None, [97, 3], final=True), OPENING, "ok"),
+    ("accounts with names", op("transfer", {"from": "a", "to": "b", "amount": 100}) + op("read", None, {"b": 100}), [], "ok"),
+    ("independent banks", op("transfer", [5, TRANSFER]) + op("read", [5, None], [5, {0: 97, 1: 3}]), [], "ok"),
+    ("half a transfer", MOVED + op("read", None, {0: 97, 1: 0}) + op("read", None, {0: 97, 1: 3}), [], "wrong-total"),
+    ("a total that may be the right one", MOVED + op("read", None, [7, 3]), [], "undecided"),
+    ("a total that is given", MOVED + op("read", None, [7, 3]), ["--initial", "10"], "ok"),
+    ("another total than is given", MOVED + op("read", None, [97, 3]), ["--initial", "10"], "wrong-total"),
+    ("two totals", MOVED + op("read", None, [7, 3]) + op("read", None, [7, 0]), [], "wrong-total"),
+    ("a total that wraps around", MOVED + op("read", None, [2 ** 62] * 4 + [100]), ["--initial", "100"], "wrong-total"),
+    ("no accounts", MOVED + op("read"), OPENING, "wrong-total"),
+    ("an overdraft", MOVED + op("read", None, [-3, 103]), [], "negative-balance"),
+    ("an overdraft that is allowed", MOVED + op("read", None, [-3, 103]), ["--negative-balances"], "ok"),
+    ("a balance of nil", MOVED + op("read", None, {0: 100, 1: None}), [], "nil-balance"),
+    ("an account too many", MOVED + op("read", None, [97, 3, 0]), OPENING, "unexpected-account"),
+    ("stale balances", MOVED + op("read", None, {0: 100}), OPENING, "ok"),
+    ("a lost transfer", MOVED + op("read", None, {0: 100}, final=True), OPENING, "wrong-balance"),
+    ("a bank that is never read", MOVED + op("read", outcome="info"), [], "undecided"),
+    ("a bank that is read too early", op("read", None, {0: 100}) + MOVED, [], "undecided"),
+    ("a bank without transfers", op("read", None, {0: 100}), [], "undecided"),
+    ("a transfer of the leadership", op("transfer", "n2", process="admin") + op("read"), [], "ok"),
+    ("a redelivery", ABANDONED + op("abandon", None, 1) + op("dequeue", None, 1) + op("dequeue"), [], "ok"),
+    ("no redelivery", ABANDONED + op("dequeue"), ["--duplicates"], "not-redelivered"),
+    ("no dequeue after an abandon", ABANDONED, [], "undecided"),
+    ("an abandon excuses nothing", op("enqueue", 1) + op("abandon", outcome="info") + op("dequeue"), [], "lost"),
+    ("a delivery after the acknowledgement", ABANDONED + op("dequeue", None, 1) + op("abandon", None, 1), [], "duplicated"),
+    ("a delivery of garbage", op("abandon", None, 1) + op("dequeue"), [], "never-enqueued"),
     ("a register", op("write", 1) + NEMESIS + op("cas", [1, {"a": None}]) + op("read", None, {"a": None}), [], "ok"),
     ("a register that loses a write", op("write", [1, 5]) + op("read", [1, None]), [], "broken"),
     ("a set", op("add", 1) + NEMESIS + op("add", 2, outcome="info") + op("read", None, [1]), [], "ok"),
@@ -109,9 +140,11 @@ HISTORIES = [
 
 # What it is, the events, the flags, what the message mentions.
 REFUSED = [
-    ("a bank", op("read", None, {"a": 100}) + op("transfer", {"from": 1}), [], "bank"),
-    ("a bank without transfers", op("read", None, {"a": 100}), [], "bank"),
-    ("a bank by name", LOST, ["--model", "bank"], "bank cannot be checked"),
+    ("a transfer without a target", op("transfer", {"from": 1}), [], ":to ACCOUNT"),
+    ("a negative amount", op("transfer", {**TRANSFER, "amount": -1}), [], "an amount from 0"),
+    ("a fraction as a balance", MOVED + op("read", None, [1.5]), [], "an integer as a balance"),
+    *((f"the opening {text}", MOVED, [f"--initial={text}"], "its total") for text in ("[]", "[1", "1 2", "-1", "{0 1}", 10 ** 16)),
+    ("overdrafts of a set", LOST, ["--negative-balances"], "does not apply"),
     ("read-write registers", op("txn", [["w", 1, 2]]), [], "rw-register"),
     ("a transaction that reads a register", op("txn", [["r", 1, None]], [["r", 1, 2]]), [], "rw-register"),
     ("an unknown micro-operation", op("txn", [["inc", 1, 2]]), [], ":append or :r"),
@@ -218,6 +251,14 @@ class Workloads(unittest.TestCase):
         text = run(FORMS["edn"](WRITE_SKEW)).stdout.decode()
         self.assertIn("T1, line 1, process 0: txn [[:r :x nil] [:append :y 1]]\n      rw -> T2: T1 read key :x", text)
         self.assertIn(b'[ "append", "y", 1 ] ]\n', run(FORMS["indented json"](WRITE_SKEW)).stdout)
+
+    def test_a_wrong_total_cites_the_transfers_that_may_have_caused_it(self):
+        events = (MOVED + op("read", None, [97, 3]) + op("transfer", {**TRANSFER, "amount": 1}) +
+                  overlap(MOVED, op("transfer", {"from": 0, "to": 2, "amount": 5}, process=1)) + op("read", None, [91, 7, 5]))
+        cited = json.loads(run(FORMS["edn"](events), "--json").stdout)["citations"]
+        self.assertEqual([citation["called_line"] for citation in cited], [3, 7, 8, 11])
+        self.assertEqual(cited[1]["operation"], "transfer {:from 0, :to 1, :amount 3}")
+        self.assertEqual(cited[3]["reason"], "has 3 too much")
 
     def test_stale_reads_are_counted(self):
         text = FORMS["log"](STALE_SET)

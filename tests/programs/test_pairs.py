@@ -149,6 +149,13 @@ class Workloads(Controls):
     def test_queue(self):
         self.redis("redis-queue-retry", "duplicated|lost", "redis-queue")
 
+    def test_redelivery(self):
+        self.redis("redis-group-unclaimed", "not-redelivered", "redis-group")
+
+    def test_bank(self):
+        self.needs("pg_ctlcluster", module="psycopg2")
+        self.contrast("postgres-bank-read-committed", "wrong-total|wrong-balance", EXAMPLES / "postgres-bank.yaml")
+
     def test_lock(self):
         self.redis("redis-lock", "two-holders", "redis-lock-fencing")
 

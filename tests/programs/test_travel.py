@@ -19,6 +19,7 @@ from scenario import BUILD, EXAMPLES, TOOLS, Case, execute
 NOBODY = "65534:65534"
 MUST_FAIL = ["etcd-no-fsync", "etcd-no-pre-vote", "etcd-rollback", "etcd-serializable", "etcd-watch", "leveldb",
              "lmdb-nosync", "nats-blocks", "nats-snapshots", "patroni-async", "postgres-async",
+             "postgres-bank-read-committed", "redis-group-unclaimed",
              "postgres-read-committed", "postgres-repeatable-read", "redis-everysec", "redis-lease", "redis-lock",
              "redis-log-snapshots", "redis-queue-retry", "redis-sentinel", "sqlite-off"]
 MOST_BYTES = 20_000_000  # of a bundle of Redis

@@ -1,4 +1,5 @@
 """Generated workloads (docs/programs/workloads.md), against the servers of workloads.c and small shell clients."""
+import base64
 import json
 import re
 import shutil
@@ -6,7 +7,7 @@ import unittest
 
 from scenario import BUILD, Case
 
-WORKLOADS = ["register", "set", "list-append", "log", "queue", "lock"]
+WORKLOADS = ["register", "set", "list-append", "log", "queue", "lock", "bank"]
 KILLS = "faults:\n  kill: on\nschedule:\n  down: 100ms\n"
 OK = """echo '{"type":"ok","value":null}'"""
 
@@ -54,6 +55,8 @@ class Verdicts(Workloads):
                 ("log", "forgets", restart, "consistency: "),
                 ("queue", "repeats", "", "consistency: duplicated"),
                 ("queue", "forgets", restart, "consistency: lost"),
+                ("bank", "tears", "", "consistency: wrong-total"),
+                ("bank", "forgets", restart, "consistency: wrong-balance"),
                 ("lock", "shares", "", "consistency: two-holders")]:
             with self.subTest(workload=workload, flaws=flaws):
                 self.served(workload, flaws, more=more)
@@ -117,6 +120,67 @@ class Verdicts(Workloads):
                 self.scenario(client="cat $OCTO_FILES/lines", clients=1, time="100ms", **keys)
                 run = self.run_seed()
                 self.assertEqual(run["signature"] or run["verdict"], expected, run["why"])
+
+
+class Banks(Workloads):
+    def test_recovery_needs_a_read_and_a_transfer_that_every_node_shows(self):
+        for flaw, signature in [("", None), ("converges", None), ("write-only", "liveness: no .*"),
+                                ("read-only", "liveness: no write succeeds after healing"),
+                                *((flaw, "consistency: wrong-balance") for flaw in ("truncates", "replays", "drops", "freezes"))]:
+            with self.subTest(flaw):
+                self.served("bank", flaw, nodes=3, clients=1)
+                self.plan(*(f"crash by=n{node} time=300ms fault=kill down=50ms" for node in (1, 2, 3)),
+                          'op command="transfer 0 1 5" repeat=2')
+                run = json.loads(self.tool("octo-sim", "--replay", "hand.plan", "--json").stdout)
+                self.assertRegex(run["signature"] or run["verdict"], f"^{signature or 'ok'}$", run["why"])
+
+    def test_transfers_alone_are_no_pass(self):
+        self.shell("""case $op in *transfer*) echo '{"type":"ok"}';; *) echo '{"type":"fail"}';; esac""", "bank",
+                   more="oracles:\n  liveness: off\n")
+        self.assertEqual(self.run_seed("--history", "run.edn")["verdict"], "undecided")
+        self.tool("octo-check", "run.edn", status=4)
+
+    def test_a_line_needs_two_accounts(self):
+        self.served("bank")
+        for command in "transfer 0 8 1", "transfer 8 0 1", "transfer 1 1 1", "transfer 0 1":
+            self.plan(f'op command="{command}"')
+            self.assertIn("accounts 0 to 7", self.tool("octo-sim", "--replay", "hand.plan", status=2).stderr)
+
+    def test_a_wrong_total_is_minimized_and_shown(self):
+        self.served("bank", "tears", nodes=1)
+        seed = self.failing_run("consistency: wrong-total")["seed"]
+        story = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-o", "min.plan", "--html", "min.html", status=0).stdout
+        self.assertLessEqual((self.folder / "min.plan").read_text().count("\nop "), 2)
+        self.assertIn("which is the difference", story)
+        drawn = re.search(r'<script id="run" type="text/plain">(.*?)<', (self.folder / "min.html").read_text())[1]
+        self.assertTrue(b"which is the difference" in base64.b64decode(drawn))
+
+
+class Redeliveries(Workloads):
+    ALL = "enqueue, dequeue, abandon"
+
+    def test_only_a_scenario_that_names_abandon_gets_it(self):
+        self.served("queue", "hoards")
+        run, trace = self.trace()
+        self.assertEqual(run["verdict"], "ok")
+        self.assertNotIn("abandon", trace)
+
+    def test_the_consumer_ends_so_that_its_element_comes_again(self):
+        self.served("queue", functions=self.ALL, nodes=1, clients=1)
+        for commands, count in (["enqueue 1", "abandon", "abandon"], 2), (["enqueue 1"], 0):
+            self.plan(*(f'op command="{command}"' for command in commands))
+            run = json.loads(self.tool("octo-sim", "--replay", "hand.plan", "--json", status=0).stdout)
+            self.assertEqual((run["probes"].get("redeliveries", 0), run["unknown"]), (count, 0))
+            self.assertEqual("a redelivery" in run["missing_evidence"], count == 0)
+        self.served("queue", functions=self.ALL)
+        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--check-determinism", status=0)
+
+    def test_an_element_that_stays_away_is_minimized(self):
+        self.served("queue", "hoards", functions=self.ALL, nodes=1, recovery="500ms")
+        seed = self.failing_run("consistency: not-redelivered", "--history", "run.edn")["seed"]
+        self.assertIn("not-redelivered", self.tool("octo-check", "run.edn", status=1).stdout)
+        self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-o", "min.plan", status=0)
+        self.assertEqual(re.findall('command="(.*)"', (self.folder / "min.plan").read_text()), ["abandon"])
 
 
 class Clients(Workloads):
@@ -308,9 +372,10 @@ class Plans(Workloads):
 class Mistakes(Workloads):
     def test_each_names_its_line(self):
         invoke = {"invoke": "true"}
-        for keys, why in [({**invoke, "workload": "bank"}, "neither banks nor read-write registers"),
-                          ({"client": "true", "model": "rw-register"}, "neither banks nor read-write registers"),
-                          ({**invoke, "workload": "sets"}, "register, set, list-append, log, queue or lock"),
+        for keys, why in [({**invoke, "workload": "bank", "initial": "5"}, "8 accounts with 100 each"),
+                          ({**invoke, "workload": "queue", "functions": "enqueue, abandon"}, "enqueue and dequeue with abandon"),
+                          ({"client": "true", "model": "rw-register"}, "does not check read-write registers"),
+                          ({**invoke, "workload": "sets"}, "register, set, list-append, log, queue, lock or bank"),
                           ({"workload": "set"}, "needs the command 'invoke'"),
                           (invoke, "needs a 'workload'"),
                           ({"client": "true", "timeout": "1s"}, "needs a 'workload'"),

@@ -14,6 +14,8 @@
  *     repeats     every fifth element of a log or a queue is there twice
  *     shares      every fifth acquire succeeds although the lock is held
  *     expires     a lock has a lease of 600 ms, and no token
+ *     tears       a read of a bank lacks the credit of the latest transfer, for 5 ms
+ *     hoards      a queue keeps back an abandoned element even after its connection has ended
  *     compacts    the log keeps its last 20 records
  *
  * test_evidence.py describes further flaws, most of which begin when n1 restarts.
@@ -44,6 +46,7 @@ struct connection {
     size_t size;
     bool waits; /* Its transaction has a snapshot, and commits at `commits`. */
     long snapshot, commits;
+    long unacknowledged; /* an element of a queue, or 0 */
 };
 
 static struct item items[ITEMS];
@@ -225,6 +228,36 @@ static void dequeue_do(void)
     append(1, ++head);
 }
 
+static void abandon_do(struct connection *connection)
+{
+    const long before = count;
+
+    dequeue_do();
+    if (count > before && !has("hoards"))
+        connection->unacknowledged = items[head - 1].value;
+}
+
+/* The key of a transfer has both accounts. */
+static void bank_do(const char *value)
+{
+    long balances[8] = {100, 100, 100, 100, 100, 100, 100, 100}, from, to, amount;
+
+    for (long i = 0; i < count; i++) {
+        balances[items[i].key / 8] -= items[i].value;
+        if (i + 1 < count || !has("tears") || now_ms() >= last_write + 5)
+            balances[items[i].key % 8] += items[i].value;
+    }
+    if (sscanf(value, "{\"from\":%ld,\"to\":%ld,\"amount\":%ld", &from, &to, &amount) == 3) {
+        if (balances[from] >= amount)
+            append(8 * from + to, amount);
+        SAY("{\"type\":\"%s\"}", balances[from] >= amount ? "ok" : "fail");
+        return;
+    }
+    for (int i = 0; i < 8; i++)
+        SAY("%s%ld", i == 0 ? "{\"type\":\"ok\",\"value\":[" : ",", balances[i]);
+    SAY("]}");
+}
+
 static void lock_do(const char *function, int file)
 {
     if (*function == 'r') {
@@ -253,6 +286,10 @@ static void perform(const char *request, int file, long snapshot)
         transaction_do(value, snapshot);
     } else if (has("lock")) {
         lock_do(function, file);
+    } else if (has("bank")) {
+        bank_do(value);
+    } else if (has("queue") && *function == 'a') {
+        abandon_do(&connections[file]);
     } else if (*function == 'p') {
         poll_do(atol(value));
     } else if (*function == 'd') {
@@ -279,8 +316,8 @@ static void perform(const char *request, int file, long snapshot)
 
 static bool is_write(const char *request)
 {
-    static const char *const functions[] = {"write", "cas",     "add",    "append",
-                                            "send",  "enqueue", "acquire"};
+    static const char *const functions[] = {"write", "cas",     "add",     "append",
+                                            "send",  "enqueue", "acquire", "transfer"};
 
     for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
         if (strstr(request, functions[i]) != NULL)
@@ -453,6 +490,8 @@ static int serve(void)
                 close(files[i].fd);
                 if (connections[i].upstream >= 0)
                     close(connections[i].upstream);
+                if (connections[i].unacknowledged != 0)
+                    append(0, connections[i].unacknowledged);
                 files[i].fd = -1;
                 holder = holder == i ? -1 : holder;
             }

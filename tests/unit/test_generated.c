@@ -36,6 +36,15 @@ static const struct sample {
      "nil"},
     {GENERATED_LOCK, "acquire", "\"acquire\",\"value\":null", "{\"type\":\"ok\",\"value\":33}",
      "33"},
+    {GENERATED_QUEUE, "abandon", "\"abandon\",\"value\":null", "{\"type\":\"ok\",\"value\":7}",
+     "7"},
+    {GENERATED_BANK, "transfer 7 0 25",
+     "\"transfer\",\"value\":{\"from\":7,\"to\":0,\"amount\":25}", "{\"type\":\"ok\"}",
+     "{:from 7, :to 0, :amount 25}"},
+    {GENERATED_BANK, "read", "\"read\",\"value\":null",
+     "{\"type\":\"ok\",\"value\":{\"1\": -5, \"0\":null}}", "{1 -5, 0 nil}"},
+    {GENERATED_BANK, "read", "\"read\",\"value\":null", "{\"type\":\"ok\",\"value\":[95,105]}",
+     "{0 95, 1 105}"},
 };
 #define SAMPLES (sizeof samples / sizeof samples[0])
 
@@ -137,7 +146,8 @@ static bool history_accepts(enum generated_kind kind, const struct generated_op 
                                                 HISTORY_MODEL_LIST_APPEND,
                                                 HISTORY_MODEL_LOG,
                                                 HISTORY_MODEL_QUEUE,
-                                                HISTORY_MODEL_LOCK};
+                                                HISTORY_MODEL_LOCK,
+                                                HISTORY_MODEL_BANK};
     struct history history = {.count = 0};
     char *text;
     size_t size;

@@ -114,6 +114,8 @@ static bool state_step(struct state *state, const struct octo_op *op, int64_t ch
         state->owner = state->owner == op->process + 1 ? 0 : state->owner;
         return true;
     case OCTO_OP_TXN:
+    case OCTO_OP_TRANSFER:
+    case OCTO_OP_ABANDON:
         break;
     }
     return false;

@@ -190,14 +190,19 @@ static void error_take(struct json json, struct answer *answer)
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
-static bool number_add(struct json *json, struct answer *answer)
+static int64_t *number_append(struct answer *answer)
 {
     if (answer->count == answer->capacity) {
         answer->capacity = 2 * answer->capacity + 64;
         answer->numbers = realloc(answer->numbers, answer->capacity * sizeof *answer->numbers);
         octo_assert(answer->numbers != NULL);
     }
-    return integer_take(json, &answer->numbers[answer->count++]);
+    return &answer->numbers[answer->count++];
+}
+
+static bool number_add(struct json *json, struct answer *answer)
+{
+    return integer_take(json, number_append(answer));
 }
 
 static bool offset_add(struct json *json, struct answer *answer)
@@ -221,6 +226,35 @@ static bool list_add(struct json *json, bool (*item_add)(struct json *json, stru
         return false;
     while (!json_take(json, "]")) {
         if (!item_add(json, answer))
+            return false;
+        (void)json_take(json, ",");
+    }
+    return true;
+}
+
+static bool balance_add(struct json *json, struct answer *answer)
+{
+    int64_t *const balance = number_append(answer);
+
+    *balance = ANSWER_NULL;
+    return json_take(json, "null") || integer_take(json, balance);
+}
+
+static bool next_account_add(struct json *json, struct answer *answer)
+{
+    const int64_t account = (int64_t)(answer->count / 2);
+
+    *number_append(answer) = account;
+    return balance_add(json, answer);
+}
+
+static bool balances_add(struct json *json, struct answer *answer)
+{
+    if (!json_take(json, "{"))
+        return list_add(json, next_account_add, answer);
+    while (!json_take(json, "}")) {
+        if (!json_take(json, "\"") || !number_add(json, answer) || !json_take(json, "\"") ||
+            !json_take(json, ":") || !balance_add(json, answer))
             return false;
         (void)json_take(json, ",");
     }
@@ -267,6 +301,7 @@ static const char *value_read(const struct generated_op *op, struct json json,
     switch (op->function) {
     case FUNCTION_READ:
     case FUNCTION_DEQUEUE:
+    case FUNCTION_ABANDON:
     case FUNCTION_ACQUIRE:
         return (given ? null || number_add(&json, answer) : op->function == FUNCTION_ACQUIRE)
                    ? NULL
@@ -283,6 +318,11 @@ static const char *value_read(const struct generated_op *op, struct json json,
         return (given && !null ? parts_add(op, &json, answer) : !has_read(op))
                    ? NULL
                    : "the operation's list, with a list of integers or null for each read";
+    case FUNCTION_BALANCES:
+        return given && balances_add(&json, answer)
+                   ? NULL
+                   : "the balances as integers, such as {\"0\":95,\"1\":105} or [95,105]";
+    case FUNCTION_TRANSFER:
     case FUNCTION_WRITE:
     case FUNCTION_CAS:
     case FUNCTION_ADD:
@@ -362,6 +402,17 @@ static void parts_edn(const struct generated_op *op, const struct answer *answer
     fputc(']', out);
 }
 
+static void balances_edn(const struct answer *answer, FILE *out)
+{
+    fputc('{', out);
+    for (size_t i = 0; i < answer->count; i += 2) {
+        fprintf(out, "%s%" PRId64 " ", i > 0 ? ", " : "", answer->numbers[i]);
+        fprintf(out, answer->numbers[i + 1] != ANSWER_NULL ? "%" PRId64 : "nil",
+                answer->numbers[i + 1]);
+    }
+    fputc('}', out);
+}
+
 void answer_edn(const struct generated_op *op, const struct answer *answer, FILE *out)
 {
     const bool ok = answer->type == ANSWER_OK;
@@ -373,6 +424,8 @@ void answer_edn(const struct generated_op *op, const struct answer *answer, FILE
         parts_edn(op, answer, out);
     } else if (ok && op->function == FUNCTION_READ_SET) {
         list_edn(answer, 0, answer->count, out);
+    } else if (ok && op->function == FUNCTION_BALANCES) {
+        balances_edn(answer, out);
     } else if (ok && op->function == FUNCTION_POLL) {
         fputc('[', out);
         for (size_t i = 0; i < answer->count; i += 2) {

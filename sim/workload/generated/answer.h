@@ -5,7 +5,8 @@
 #include "sim/plan/operation.h"
 
 #define ANSWER_TEXT_BYTES 200u
-#define ANSWER_DEPTH_MAX  64u /* A line that nests deeper does not count as JSON. */
+#define ANSWER_DEPTH_MAX  64u       /* A line that nests deeper does not count as JSON. */
+#define ANSWER_NULL       INT64_MIN /* in place of a balance */
 
 enum answer_type { ANSWER_OK = 1, ANSWER_FAIL, ANSWER_INFO };
 
@@ -13,8 +14,9 @@ enum answer_type { ANSWER_OK = 1, ANSWER_FAIL, ANSWER_INFO };
 struct answer {
     enum answer_type type;
     /* These are what an `ok` returns: one number, or none for null; the elements of a set; the
-     * offsets and values of a poll, alternating; or the lists of a transaction's reads, of which
-     * that of part i ends at ends[i]. A poll that fails has its `first`, if it gives one. */
+     * offsets and values of a poll, or the accounts and balances of a bank, alternating; or the
+     * lists of a transaction's reads, of which that of part i ends at ends[i]. A poll that fails
+     * has its `first`, if it gives one. */
     int64_t *numbers;
     size_t count, capacity;
     size_t ends[GENERATED_PARTS_MAX];

@@ -34,10 +34,32 @@ static struct final_element *element_find(const struct final_reads *reads, int64
                : NULL;
 }
 
+/* A transfer widens the bounds of its accounts when it begins, and its outcome narrows them. */
+static void bounds_widen(struct final_bank *bank, const struct generated_op *op, int64_t amount)
+{
+    bank->low[op->from] -= amount;
+    bank->high[op->to] += amount;
+}
+
+static void bounds_narrow(struct final_bank *bank, const struct generated_op *op,
+                          enum answer_type type)
+{
+    if (type == ANSWER_FAIL) {
+        bounds_widen(bank, op, -op->parts[0].value);
+    } else if (type == ANSWER_OK) {
+        bank->high[op->from] -= op->parts[0].value;
+        bank->low[op->to] += op->parts[0].value;
+    }
+}
+
 /* The key of a write that fails is read too, because it must not show that write. Keys and values
  * rise, so few elements move. */
 void final_reads_invoked(struct final_reads *reads, const struct generated_op *op)
 {
+    if (op->function == FUNCTION_TRANSFER) {
+        bounds_widen(&reads->bank, op, op->parts[0].value);
+        return;
+    }
     for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
         if (!part->writes || element_find(reads, part->key, part->value) != NULL)
             continue;
@@ -89,21 +111,31 @@ static void offset_note(struct final_reads *reads, int64_t offset)
         reads->log_end = offset + (offset < GENERATED_NUMBER_MAX);
 }
 
+static void element_acknowledge(struct final_reads *reads, int64_t key, int64_t value)
+{
+    struct final_element *const element = element_find(reads, key, value);
+
+    if (element == NULL || element->acknowledged)
+        return;
+    element->acknowledged = true;
+    reads->missing += !element->returned;
+}
+
 void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer)
 {
+    if (op->function == FUNCTION_TRANSFER)
+        bounds_narrow(&reads->bank, op, answer->type);
     if (answer->type != ANSWER_OK)
         return;
+    if (op->function == FUNCTION_ABANDON && answer->count > 0)
+        element_acknowledge(reads, 0, answer->numbers[0]);
     (void)returns_note(reads, op, answer);
     for (size_t i = 0; reads->kind == GENERATED_LOG && i < answer->count; i += 2)
         offset_note(reads, answer->numbers[i]);
     for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
-        struct final_element *const element =
-            part->writes ? element_find(reads, part->key, part->value) : NULL;
-        if (element == NULL || element->acknowledged)
-            continue;
-        element->acknowledged = true;
-        reads->missing += !element->returned;
+        if (part->writes)
+            element_acknowledge(reads, part->key, part->value);
     }
 }
 
@@ -112,6 +144,7 @@ void final_reads_expect(struct final_reads *reads, int64_t fresh)
     octo_assert(fresh > 0);
     reads->fresh = fresh;
     reads->read_back = false;
+    memcpy(reads->bank.former, reads->bank.latest, sizeof reads->bank.former);
 }
 
 static bool awaits_fresh(const struct final_reads *reads)
@@ -151,6 +184,8 @@ struct generated_op final_reads_next(const struct final_reads *reads, int64_t po
         return generated_op_of(FUNCTION_DEQUEUE, 0, 0);
     case GENERATED_LOCK:
         return generated_op_of(FUNCTION_ACQUIRE, 0, 0);
+    case GENERATED_BANK:
+        return generated_op_of(FUNCTION_BALANCES, 0, 0);
     case GENERATED_LIST_APPEND:
     case GENERATED_NONE:
         break;
@@ -225,6 +260,32 @@ static struct final_step dequeue_take(struct final_reads *reads, const struct ge
     return (struct final_step){.progress = done ? FINAL_COMPLETE : FINAL_LACKS, .binds = done};
 }
 
+/* A wrong total is a violation in any read, so there is nothing to wait for. */
+static struct final_step balances_take(struct final_reads *reads, octo_node_id id,
+                                       const struct answer *answer, bool last)
+{
+    struct final_bank *const bank = &reads->bank;
+    int64_t balances[GENERATED_ACCOUNTS] = {0};
+    uint64_t surplus = 0;
+    bool fits = true, changed = true;
+
+    for (size_t i = 0; i < answer->count; i += 2) {
+        if (answer->numbers[i] >= 0 && answer->numbers[i] < GENERATED_ACCOUNTS)
+            balances[answer->numbers[i]] = answer->numbers[i + 1];
+    }
+    for (uint32_t i = 0; i < GENERATED_ACCOUNTS; i++) {
+        surplus += (uint64_t)balances[i] - GENERATED_BALANCE;
+        fits &= balances[i] >= GENERATED_BALANCE + bank->low[i] &&
+                balances[i] <= GENERATED_BALANCE + bank->high[i];
+    }
+    bank->latest[id] = octo_hash(balances, sizeof balances, 0);
+    for (octo_node_id other = 1; other <= OCTO_SIM_NODES_MAX; other++)
+        changed &= bank->latest[id] != bank->former[other];
+    reads->read_back |= reads->fresh != 0 && fits && changed;
+    const bool done = last || surplus != 0 || (fits && changed);
+    return (struct final_step){.progress = done ? FINAL_COMPLETE : FINAL_LACKS, .binds = done};
+}
+
 struct final_step final_reads_take(struct final_reads *reads, int64_t *position,
                                    const struct generated_op *op, struct answer *answer, bool last)
 {
@@ -237,6 +298,8 @@ struct final_step final_reads_take(struct final_reads *reads, int64_t *position,
     }
     if (answer->type != ANSWER_OK)
         return (struct final_step){.progress = FINAL_FAILED};
+    if (reads->kind == GENERATED_BANK)
+        return balances_take(reads, op->node, answer, last);
     for (size_t i = stride - 1; i < answer->count && awaits_fresh(reads); i += stride)
         reads->read_back = answer->numbers[i] >= reads->fresh;
     if (reads->kind == GENERATED_LOG)

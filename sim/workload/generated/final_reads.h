@@ -4,12 +4,20 @@
 #ifndef OCTO_SIM_WORKLOAD_GENERATED_FINAL_READS_H
 #define OCTO_SIM_WORKLOAD_GENERATED_FINAL_READS_H
 
+#include "sim/sim.h"
 #include "sim/workload/generated/answer.h"
 
 struct final_element {
     int64_t key, value;
-    bool acknowledged; /* Otherwise it may or may not have been written. */
+    bool acknowledged; /* or abandoned. Otherwise it may or may not have been written. */
     bool returned;     /* by a read of a set or a list, or by a dequeue */
+};
+
+struct final_bank {
+    /* The transfers so far have changed each balance by at least `low`, and at most `high`. */
+    int64_t low[GENERATED_ACCOUNTS], high[GENERATED_ACCOUNTS];
+    /* These are hashes of each node's latest balances, and of those before the new write. */
+    uint64_t latest[OCTO_SIM_NODES_MAX + 1], former[OCTO_SIM_NODES_MAX + 1];
 };
 
 /* A zeroed one with its kind is empty. */
@@ -23,6 +31,7 @@ struct final_reads {
     uint64_t drained; /* The final reads have dequeued this many. */
     int64_t fresh;    /* See final_reads_expect; 0 before that. */
     bool read_back;   /* An answer has had such a value. */
+    struct final_bank bank;
 };
 
 /* final_reads_invoked takes each operation as it begins. final_reads_note takes the outcome of each
@@ -32,7 +41,7 @@ void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer);
 
 /* final_reads_expect limits the reads to key 0, and makes them wait for a value of at least
- * `fresh`. Nodes begin again at position 0, except in a log. */
+ * `fresh`, or for new balances. Nodes begin again at position 0, except in a log. */
 void final_reads_expect(struct final_reads *reads, int64_t fresh);
 
 /* final_reads_next returns a node's next operation. Each node has a `position`, at first 0. */

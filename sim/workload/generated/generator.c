@@ -88,7 +88,8 @@ void generator_redraw(struct generator *generator, struct octo_world *world)
 {
     const struct generator_settings *const settings = &generator->settings;
     const bool lists = settings->kind == GENERATED_LIST_APPEND;
-    const bool keyed = lists || settings->kind == GENERATED_REGISTER;
+    const bool bank = settings->kind == GENERATED_BANK;
+    const bool keyed = lists || bank || settings->kind == GENERATED_REGISTER;
     const uint64_t operations = swarm_scaled(world, ITEM_OPERATIONS, 200, 1600);
 
     generator->burst = (uint32_t)swarm_between(world, ITEM_BURST, 1, 4);
@@ -102,8 +103,9 @@ void generator_redraw(struct generator *generator, struct octo_world *world)
                                             : swarm_between(world, ITEM_WRITES, 500000, 900000));
     generator->parts_max = (uint32_t)swarm_between(world, ITEM_PARTS, 3, 6);
     generator->key_count =
-        (uint32_t)swarm_scaled(world, ITEM_KEYS, lists ? 2 : 1, GENERATOR_KEYS_MAX);
+        (uint32_t)swarm_scaled(world, ITEM_KEYS, lists || bank ? 2 : 1, GENERATOR_KEYS_MAX);
     generator->key_writes = (uint32_t)swarm_scaled(world, ITEM_KEY_WRITES, 8, 32);
+    generator->abandoned = 0;
     generator->skewed = swarm_chance(world, ITEM_SKEWED, 500000);
     for (uint32_t i = 0; i < generator->key_count; i++)
         generator->keys[i] = (struct generator_key){.key = ++generator->last_key};
@@ -134,11 +136,13 @@ void generator_init(struct generator *generator, struct octo_world *world,
 static const enum generated_function reading[] = {
     [GENERATED_REGISTER] = FUNCTION_READ,   [GENERATED_SET] = FUNCTION_READ_SET,
     [GENERATED_LIST_APPEND] = FUNCTION_TXN, [GENERATED_LOG] = FUNCTION_POLL,
-    [GENERATED_QUEUE] = FUNCTION_DEQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE};
+    [GENERATED_QUEUE] = FUNCTION_DEQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE,
+    [GENERATED_BANK] = FUNCTION_BALANCES};
 static const enum generated_function writing[] = {
     [GENERATED_REGISTER] = FUNCTION_WRITE,  [GENERATED_SET] = FUNCTION_ADD,
     [GENERATED_LIST_APPEND] = FUNCTION_TXN, [GENERATED_LOG] = FUNCTION_SEND,
-    [GENERATED_QUEUE] = FUNCTION_ENQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE};
+    [GENERATED_QUEUE] = FUNCTION_ENQUEUE,   [GENERATED_LOCK] = FUNCTION_ACQUIRE,
+    [GENERATED_BANK] = FUNCTION_TRANSFER};
 
 bool generator_writes(const struct generator *generator)
 {
@@ -154,6 +158,17 @@ bool generator_probes_write(const struct generator *generator)
            (kind == GENERATED_QUEUE || kind == GENERATED_LOCK || !allows(generator, reading[kind]));
 }
 
+/* Any account may be empty, so these take turns. No two of them cancel each other. */
+static struct generated_op small_transfer(int64_t turn)
+{
+    const int64_t from = turn % GENERATED_ACCOUNTS;
+    struct generated_op op = generated_op_of(FUNCTION_TRANSFER, 0, from == 0 ? 2 : 1);
+
+    op.from = from;
+    op.to = from == 0 ? 1 : 0;
+    return op;
+}
+
 static struct generated_op write_of(const struct generator *generator, int64_t value)
 {
     const enum generated_function function = writing[generator->settings.kind];
@@ -161,7 +176,7 @@ static struct generated_op write_of(const struct generator *generator, int64_t v
         generated_op_of(allows(generator, function) ? function : FUNCTION_CAS, 0, value);
 
     op.parts[0].writes = function != FUNCTION_ACQUIRE;
-    return op;
+    return function == FUNCTION_TRANSFER ? small_transfer(value) : op;
 }
 
 struct generated_op generator_write(struct generator *generator)
@@ -238,6 +253,26 @@ static struct generated_op register_choose(struct generator *generator, bool wri
     return op;
 }
 
+/* Most amounts are small, so that they succeed. Two of the others can overdraw an account. */
+static struct generated_op transfer_choose(const struct generator *generator, uint64_t *bits)
+{
+    _Static_assert(GENERATOR_KEYS_MAX <= GENERATED_ACCOUNTS, "the keys in use are accounts");
+    const uint64_t accounts = generator->key_count, from = below(bits, accounts);
+    const uint64_t most = chance(bits, 200000) ? GENERATED_BALANCE : GENERATED_BALANCE / 5;
+    struct generated_op op = generated_op_of(FUNCTION_TRANSFER, 0, 1 + (int64_t)below(bits, most));
+
+    op.from = (int64_t)from;
+    op.to = (int64_t)((from + 1 + below(bits, accounts - 1)) % accounts);
+    return op;
+}
+
+/* Each abandoned element costs the start of a process, so they become rarer. */
+static bool abandons(const struct generator *generator, uint64_t *bits)
+{
+    return allows(generator, FUNCTION_ABANDON) &&
+           chance(bits, 250000 / (1 + 2 * generator->abandoned));
+}
+
 static struct generated_op op_choose(struct generator *generator,
                                      const struct generator_client *client, uint64_t *bits)
 {
@@ -251,6 +286,10 @@ static struct generated_op op_choose(struct generator *generator,
         return transaction_choose(generator, client->role == ROLE_MIXED, bits);
     if (kind == GENERATED_REGISTER)
         return register_choose(generator, writes, bits);
+    if (writes && kind == GENERATED_BANK)
+        return transfer_choose(generator, bits);
+    if (!writes && abandons(generator, bits))
+        return generated_op_of(FUNCTION_ABANDON, 0, 0);
     if (writes && kind != GENERATED_LOCK)
         return generated_op_of(writing[kind], 0, ++generator->last_value);
     /* A log has to keep its old records too, so some polls start again. */
@@ -308,6 +347,7 @@ struct generated_op generator_next(struct generator *generator, struct octo_worl
 static void values_learn(struct generator *generator, struct generator_client *client,
                          const struct generated_op *op, const struct answer *answer)
 {
+    generator->abandoned += op->function == FUNCTION_ABANDON && answer->count > 0;
     if (op->function == FUNCTION_POLL && answer->count > 0) {
         const int64_t last = answer->numbers[answer->count - (answer->type == ANSWER_OK ? 2 : 1)];
         client->offset = last + (answer->type == ANSWER_OK && last < GENERATED_NUMBER_MAX);

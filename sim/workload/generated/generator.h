@@ -54,6 +54,7 @@ struct generator {
     } keys[GENERATOR_KEYS_MAX];
     int64_t last_key, last_value; /* Both count from 1. */
     int64_t probes;
+    uint32_t abandoned; /* elements of a queue, since the shape was drawn */
     /* The load first visits the nodes on which no client begins, to see whether they serve. Those
      * that are still `silent` at `revisit_at` get one more visit. */
     uint32_t unvisited, silent;
@@ -76,7 +77,8 @@ struct generated_op generator_probe(struct generator *generator, const struct oc
  * generator_probes_write says whether all of its probes are such operations. */
 bool generator_writes(const struct generator *generator);
 bool generator_probes_write(const struct generator *generator);
-/* generator_write returns such an operation for key 0, with a value above all earlier ones. The
+/* generator_write returns such an operation for key 0, with a value above all earlier ones, or a
+ * small transfer. The
  * caller sets `node`, and `expected` if it is a compare-and-set. */
 struct generated_op generator_write(struct generator *generator);
 

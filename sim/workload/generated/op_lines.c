@@ -101,7 +101,7 @@ static bool lines_fit(const struct octo_plan *plan, int64_t *values,
             return false;
         }
         for (uint32_t k = 0; k < op.count; k++) {
-            if (op.parts[k].writes)
+            if (op.parts[k].writes && op.function != FUNCTION_TRANSFER)
                 values[count++] = op.parts[k].value;
         }
     }
