@@ -16,7 +16,7 @@ _octo_min()
         mapfile -t COMPREPLY < <(compgen -W 'swarm none all disk' -- "$word")
         return
         ;;
-    -o | --output | --html | --pack)
+    -o | --output | --html | --pack | --known)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
@@ -25,7 +25,7 @@ _octo_min()
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --nodes --ops --faults --io-errors --crash-cycles --machine-memory --file-system --unbounded --html --pack --same-seed --jobs --for --no-checkpoints --json --version
+        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --known --nodes --ops --faults --io-errors --crash-cycles --machine-memory --file-system --unbounded --html --pack --same-seed --jobs --for --no-checkpoints --json --version
             -o --output -q --quiet -h --help' -- "$word")
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$word")

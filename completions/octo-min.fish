@@ -1,6 +1,7 @@
 # fish completion for octo-min
 complete -c octo-min -l seed -x -d 'the seed of the run'
 complete -c octo-min -l scenario -x -d 'the scenario of the run'
+complete -c octo-min -l known -r -F -d 'the known defects that the seed has avoided'
 complete -c octo-min -l host -x -a 'kernel server any' -d 'what runs on each node'
 complete -c octo-min -l nodes -x -a '1 2 3 4 5 6 7 8 9 10 11 12 13 14 15' -d 'the number of nodes'
 complete -c octo-min -l ops -x -d 'the number of client operations'

@@ -79,7 +79,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	coverage probes. A scenario without a run is reported as skipped.
 
 *--shard* _I/N_
-	Run only every Nth seed, starting with the Ith. N farms with different values of I
+	Run only every Nth seed, or every Nth start group if seeds share their starts. N farms with different values of I
 	share the work without communicating.
 
 *--jobs* _N_
@@ -124,7 +124,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	status. Each line is a signature, a shell pattern, or a comment that begins with #.
 	An entry may end with the limits *; scenario* _NAMES_ and *; faults* _KINDS_, and reports
 	offer it so. They name the entries that matched no failure, and warn of known failures
-	that are far more frequent than in the baseline.
+	that are far more frequent than in the baseline. Lines *avoid* _PLAN_ are as in *octo-sim*(1). All
+	shards need the same ones. Only seeds that avoid nothing count for frequencies and as repeated runs.
 
 *--plans* _FOLDER_
 	Minimize each failure group that is not known, and write its plan into this folder,

@@ -58,7 +58,7 @@ longer does what was recorded. _docs/plans.md_ describes the format.
 
 Flags cannot be abbreviated. A value follows as the next word or after *=*.
 
-*--seed*, *--scenario*, *--host*, *--nodes*, *--ops*, *--faults*, *--io-errors*, *--crash-cycles*, *--machine-memory*, *--file-system*, *--unbounded*
+*--seed*, *--scenario*, *--known*, *--host*, *--nodes*, *--ops*, *--faults*, *--io-errors*, *--crash-cycles*, *--machine-memory*, *--file-system*, *--unbounded*
 	Select the run to minimize, as in *octo-sim*(1). They cannot be combined with
 	a plan. The minimized run has the same engine as the given one.
 

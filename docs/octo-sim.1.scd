@@ -76,6 +76,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	*; faults* _KINDS_. The report of *--seeds* ends with the failures grouped by
 	signature, and with the entries that matched none.
 
+	For programs, a line *avoid* _PLAN_ names a minimized plan, from the folder of _FILE_. Its failure is expected,
+	and seven seeds in eight leave out the loss or the fault that it needs. The report counts that, and JSON does in _avoided_.
+	With *--seed*, the flag only selects that run.
+
 *--scenario* _NAME|FILE_
 	Run a built-in scenario or a scenario file. An argument that contains a slash or
 	a dot is a file name. A scenario sets the cluster size, the workload,

@@ -1,15 +1,26 @@
 /* A plan: any bytes are refused with a reason, or give a plan that survives being written and read
- * again, and whose run breaks no assertion of the simulator. */
+ * again, and whose run breaks no assertion of the simulator. After a first line "programs", they
+ * are the rest of a plan of programs, which does not run. After "known", they are a file of --known
+ * beside such a plan. */
 #define _POSIX_C_SOURCE 200809L /* fmemopen */
 
 #include "fuzz/replay.h"
+#include "fuzz/scenarios.h"
+#include "sim/main/report/known.h"
 #include "sim/sim.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #define RUN_EVENTS     3000u
 #define RUN_OPERATIONS 200u
 #define RUN_BYTES      (512u << 20) /* of address space */
+
+#define PROGRAMS "programs\n"
+#define KNOWN    "known\n"
+#define HEAD                                                                                 \
+    "octo-plan 2\nscenario no/file\n| name: x\n| summary: y\n| host: programs\n| programs: " \
+    "{node: n, check: c}\nexpect crash: #\n"
 
 static bool plan_read(const void *bytes, size_t size, struct octo_plan *plan)
 {
@@ -62,9 +73,10 @@ static void plan_check(const struct octo_plan *plan)
     octo_assert(read);
     char *const second = plan_text(&again);
     octo_assert(strcmp(text, second) == 0);
-    if (octo_plan_fits(plan, &octo_machine_kv, error) &&
+    if (plan->scenario[0] == '\0' && octo_plan_fits(plan, &octo_machine_kv, error) &&
         plan->options.operations <= RUN_OPERATIONS && plan->options.tuning.set == 0)
         octo_assert(run_hash(plan) == run_hash(&again));
+    section_free(programs_of(&again.options));
     octo_plan_free(&again);
     free(second);
     free(text);
@@ -79,10 +91,92 @@ static bool names_scenario(const uint8_t *bytes, size_t size)
     return false;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static const char *unsupported(void)
 {
+    return NULL;
+}
+
+static bool digest(const struct programs *programs, const char *path, uint64_t *out)
+{
+    (void)programs;
+    *out = strlen(path);
+    return true;
+}
+
+static uint64_t processor(void)
+{
+    return 1;
+}
+
+static void programs_check(const uint8_t *data, size_t size)
+{
+    char *const text = malloc(sizeof HEAD + size);
+    char words[AVOIDANCE_TEXT_BYTES];
+    struct avoidance rule;
     struct octo_plan plan;
 
+    octo_assert(text != NULL);
+    memcpy(text, HEAD, sizeof HEAD);
+    memcpy(text + strlen(HEAD), data, size);
+    if (plan_read(text, strlen(HEAD) + size, &plan) && programs_of(&plan.options) != NULL) {
+        plan_check(&plan);
+        if (avoidance_derive(&plan, &rule) == NULL)
+            octo_assert(strstr(avoidance_text(&rule, words), "no ") != NULL);
+    }
+    section_free(programs_of(&plan.options));
+    octo_plan_free(&plan);
+    free(text);
+}
+
+static void file_put(const char *path, const void *bytes, size_t size)
+{
+    FILE *const file = fopen(path, "w");
+
+    octo_assert(file != NULL);
+    const bool wrote = fwrite(bytes, 1, size, file) == size;
+    octo_assert(fclose(file) == 0 && wrote);
+}
+
+static void known_check(const uint8_t *data, size_t size)
+{
+    static const char text[] = HEAD "pause by=n1 time=1s for=1s\n";
+    static const uint64_t faults[OCTO_FAULT_COUNT] = {[OCTO_FAULT_PAUSE] = 1};
+    static struct sim_known known;
+    const struct sim_known_run run = {"x", faults};
+    char folder[] = "/tmp/octo-fuzz-XXXXXX", path[64], plan[64], error[SIM_KNOWN_ERROR_BYTES] = "";
+    const bool made = mkdtemp(folder) != NULL;
+
+    octo_assert(made);
+    (void)snprintf(path, sizeof path, "%s/known", folder);
+    (void)snprintf(plan, sizeof plan, "%s/a", folder);
+    file_put(path, data, size);
+    file_put(plan, text, strlen(text));
+    const bool read = sim_known_read(&known, path, error);
+    octo_assert(read == (error[0] == '\0'));
+    octo_assert(!read || sim_known_lists(&known, "crash: #", &run) ==
+                             sim_known_use(&known, "crash: #", &run));
+    (void)unlink(path);
+    (void)unlink(plan);
+    (void)rmdir(folder);
+}
+
+static bool begins(const uint8_t *data, size_t size, const char *line)
+{
+    return size >= strlen(line) && memcmp(data, line, strlen(line)) == 0;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const struct programs_support support = {
+        .unsupported = unsupported, .digest = digest, .processor = processor};
+    struct octo_plan plan;
+
+    programs_support_use(&support);
+    if (begins(data, size, KNOWN) && memchr(data, '/', size) == NULL)
+        known_check(data, size);
+    else if (begins(data, size, PROGRAMS) && !names_scenario(data, size))
+        programs_check(data + strlen(PROGRAMS), size - strlen(PROGRAMS));
+    programs_support_use(NULL);
     if (size == 0 || names_scenario(data, size)) /* that would open the file that it names */
         return 0;
     if (plan_read(data, size, &plan) && plan.scenario[0] == '\0')
@@ -122,6 +216,24 @@ void fuzz_seeds(const char *directory)
               "crash-at-io by=n3 life=1 what=write file=vote how=after down=2ms\n"
               "client-target by=c0 session=1 sequence=1 try=1 node=n2\n"
               "client-command by=c0 session=1 sequence=1 command=\"append a b\"\n");
+    SEED_TEXT(directory, "waits",
+              PROGRAMS
+              "start faulty\nwait time=1s leader=n1 trigger=\"when the cluster serves\"\n"
+              "wait by=n2 time=2s from=1.5s trigger=\"5ms after any node prints 'a #'\"\n"
+              "wait time=2s trigger=\"before n2 renames *.snap for the 2nd time\"\n"
+              "crash by=n2 time=2s fault=kill down=1s\n"
+              "preemption what=function how=stall delay=1ms steps=0 in=\"f\" caller=\"g\"\n");
+    SEED_TEXT(
+        directory, "losses",
+        PROGRAMS
+        "crash by=n1 time=1s fault=power-loss loses=\"torn:2f *.log, any a/*\"\n"
+        "crash-at-io by=n1 life=2 what=write path=log.01 nth=1 how=after down=1s\n"
+        "file-kept by=n1 life=2 what=others\nfile-lost by=n1 life=2 what=open path=a nth=1\n");
+    SEED_TEXT(directory, "overlaps",
+              PROGRAMS "partition time=1s cut=n1/n2 for=2s\naction time=2s name=\"compact\"\n");
+    SEED_TEXT(directory, "known",
+              KNOWN "# a comment\ncrash: *; faults kill, crash-*\navoid a\n"
+                    "avoid\ta ; scenario x, y*; faults pause\n");
     SEED_TEXT(directory, "format-1",
               "octo-plan 1\nnodes 3\nops 2\nbase calm\nquiet-ns 640000000\nexpect lock: # is\n"
               "crash window=1 fault=kill bits=0\npause window=2 none\n"

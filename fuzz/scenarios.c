@@ -33,8 +33,7 @@ static void role_free(struct programs_role *role)
     }
 }
 
-/* A real process keeps the few sections that it reads. */
-static void section_free(struct programs *programs)
+void section_free(struct programs *programs)
 {
     if (programs == NULL)
         return;
@@ -48,6 +47,11 @@ static void section_free(struct programs *programs)
     free(programs->images_paths);
     free(programs->ignored);
     free(programs->folder);
+    free(programs->changes);
+    free(programs->place.plan);
+    free(programs->place.recorded);
+    free(programs->place.note);
+    free(programs->rate);
     free(programs);
 }
 

@@ -89,6 +89,7 @@ unit_tests = {
   'oracles_replies': [hook, oracle],
   'oracles_storage': [hook, oracle],
   'plan': sim,
+  'plan_programs': sim,
   'verdict': [hook, oracle],
   'queue': sim,
   'raft': [hook, vfs],
@@ -103,6 +104,7 @@ unit_tests = {
   'scenario': sim,
   'sessions': [hook, kernel],
   'install': [hook, kernel],
+  'shard': [sim, declare_dependency(sources: files('../sim/farm/shard.c'))],
   'ship': [hook, kernel],
   'snapshot': [hook, kernel],
   'snapshot_due': [hook, kernel],
@@ -414,6 +416,8 @@ test('programs-availability', python, args: [runner, files('programs/test_availa
 test('programs-faults', python, args: [runner, files('programs/test_faults.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-waits', python, args: [runner, files('programs/test_waits.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-avoid', python, args: [runner, files('programs/test_avoid.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-random-faults', python, args: [runner, files('programs/test_random_faults.py'), meson.project_build_root()],
   depends: octo_sim, suite: 'cli', kwargs: usual)

@@ -16,7 +16,7 @@ const char *farm_called = "octo-farm";
 
 const char *farm_anywhere(const char *path, const char *signs)
 {
-    const bool file = strpbrk(path, signs) != NULL;
+    const bool file = signs == NULL || strpbrk(path, signs) != NULL;
     char *folder = file && path[0] != '/' ? getcwd(NULL, 0) : NULL;
     char *whole = NULL;
 
@@ -35,11 +35,6 @@ uint64_t farm_seeds_whole(const struct farm_arguments *arguments, uint32_t scena
     if (arguments->ranged)
         return arguments->last - arguments->first + 1;
     return arguments->scenarios[scenario].seeds;
-}
-
-uint64_t farm_seeds_share(uint64_t whole, uint32_t shard, uint32_t shards)
-{
-    return whole < shard ? 0 : (whole - shard) / shards + 1;
 }
 
 /* ---- The flags ------------------------------------------------------------------------------- */
@@ -159,7 +154,7 @@ static const struct command_flag flags[] = {
      .wants = "A..B with whole numbers A <= B up to 9223372036854775807"},
     {"for", 0, "TIME", "run for this time (90s, 10m, 2h), which the scenarios share",
      COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
-    {"shard", 0, "I/N", "run only every Nth seed, starting with the Ith", COMMAND_CUSTOM,
+    {"shard", 0, "I/N", "run only the Ith of N shares of the seeds", COMMAND_CUSTOM,
      .take = shard_take, .wants = "I/N with 1 <= I <= N, as in 2/4"},
 
     COMMAND_HEADING("Resources"),
@@ -185,7 +180,10 @@ static const struct command_flag flags[] = {
      COMMAND_CUSTOM, .take = baseline_take},
 
     COMMAND_HEADING("What fails the farm"),
-    {"known", 0, "FILE", "expect the failures that FILE lists", COMMAND_CUSTOM, .take = known_take},
+    {"known", 0, "FILE",
+     "expect the failures that FILE lists; most seeds of programs go around those of its lines "
+     "'avoid PLAN'",
+     COMMAND_CUSTOM, .take = known_take},
     {"require-complete", 0, "",
      "exit with status 3 if runs or shards are missing, or a scenario had no run", COMMAND_SWITCH,
      INTO(require_complete)},
@@ -406,6 +404,13 @@ static bool finish(struct farm_arguments *arguments)
     }
     if (arguments->scenario_count == 0 && !scenario_add_all(arguments))
         return false;
+    if (arguments->command == FARM_RUN && arguments->known.plan_count > 0) {
+        arguments->known_anywhere = arguments->relative_paths
+                                        ? arguments->known_path
+                                        : farm_anywhere(arguments->known_path, NULL);
+        sim_known_avoid(&arguments->known, arguments->known_anywhere, arguments->scenarios,
+                        arguments->scenario_count, arguments->quiet ? NULL : farm_called);
+    }
     return (!arguments->host_given || hosts_override(arguments)) && environment(arguments);
 }
 

@@ -48,9 +48,10 @@ struct farm_arguments {
     const char *db; /* NULL: results are not stored */
     const char *baselines[FARM_BASELINES_MAX];
     uint32_t baseline_count;
-    const char *known_path; /* NULL: none */
-    struct sim_known known; /* its entries */
-    const char *plans;      /* the folder; NULL: none */
+    const char *known_path;     /* NULL: none */
+    const char *known_anywhere; /* the same, as replay commands name it */
+    struct sim_known known;     /* its entries */
+    const char *plans;          /* the folder; NULL: none */
     bool relative_paths;
     const char *outputs[FARM_FORM_COUNT]; /* NULL: none; "-": standard output */
     bool pictures;                        /* write plans and diagrams next to the page */
@@ -75,15 +76,14 @@ static inline uint64_t farm_budget_ns(const struct farm_arguments *arguments,
 }
 
 /* farm_seeds_whole returns the number of seeds of a scenario in all shards together, or 0 with
- * --for. farm_seeds_share returns how many of `whole` seeds belong to a shard. */
+ * --for. */
 uint64_t farm_seeds_whole(const struct farm_arguments *arguments, uint32_t scenario);
-uint64_t farm_seeds_share(uint64_t whole, uint32_t shard, uint32_t shards);
 
 extern const char *farm_called; /* how the program was started: "octo-farm", or "PROGRAM farm" */
 #define farm_complain(...) octo_complain_as(farm_called, __VA_ARGS__)
 
 /* farm_anywhere makes of a file's path one that is right in every folder; a word without one of
- * `signs` is no path, and stays. It lasts as long as the program. */
+ * `signs` is no path, and stays, unless that is NULL. It lasts as long as the program. */
 const char *farm_anywhere(const char *path, const char *signs) OCTO_MUST_USE;
 
 #endif

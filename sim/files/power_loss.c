@@ -27,6 +27,22 @@ static void survey_tell(const struct octo_key *key, uint32_t outcomes)
         simfs_survey->asked(simfs_survey->context, key, outcomes);
 }
 
+/* Says whether the seed makes a decision, and with which bits. Nothing is recorded. */
+static bool seed_decides(struct octo_world *world, const struct octo_key *key, uint64_t *bits)
+{
+    uint8_t fault;
+
+    return world_planned(world, key, bits, &fault) == PLAN_SILENT;
+}
+
+static bool may_veto(const struct fs_volume *volume, enum octo_fault fault)
+{
+    const struct octo_sim_tuning *const tuning = &volume->world->options.tuning;
+
+    return volume->veto != NULL && tuning->kinds[fault] != OCTO_SIM_KIND_OFF &&
+           volume->world->faults[fault] >= tuning->required_faults[fault];
+}
+
 /* ---- Moments --------------------------------------------------------------------------------- */
 
 /* A drawn rate aims at a rename or an unlink, and at what follows those or an acknowledgement. */
@@ -75,8 +91,12 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);
     survey_tell(&key, 0);
-    if (!world_chance(world, &key, crash_ppm(volume, detail, path),
-                      vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO), &bits))
+    const bool due = vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO);
+    const uint32_t ppm = crash_ppm(volume, detail, path);
+    if (may_veto(volume, OCTO_FAULT_CRASH_AT_IO) && seed_decides(world, &key, &bits) &&
+        (due || octo_strikes(bits, ppm)) && volume->veto->crash(volume, detail, path))
+        return false;
+    if (!world_chance(world, &key, ppm, due, &bits))
         return false;
     crash->after = detail == FS_DETAIL_ACK ||
                    world_value(world, VALUE_HOW, crashes_after(volume, detail, bits)) != 0;
@@ -154,19 +174,26 @@ static bool listed(struct octo_world *world, const struct octo_key *key, bool wa
     return found;
 }
 
-static enum fs_outcome survivor_draw(const struct judge *judge, struct fs_change *change,
-                                     uint32_t outcomes, uint64_t bits)
+static enum fs_outcome damage_draw(const struct judge *judge, uint32_t outcomes, uint64_t bits)
 {
     static const enum fs_outcome damages[] = {FS_TORN, FS_TORN, FS_ZEROS, FS_GARBAGE};
-    struct octo_world *const world = judge->volume->world;
     const bool atomic = judge->volume->fs.rules.atomic_bytes != 0;
     enum fs_outcome damage = atomic && bits % 4 == 3 ? FS_ZEROS : damages[bits % 4];
     if (judge->volume->guide != NULL && (outcomes >> damage & 1) == 0)
         damage = damage == FS_TORN ? FS_ZEROS : FS_TORN;
     const bool damaged = bits != 0 && (outcomes >> damage & 1) != 0 &&
                          octo_strikes(octo_mix(bits), judge->damage_ppm);
-    const enum fs_outcome outcome = (enum fs_outcome)(
-        FS_WHOLE + world_value(world, VALUE_HOW, damaged ? damage - FS_WHOLE : 0));
+
+    return damaged ? damage : FS_WHOLE;
+}
+
+static enum fs_outcome survivor_decide(const struct judge *judge, struct fs_change *change,
+                                       enum fs_outcome drawn, uint64_t bits)
+{
+    struct octo_world *const world = judge->volume->world;
+    const bool atomic = judge->volume->fs.rules.atomic_bytes != 0;
+    const enum fs_outcome outcome =
+        (enum fs_outcome)(FS_WHOLE + world_value(world, VALUE_HOW, drawn - FS_WHOLE));
 
     if (outcome == FS_TORN || outcome == FS_GARBAGE || (outcome == FS_ZEROS && atomic))
         change->bits = world_value(world, VALUE_SEED, bits >> 2 & (2 * FS_TEAR_SECTORS - 1));
@@ -210,6 +237,27 @@ static void loss_tell(const struct fs_volume *volume, const struct fs_change *ch
                      simfs_change_path(change));
 }
 
+static uint32_t keep_ppm_of(const struct judge *judge, const struct fs_change *change)
+{
+    return simfs_changes_name(change) ? judge->keep_names_ppm : judge->keep_ppm;
+}
+
+/* Says whether the seed would harm a change, but may not. It is then recorded as any survivor. */
+static bool is_spared(const struct judge *judge, const struct octo_key *key,
+                      const struct fs_change *change, uint32_t outcomes)
+{
+    struct fs_volume *const volume = judge->volume;
+    uint64_t bits;
+
+    if (volume->veto == NULL || !seed_decides(volume->world, key, &bits))
+        return false;
+    const enum fs_outcome drawn = octo_strikes(bits, keep_ppm_of(judge, change))
+                                      ? damage_draw(judge, outcomes, bits)
+                                      : FS_LOST;
+    return drawn != FS_WHOLE && may_veto(volume, fault_of(change, drawn)) &&
+           volume->veto->loss(volume, word_of(change), simfs_change_path(change), drawn != FS_LOST);
+}
+
 static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 {
     const struct judge *const judge = context;
@@ -220,10 +268,10 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 
     survey_tell(&key, outcomes);
     change->cause = FS_CHOSEN;
-    if (world_chance(world, &key,
-                     simfs_changes_name(change) ? judge->keep_names_ppm : judge->keep_ppm, false,
-                     &bits)) {
-        change->outcome = survivor_draw(judge, change, outcomes, bits);
+    const bool spared = is_spared(judge, &key, change, outcomes);
+    if (world_chance(world, &key, keep_ppm_of(judge, change), spared, &bits)) {
+        change->outcome = survivor_decide(
+            judge, change, spared ? FS_WHOLE : damage_draw(judge, outcomes, bits), bits);
     } else {
         key.purpose = OCTO_DECIDE_FILE_LOST;
         const bool named = listed(world, &key, !judge->keeps_others);

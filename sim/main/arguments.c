@@ -1,6 +1,7 @@
 #include "sim/main/arguments.h"
 
 #include "sim/engine/registry.h"
+#include "sim/main/report/known.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
@@ -96,7 +97,8 @@ static const struct command_flag flags[] = {
     {"keep-going", 0, "", "with --seeds, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
     {"known", 0, "FILE",
-     "expect the failures that FILE lists, with --seeds, --verify or a folder of plans",
+     "expect the failures that FILE lists, with --seeds, --verify or a folder of plans; most seeds "
+     "of programs go around those of its lines 'avoid PLAN'",
      COMMAND_TEXT, INTO(known)},
     {"fail-on-warning", 0, "", "exit with status 1 if a run has a warning", COMMAND_SWITCH,
      INTO(fail_on_warning)},
@@ -405,7 +407,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     else if (arguments->fail_on_warning && arguments->sweep != NULL)
         text = "--sweep reports no warnings: use --fail-on-warning with --seed or --seeds";
     else if (arguments->known != NULL && !several && arguments->verify == NULL &&
-             !sim_is_folder(arguments->replay))
+             !sim_is_folder(arguments->replay) && programs_of(&arguments->options) == NULL)
         text = "--known is for many runs: give --seeds A..B, or --replay FOLDER";
     else if (arguments->keep_going && !several)
         text = "--keep-going is for many runs: give --seeds A..B";
@@ -509,6 +511,21 @@ bool sim_inspection_fits(const struct sim_program *program)
     return true;
 }
 
+/* One seed makes the run that it makes in a range. Its failure is never expected. */
+static bool single_avoids(const struct sim_program *program)
+{
+    const struct sim_arguments *const arguments = &program->arguments;
+    char error[SIM_KNOWN_ERROR_BYTES];
+
+    if (arguments->known == NULL || arguments->scenario_name == NULL || arguments->many ||
+        arguments->sweep != NULL ||
+        sim_known_avoid_file(arguments->known, &arguments->scenario,
+                             arguments->quiet ? NULL : program->name, error))
+        return true;
+    sim_complain(program, "%s", error);
+    return false;
+}
+
 bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
 {
     struct sim_arguments *arguments = &program->arguments;
@@ -532,7 +549,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
         sim_complain(program, "%s", error);
         return false;
     }
-    if (!is_consistent(program, given))
+    if (!is_consistent(program, given) || !single_avoids(program))
         return false;
     char note[SIM_FAULTS_NOTE_BYTES];
     if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))

@@ -1,4 +1,5 @@
 /* The command line of the minimizer. */
+#include "sim/main/report/known.h"
 #include "sim/main/run_flags.h"
 #include "sim/min/program.h"
 
@@ -26,6 +27,8 @@ static const struct command_flag flags[] = {
     SIM_SEED_FLAG,
     {"scenario", 0, "NAME", "the scenario of the run: a built-in name or a file", COMMAND_TEXT,
      INTO(scenario), .groups = SIM_GIVEN_RUN},
+    {"known", 0, "FILE", "programs: the known defects that the seed has avoided", COMMAND_TEXT,
+     INTO(known), .groups = SIM_GIVEN_RUN},
     SIM_RUN_FLAGS,
 
     COMMAND_HEADING("Search"),
@@ -140,12 +143,18 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
         struct octo_scenario scenario;
         if (!octo_scenario_load(arguments->scenario, &scenario, error))
             refuse("%s", error);
+        char why[SIM_KNOWN_ERROR_BYTES];
+        if (arguments->known != NULL &&
+            !sim_known_avoid_file(arguments->known, &scenario, NULL, why))
+            refuse("%s", why);
         arguments->options = scenario.options;
         const uint32_t given = take_all(arguments, argc, argv);
         char note[SIM_FAULTS_NOTE_BYTES];
         if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
             fprintf(stderr, "%s: %s\n", min_called, note);
     }
+    if (arguments->known != NULL && programs_of(&arguments->options) == NULL)
+        refuse("%s", "--known is for scenarios with 'host: programs'");
     if (!octo_sim_host_narrow(&arguments->options, error))
         refuse("%s", error);
     /* This fixes the host, which then stays the same while the search tries other seeds. */

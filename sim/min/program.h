@@ -12,6 +12,7 @@ struct arguments {
     struct octo_sim_options options;
     const char *plan;     /* the plan to start from; NULL: use the options' seed */
     const char *scenario; /* NULL: none */
+    const char *known;    /* NULL: none */
     const char *output;   /* NULL: standard output */
     const char *pack;     /* a bundle of the shortest plan; NULL: none */
     const char *html;     /* a diagram of the shortest plan; NULL: none */

@@ -13,6 +13,10 @@ const char *plan_folder_note(const struct octo_plan *plan);
  * "". The released struct octo_plan has only its path. */
 const char *plan_scenario_name(void);
 
+/* plan_skim (read.c) is octo_plan_load for a plan that will not run: its programs may be absent. */
+bool plan_skim(struct octo_plan *plan, const char *path,
+               char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
 /* plan_unbundle (read.c) makes a plan of programs that was loaded from `path` use the host's files,
  * if it has those of a bundle. False: `error` says why it cannot. */
 bool plan_unbundle(struct octo_plan *plan, const char *path,

@@ -38,6 +38,12 @@ bool plan_duration_parse(const char *text, uint64_t most, uint64_t *ns) OCTO_MUS
 const char *plan_base_text(enum octo_plan_base base);
 enum plan_value plan_value_named(const char *name); /* VALUE_UNUSED: there is none */
 
+/* headers.c. plan_header_parse returns 1 if it has consumed the line, 0 if that is no header, and
+ * -1 for an error. */
+bool plan_is_header(const char *text, const char *name);
+int plan_header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no_return,
+                      char error[OCTO_PLAN_ERROR_BYTES]);
+
 /* plan_span returns the length of the text up to the first of `stops` outside double quotes. */
 static inline size_t plan_span(const char *text, const char *stops)
 {

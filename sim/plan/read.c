@@ -13,34 +13,6 @@
 
 #define SETTLE_NS OCTO_SECOND /* from the last timed line to the default healing phase */
 
-#define MACHINE_LEAST 65536u /* in bytes, as for --machine-memory */
-#define MACHINE_MOST  268435456u
-
-/* ---- Headers --------------------------------------------------------------------------------- */
-
-static const char *const bases[] = {
-    [OCTO_BASE_SEEDED] = "seeded",
-    [OCTO_BASE_CALM] = "calm",
-    [OCTO_BASE_STEADY] = "steady",
-};
-#define BASES (sizeof bases / sizeof bases[0])
-
-const char *plan_base_text(enum octo_plan_base base)
-{
-    return bases[base];
-}
-
-static bool base_parse(const char *value, struct octo_plan *plan)
-{
-    for (uint32_t i = 0; i < BASES; i++) {
-        if (strcmp(value, bases[i]) == 0) {
-            plan->base = (enum octo_plan_base)i;
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The scenario that the plan names, and the lines of that scenario that the plan embeds. */
 struct named {
     bool waits;         /* more embedded lines may follow */
@@ -132,126 +104,6 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
     return true;
 }
 
-static bool probes_take(char *value, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
-{
-    char *rest = value;
-
-    for (char *word = strtok_r(value, " \t", &rest); word != NULL;
-         word = strtok_r(NULL, " \t", &rest)) {
-        uint32_t probe = 0;
-        while (probe < OCTO_MARK_COUNT && strcmp(word, octo_mark_text((enum octo_mark)probe)) != 0)
-            probe++;
-        if (probe == OCTO_MARK_COUNT)
-            return plan_refuse(error, word, "marks wants names of marks, as octo-sim prints them");
-        plan->marks[probe] = true;
-    }
-    return true;
-}
-
-static bool is_header(const char *text, const char *name)
-{
-    const size_t length = strlen(name);
-    return strcspn(text, " ") == length && strncmp(text, name, length) == 0;
-}
-
-/* Copies the value of a text header. Returns false if it does not fit. */
-static bool text_take(const char *value, char *to, size_t size)
-{
-    return (size_t)snprintf(to, size, "%s", value) < size;
-}
-
-/* Parses a header line. Returns 1 on success, 0 if the line is not a header, and -1 for an
- * error. */
-static int header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no_return,
-                        char error[OCTO_PLAN_ERROR_BYTES])
-{
-    struct octo_sim_options *options = &plan->options;
-    const struct {
-        const char *name;
-        uint64_t least, most;
-        uint64_t *wide;
-        uint32_t *narrow;
-    } numbers[] = {
-        {"seed", 0, UINT64_MAX, &options->seed, NULL},
-        {"nodes", 1, OCTO_SIM_NODES_MAX, NULL, &options->node_count},
-        {"ops", 1, 100000, NULL, &options->operations},
-        {"io-errors-ppm", 1, 500000, NULL, &options->io_error_ppm},
-        {"crash-cycles", 1, 100, NULL, &options->crash_cycles},
-        {"luck", 0, UINT64_MAX, &plan->luck, NULL},
-        {"quiet-ns", 0, OCTO_NEVER - 1, &plan->quiet_ns, NULL},
-        {"stage-ns", 0, OCTO_NEVER - 1, &plan->stage_ns, NULL},
-        {"no-return-ns", 0, PLAN_TIME_MAX, no_return, NULL},
-        {"machine-memory", MACHINE_LEAST, MACHINE_MOST,
-         &options->tuning.values[OCTO_TUNE_MACHINE_MEMORY], NULL},
-    };
-    const char *space = strchr(text, ' ');
-    const size_t length = space == NULL ? strlen(text) : (size_t)(space - text);
-    const char *value = space == NULL ? "" : space + 1;
-
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        uint64_t number;
-        if (strlen(numbers[i].name) != length || strncmp(text, numbers[i].name, length) != 0)
-            continue;
-        if (!plan_number(value, 10, numbers[i].most, &number) || number < numbers[i].least) {
-            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                           "%s wants a whole number from %" PRIu64 " to %" PRIu64 ", not '%.40s'",
-                           numbers[i].name, numbers[i].least, numbers[i].most, value);
-            return -1;
-        }
-        if (numbers[i].wide != NULL)
-            *numbers[i].wide = number;
-        else
-            *numbers[i].narrow = (uint32_t)number;
-        if (options->tuning.values[OCTO_TUNE_MACHINE_MEMORY] != 0)
-            options->tuning.set |= 1ull << OCTO_TUNE_MACHINE_MEMORY;
-        return 1;
-    }
-    if (strncmp(text, "scenario ", 9) == 0)
-        return text_take(value, plan->scenario, sizeof plan->scenario)
-                   ? 1
-                   : (plan_refuse(error, value,
-                                  "scenario wants a name or a path of less than 128 bytes"),
-                      -1);
-    if (strncmp(text, "faults ", 7) == 0)
-        return octo_sim_faults_parse(value, &options->faults)
-                   ? 1
-                   : (plan_refuse(error, value, "faults wants swarm, none, all or disk"), -1);
-    if (is_header(text, "host"))
-        return octo_sim_host_parse(value, &options->host) && options->host != OCTO_SIM_HOST_DRAWN
-                   ? 1
-                   : (plan_refuse(error, value, "host wants kernel, server or programs"), -1);
-    if (is_header(text, "file-system"))
-        return octo_fs_profile_parse(value, &options->tuning.file_system)
-                   ? 1
-                   : (plan_refuse(error, value, "file-system wants " OCTO_FS_PROFILE_NAMES), -1);
-    if (is_header(text, "unbounded")) {
-        options->unbounded = strcmp(value, "1") == 0;
-        return options->unbounded ? 1 : (plan_refuse(error, value, "unbounded wants 1"), -1);
-    }
-    if (strncmp(text, "base ", 5) == 0)
-        return base_parse(value, plan)
-                   ? 1
-                   : (plan_refuse(error, value, "base wants seeded, calm or steady"), -1);
-    if (strncmp(text, "bug ", 4) == 0)
-        return text_take(value, plan->bug, sizeof plan->bug)
-                   ? 1
-                   : (plan_refuse(error, value, "bug wants a name of less than 64 bytes"), -1);
-    if (strncmp(text, "machine ", 8) == 0)
-        return text_take(value, plan->machine, sizeof plan->machine)
-                   ? 1
-                   : (plan_refuse(error, value, "machine wants a name of less than 48 bytes"), -1);
-    if (strncmp(text, "marks ", 6) == 0) {
-        char words[TEXT_BYTES];
-        (void)text_take(value, words, sizeof words);
-        return probes_take(words, plan, error) ? 1 : -1;
-    }
-    if (is_header(text, "expect"))
-        return value[0] != '\0' && text_take(value, plan->expect, sizeof plan->expect)
-                   ? 1
-                   : (plan_refuse(error, value, "expect wants a text of less than 192 bytes"), -1);
-    return plan_programs_header(text, plan, error);
-}
-
 /* Whether a line that is not a valid decision would be a valid header at the top of the plan. */
 static bool is_late_header(const char *text)
 {
@@ -259,14 +111,14 @@ static bool is_late_header(const char *text)
     char reason[OCTO_PLAN_ERROR_BYTES];
     octo_time_ns no_return;
 
-    return header_parse(text, &other, &no_return, reason) != 0;
+    return plan_header_parse(text, &other, &no_return, reason) != 0;
 }
 
 /* Removes the comment and trailing blanks. `expect` and the lines of a scenario have no
  * comments. */
 static void line_trim(char *text)
 {
-    char *comment = text[0] == '|' || is_header(text, "expect") ? NULL : strchr(text, '#');
+    char *comment = text[0] == '|' || plan_is_header(text, "expect") ? NULL : strchr(text, '#');
     if (comment != NULL && strstr(text, "=\"") != NULL)
         comment = text + plan_span(text, "#"); /* a value in quotes may contain '#' */
     if (comment != NULL)
@@ -392,7 +244,7 @@ static const char *plan_complete(struct octo_plan *plan)
         plan->options.operations = operations;
     if (last_operation > PLAN_IDLE_NS && last_operation - PLAN_IDLE_NS > plan->quiet_ns)
         return "has an operation more than 600 s after quiet-ns";
-    return plan_programs_lost(plan);
+    return NULL;
 }
 
 /* Adds a line as often as it says. *operations counts the `op` lines. */
@@ -435,16 +287,20 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         *number = named->line;
         return false;
     }
-    if (is_header(text, "bundle"))
+    if (reading->origin->skims && plan_is_header(text, "input"))
+        return true;
+    if (plan_is_header(text, "bundle"))
         return plan->scenario[0] == '\0' && reading->origin->bundle == NULL && text[6] == ' '
                    ? plan_bundle_open(reading->origin, text + 7, named->folder, reason)
                    : plan_refuse(reason, text, "bundle wants a file, once, and before 'scenario'");
     if (strncmp(text, "routine ", 8) == 0)
         return (text[8 + strspn(text + 8, "0123456789abcdef ")] == '\0' &&
-                text_take(text + 8, reading->routine, sizeof reading->routine)) ||
+                (size_t)snprintf(reading->routine, sizeof reading->routine, "%s", text + 8) <
+                    sizeof reading->routine) ||
                plan_refuse(reason, text + 8,
                            "routine wants up to 64 words of six hexadecimal digits");
-    const int header = plan->count == 0 ? header_parse(text, plan, &reading->no_return, reason) : 0;
+    const int header =
+        plan->count == 0 ? plan_header_parse(text, plan, &reading->no_return, reason) : 0;
     named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;
     if (named->waits)
         named->line = *number;
@@ -499,6 +355,8 @@ static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
     if (why[0] == '\0' && number == 0)
         (void)snprintf(why, sizeof why, "is empty: expected 'octo-plan 1' or 'octo-plan 2'");
     const char *wrong = why[0] == '\0' ? plan_complete(plan) : NULL;
+    if (why[0] == '\0' && wrong == NULL && !origin->skims)
+        wrong = plan_programs_lost(plan);
     if (wrong != NULL)
         (void)snprintf(why, sizeof why, "%s", wrong);
     if (why[0] == '\0' && !octo_sim_host_narrow(&plan->options, reason))
@@ -527,9 +385,9 @@ static bool packed_read(struct octo_plan *plan, struct programs_origin *origin,
 
 /* The file is a plan or a bundle. `path` may be NULL. */
 static bool plan_read(struct octo_plan *plan, FILE *file, const char *path, const char *folder,
-                      char error[OCTO_PLAN_ERROR_BYTES])
+                      bool skims, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    struct programs_origin origin = {.bundle = NULL};
+    struct programs_origin origin = {.skims = skims};
     const bool is_bundle = ungetc(getc(file), file) == (uint8_t)BUNDLE_MAGIC[0];
 
     *plan = (struct octo_plan){.options = octo_sim_options_default()};
@@ -547,7 +405,7 @@ static bool plan_read(struct octo_plan *plan, FILE *file, const char *path, cons
 
 bool octo_plan_read(struct octo_plan *plan, FILE *file, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    return plan_read(plan, file, NULL, "", error);
+    return plan_read(plan, file, NULL, "", false, error);
 }
 
 static char *folder_copy(const char *path)
@@ -557,7 +415,8 @@ static char *folder_copy(const char *path)
     return strndup(path, slash == NULL ? 0 : (size_t)(slash - path) + 1);
 }
 
-bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+static bool file_load(struct octo_plan *plan, const char *path, bool skims,
+                      char error[OCTO_PLAN_ERROR_BYTES])
 {
     char *folder = folder_copy(path);
     char why[OCTO_PLAN_ERROR_BYTES];
@@ -570,7 +429,7 @@ bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PL
         free(folder);
         return false;
     }
-    const bool read = plan_read(plan, file, file != stdin ? path : NULL, folder, why);
+    const bool read = plan_read(plan, file, file != stdin ? path : NULL, folder, skims, why);
     if (!read)
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.100s:%s%.*s", path,
                        why[0] >= '0' && why[0] <= '9' ? "" : " ", (int)OCTO_PLAN_ERROR_BYTES - 110,
@@ -579,6 +438,16 @@ bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PL
         (void)fclose(file);
     free(folder);
     return read;
+}
+
+bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    return file_load(plan, path, false, error);
+}
+
+bool plan_skim(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    return file_load(plan, path, true, error);
 }
 
 bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
@@ -594,7 +463,7 @@ bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLA
     bool read = folder != NULL && file != NULL && octo_plan_write(plan, file, "") &&
                 fseek(file, 0, SEEK_SET) == 0;
     octo_plan_free(plan);
-    read = read && plan_read(plan, file, NULL, folder, why);
+    read = read && plan_read(plan, file, NULL, folder, false, why);
     (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "without the files of its bundle: %.200s",
                    why + strspn(why, "0123456789: "));
     if (file != NULL)

@@ -6,6 +6,7 @@
 #include "sim/programs/compose/compose.h"
 #include "sim/programs/inputs/sources.h"
 #include "sim/programs/debug/debug.h"
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/state.h"
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
@@ -171,7 +172,7 @@ static bool create(struct octo_world *world)
     if (!clients_create(world, 1, 1) || (run->model = linux_create(world, &settings)) == NULL)
         return false;
     commands_begin(world);
-    return true;
+    return avoid_create(world);
 }
 
 static void destroy(struct octo_world *world)

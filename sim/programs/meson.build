@@ -40,6 +40,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'gdb/server.c', 'gdb/session.c',
     'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/services.c',
     'census.c', 'deliveries.c', 'recovery.c',
+    'faults/avoid.c',
     'faults/actions.c', 'faults/clients.c', 'faults/cluster.c', 'faults/damage.c', 'faults/events.c', 'faults/exits.c',
     'faults/injector.c', 'faults/lines.c', 'faults/node.c', 'faults/replacements.c', 'faults/search.c',
     'faults/steps.c', 'faults/strategies.c',

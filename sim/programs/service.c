@@ -1,5 +1,6 @@
 /* This follows which clients and nodes take part in a run, and why operations fail, so that a
  * report can say what a run that passes has not tested. */
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/supervisor.h"
 
 #include <inttypes.h>
@@ -203,6 +204,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
     }
     search_observe(world, out);
     steps_observe(world, out);
+    avoid_observe(world, out);
     if (run->phase != PHASE_DONE)
         return;
     census_observe(world, out);

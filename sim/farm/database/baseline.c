@@ -6,7 +6,8 @@
 static const char add_runs[] =
     "INSERT INTO temp.baseline SELECT signature, scenario, seed, replay FROM @.run"
     " WHERE signature IS NOT NULL;"
-    "INSERT INTO temp.baseline_count SELECT scenario, signature, count(*) FROM @.run GROUP BY 1, 2;"
+    "INSERT INTO temp.baseline_count SELECT scenario, signature, count(*) FROM @.run"
+    " WHERE " FARM_AVOIDS_NOTHING " GROUP BY 1, 2;"
     "INSERT INTO temp.ranges SELECT scenario, min(seed), max(seed) FROM (SELECT scenario, seed,"
     " seed - row_number() OVER (PARTITION BY scenario ORDER BY seed) AS span FROM @.run)"
     " GROUP BY scenario, span";
@@ -17,9 +18,12 @@ static const char add_tried[] =
 static const char add_pending[] =
     "INSERT INTO temp.inherited SELECT signature, scenario, seed, replay FROM @.pending";
 
+/* A run that avoids does not repeat one that did not. */
 static const char remove_repeated[] =
+    "DELETE FROM temp.inherited WHERE NOT " FARM_AVOIDS_NOTHING " AND (scenario, seed) IN"
+    " (SELECT scenario, seed FROM @.run WHERE verdict<>'undecided');"
     "DELETE FROM temp.inherited WHERE (scenario, seed) IN"
-    " (SELECT scenario, seed FROM @.run WHERE verdict<>'undecided')";
+    " (SELECT scenario, seed FROM @.run WHERE verdict<>'undecided' AND " FARM_AVOIDS_NOTHING ")";
 
 /* A range begins a new span unless it touches one of those before it. */
 static const char join_ranges[] =

@@ -8,7 +8,8 @@
  *
  * The temporary table `baseline` has the failed runs that this invocation repeats, and against
  * which it compares its failure groups. `seen` has the tried seeds as disjoint ranges.
- * `baseline_count` counts their own runs, with a NULL signature for those that did not fail. */
+ * `baseline_count` counts their own runs that avoided nothing, with a NULL signature for those that
+ * did not fail. */
 #ifndef OCTO_SIM_FARM_DATABASE_BASELINE_H
 #define OCTO_SIM_FARM_DATABASE_BASELINE_H
 

@@ -1,5 +1,7 @@
 #include "sim/farm/database/inputs.h"
 
+#include "sim/farm/shard.h"
+
 #include <errno.h>
 #include <link.h>
 #include <xxhash.h>
@@ -36,6 +38,40 @@ const char *farm_build_text(void)
     return text;
 }
 
+/* ---- What the seeds avoid -------------------------------------------------------------------- */
+
+struct setting {
+    char key[OCTO_SCENARIO_NAME_BYTES + 16], value[24];
+};
+
+/* Only the rules affect a run: neither their order, nor the names and comments of their plans. */
+static struct setting avoided_of(const struct octo_scenario *scenario)
+{
+    const struct avoidances *const all = programs_of(&scenario->options)->avoided;
+    char text[AVOIDANCE_TEXT_BYTES];
+    struct setting setting;
+    uint64_t digest = 0;
+
+    for (uint32_t i = 0; all != NULL && i < all->count; i++)
+        digest += XXH64(text, strlen(avoidance_text(&all->items[i], text)), 0);
+    (void)snprintf(setting.key, sizeof setting.key, "avoided %s", scenario->name);
+    (void)snprintf(setting.value, sizeof setting.value, "%016llx", (unsigned long long)digest);
+    return setting;
+}
+
+bool farm_inputs_keep(struct farm_store *store, const struct octo_scenario *scenario)
+{
+    struct setting block;
+
+    if (programs_of(&scenario->options) == NULL)
+        return true;
+    const struct setting avoided = avoided_of(scenario);
+    (void)snprintf(block.key, sizeof block.key, FARM_BLOCK_KEY, scenario->name);
+    (void)snprintf(block.value, sizeof block.value, "%u", farm_shard_block(&scenario->options));
+    return farm_store_agree(store, avoided.key, avoided.value) &&
+           farm_store_agree(store, block.key, block.value);
+}
+
 /* ---- Resuming -------------------------------------------------------------------------------- */
 
 /* Only scenarios of programs have no --ops. */
@@ -61,6 +97,12 @@ static void change_find(struct farm_store *store, const struct octo_scenario *sc
 
     if (fact.programs == NULL)
         return;
+    const struct setting avoided = avoided_of(scenario);
+    char stored[sizeof avoided.value];
+    farm_store_says(store, avoided.key, stored, sizeof stored);
+    if (stored[0] != '\0' && strcmp(stored, avoided.value) != 0)
+        (void)snprintf(change, FARM_CHANGE_BYTES,
+                       "other inputs (the lines 'avoid' of --known differ)");
     sqlite3_stmt *const rows = farm_store_prepare(
         store, "SELECT ifnull(path, ''), aspect, digest FROM input WHERE scenario=?1");
     (void)sqlite3_bind_text(rows, 1, scenario->name, -1, SQLITE_STATIC);

@@ -32,6 +32,10 @@ bool farm_inputs_watch(const struct farm_arguments *arguments) OCTO_MUST_USE;
  * and no further result may be stored then. */
 bool farm_inputs_put(struct farm_store *store,
                      const struct farm_arguments *arguments) OCTO_MUST_USE;
+/* farm_inputs_keep writes to the table meta what the seeds of a scenario of programs avoid, and how
+ * shards share them. It fails like farm_store_agree. */
+bool farm_inputs_keep(struct farm_store *store, const struct octo_scenario *scenario) OCTO_MUST_USE;
+
 /* farm_inputs_merge adds the facts of the attached database `other`, whose path is `from`. */
 bool farm_inputs_merge(struct farm_store *store, const char *from) OCTO_MUST_USE;
 

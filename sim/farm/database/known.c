@@ -79,13 +79,14 @@ static bool has_risen(struct sample now, struct sample before)
     return chance < RISE_CHANCE;
 }
 
-/* A farm with --for repeats the failures of its baseline, so those runs are no sample. */
+/* A farm with --for repeats the failures of its baseline, so those runs are no sample. Neither are
+ * those that avoid. */
 static void risen_read(struct farm_summary *summary, struct farm_store *store)
 {
     sqlite3_stmt *const rows = farm_store_prepare(
         store,
-        "WITH sample AS NOT MATERIALIZED (SELECT * FROM run WHERE NOT ?1 OR (scenario, seed) NOT IN"
-        " (SELECT scenario, seed FROM temp.baseline))"
+        "WITH sample AS NOT MATERIALIZED (SELECT * FROM run WHERE " FARM_AVOIDS_NOTHING
+        " AND (NOT ?1 OR (scenario, seed) NOT IN (SELECT scenario, seed FROM temp.baseline)))"
         "SELECT signature, scenario, failed, runs, (SELECT sum(b.runs) FROM temp.baseline_count b"
         " WHERE b.scenario=g.scenario AND plain(b.signature) IN (SELECT plain(g.signature) UNION"
         " SELECT plain(name) FROM former f WHERE f.signature=g.signature)),"

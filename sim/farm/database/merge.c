@@ -26,6 +26,10 @@ static const char count_other_settings[] =
     "SELECT count(*) FROM (SELECT key, value FROM other.meta WHERE " COMMON
     " EXCEPT SELECT key, value FROM main.meta)";
 
+static const char count_other_avoided[] =
+    "SELECT count(*) FROM other.meta o JOIN main.meta m USING(key)"
+    " WHERE key LIKE 'avoided %' AND o.value<>m.value";
+
 static const char count_other_results[] =
     "SELECT count(*) FROM other.run o JOIN main.run m USING(build, scenario, seed)"
     " WHERE o.hash IS NOT NULL AND m.hash IS NOT NULL AND (o.hash<>m.hash OR o.verdict<>m.verdict)";
@@ -53,6 +57,12 @@ static bool join(struct farm_store *store, const char *from)
     if (farm_store_count(store, "SELECT count(*) FROM main.meta") == 0 &&
         !farm_store_execute(store, adopt_settings))
         return false;
+    if (farm_store_count(store, count_other_avoided) != 0) {
+        farm_complain(
+            "%s is of other inputs than those before it: the lines 'avoid' of --known differ",
+            from);
+        return false;
+    }
     if (farm_store_count(store, count_other_settings) != 0) {
         farm_complain("%s is of another build or of other flags than those before it", from);
         return false;

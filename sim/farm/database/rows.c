@@ -231,7 +231,8 @@ void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store)
 {
     static const char query[] =
         "SELECT signature, replay, count(*), sum((scenario, seed) IN"
-        " (SELECT scenario, seed FROM run WHERE verdict='ok')), min(seed), status, answer"
+        " (SELECT scenario, seed FROM run WHERE verdict='ok' AND " FARM_AVOIDS_NOTHING
+        ")), min(seed), status, answer"
         " FROM temp.baseline LEFT JOIN temp.verified USING(signature)"
         " WHERE plain(signature) NOT IN (SELECT plain(name) FROM (" FARM_ALL_NAMES "))"
         " GROUP BY signature ORDER BY count(*) DESC, signature";

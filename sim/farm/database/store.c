@@ -276,6 +276,7 @@ static bool agree_all(struct farm_store *store, const struct farm_arguments *arg
     good = good && farm_counts_agree(store, arguments);
     for (uint32_t i = 0; i < arguments->scenario_count; i++)
         good = good && agree_scenario(store, arguments, i, machine) &&
+               farm_inputs_keep(store, &arguments->scenarios[i]) &&
                farm_sums_keep(store, &arguments->scenarios[i]) &&
                farm_variables_keep(store, &arguments->scenarios[i]);
     return good;

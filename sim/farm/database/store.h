@@ -7,6 +7,9 @@
 #include <sqlite3.h>
 #include <sys/types.h>
 
+/* In SQL, this says of a row with a column `replay` that its seed has avoided no known defect. */
+#define FARM_AVOIDS_NOTHING "NOT instr(replay, '" SIM_REPLAY_AVOIDS "')"
+
 struct farm_store {
     sqlite3 *db;
     sqlite3_stmt *has, *put, *put_features, *put_pair, *put_kind;

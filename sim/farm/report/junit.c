@@ -257,6 +257,13 @@ static void put_evidence(FILE *out, const struct suite *suite)
                        counts[OBSERVED_OK], counts[OBSERVED_FAIL], counts[OBSERVED_INFO]);
         put_property(out, name, value);
     }
+    uint32_t count;
+    const struct observation *const avoided = observations_of(&seen, OBSERVED_AVOIDED, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)snprintf(name, sizeof name, "avoided.%s", avoided[i].name);
+        (void)snprintf(value, sizeof value, "%" PRIu64, avoided[i].count);
+        put_property(out, name, value);
+    }
 }
 
 static void put_totals(FILE *out, const struct suite *suite, uint64_t wall_ns)

@@ -327,6 +327,8 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
         put_table(out, "Properties", summary, farm_report_properties);
     put_variation(out, store, NULL, "### Values of `vary`\n\n");
     put_assertions(out, summary);
+    if (farm_report_has(summary, OBSERVED_AVOIDED))
+        put_table(out, "Avoided defects", summary, farm_report_avoided);
     if (farm_report_has(summary, OBSERVED_PROBE))
         put_table(out, "Probes", summary, farm_report_probes);
     if (farm_report_has(summary, OBSERVED_REFUSAL))

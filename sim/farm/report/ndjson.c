@@ -86,6 +86,7 @@ static void put_evidence(struct octo_json *object, struct farm_store *store,
         return;
     farm_observations_of(store, run->scenario, &run->seed, &seen);
     sim_operations_json(object, &seen);
+    sim_observations_map(object, &seen, OBSERVED_AVOIDED);
 }
 
 static void put_run(FILE *out, const struct farm_summary *summary, struct farm_store *store,

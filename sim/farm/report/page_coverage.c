@@ -223,6 +223,8 @@ void farm_page_coverage(const struct farm_page *page)
     }
     put_variation(page);
     put_assertions(page);
+    put_counts(page, OBSERVED_AVOIDED, "Avoided defects",
+               "What the seeds left out, to go around the plans of --known.");
     put_counts(page, OBSERVED_EXCUSE, "Excuses", "How many cases each of these has excused.");
     put_counts(page, OBSERVED_PROBE, "Probes", "How often the programs have reached each probe.");
     put_counts(page, OBSERVED_REFUSAL, "Refused calls",

@@ -50,6 +50,11 @@ void farm_report_properties(FILE *out, const struct farm_summary *summary)
     sim_observations_table(out, &summary->observations, OBSERVED_EXCUSE, 0);
 }
 
+void farm_report_avoided(FILE *out, const struct farm_summary *summary)
+{
+    sim_observations_table(out, &summary->observations, OBSERVED_AVOIDED, 0);
+}
+
 void farm_report_probes(FILE *out, const struct farm_summary *summary)
 {
     sim_observations_table(out, &summary->observations, OBSERVED_PROBE, 0);

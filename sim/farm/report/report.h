@@ -12,9 +12,10 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
 /* farm_report_scenarios prints the table of the scenarios, with their unmet requirements. */
 void farm_report_scenarios(FILE *out, const struct farm_summary *summary);
 
-/* These are about the probes that programs have printed, and the calls that they were refused. */
+/* These are about the observations of programs. */
 bool farm_report_has(const struct farm_summary *summary, enum observation_kind kind);
 void farm_report_properties(FILE *out, const struct farm_summary *summary);
+void farm_report_avoided(FILE *out, const struct farm_summary *summary);
 void farm_report_probes(FILE *out, const struct farm_summary *summary);
 void farm_report_refusals(FILE *out, const struct farm_summary *summary);
 

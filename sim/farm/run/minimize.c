@@ -68,9 +68,9 @@ static int words_split(char *line, char *words[WORDS_MAX])
 /* A database is untrusted input, so its commands may only select a run. */
 static bool is_harmless(char *const *words, int count)
 {
-    static const char *const flags[] = {"--scenario",     "--seed",   "--nodes",
-                                        "--ops",          "--faults", "--io-errors",
-                                        "--crash-cycles", "--host",   "--file-system"};
+    static const char *const flags[] = {"--scenario",    "--seed",      "--nodes",        "--ops",
+                                        "--faults",      "--io-errors", "--crash-cycles", "--host",
+                                        "--file-system", "--known"};
     for (int i = 1; i < count; i++) {
         if (strcmp(words[i], "--unbounded") == 0)
             continue;

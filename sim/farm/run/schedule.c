@@ -72,14 +72,13 @@ static uint32_t retest_of(const struct farm_schedule *schedule, const struct far
 static bool is_planned(const struct farm_schedule *schedule, const struct farm_task *task)
 {
     const struct farm_arguments *arguments = schedule->arguments;
-    const uint64_t shards = arguments->shards;
-    const uint64_t shard = (task->seed % shards + shards - arguments->first % shards) % shards + 1;
 
-    if (task->scenario == NONE || shard != arguments->shard || task->seed > FARM_SEED_MAX)
+    if (task->scenario == NONE || task->seed > FARM_SEED_MAX ||
+        !farm_shard_owns(&schedule->lanes[task->scenario].shard, task->seed))
         return false;
     return arguments->for_ns != 0 ||
            (task->seed >= arguments->first &&
-            (task->seed - arguments->first) / shards < schedule->lanes[task->scenario].seeds);
+            task->seed - arguments->first < farm_seeds_whole(arguments, task->scenario));
 }
 
 /* A baseline's failures do not have their faults, so an entry with any kinds, or none, will do. */
@@ -102,6 +101,11 @@ static void read_retests(struct farm_schedule *schedule)
         retest.task.seed = (uint64_t)sqlite3_column_int64(rows, 1);
         if (!is_planned(schedule, &retest.task) || retest_of(schedule, &retest.task) != NONE)
             continue;
+        /* A seed that avoids would say nothing about a known failure. */
+        if (retest.known &&
+            avoidances_of(&schedule->arguments->scenarios[retest.task.scenario].options,
+                          retest.task.seed) != NULL)
+            continue;
         groups[schedule->retest_count] = sqlite3_column_int64(rows, 2);
         while (groups[retest.first] != groups[schedule->retest_count])
             retest.first++;
@@ -120,7 +124,10 @@ void farm_schedule_init(struct farm_schedule *schedule, const struct farm_argume
     for (uint32_t i = 0; i < arguments->scenario_count; i++) {
         const uint64_t last = arguments->ranged ? arguments->last : FARM_SEED_MAX;
         const uint64_t whole = timed ? last - arguments->first + 1 : farm_seeds_whole(arguments, i);
-        schedule->lanes[i].seeds = farm_seeds_share(whole, arguments->shard, arguments->shards);
+        schedule->lanes[i].shard = (struct farm_shard){
+            arguments->shard, arguments->shards, i,
+            farm_shard_block(&arguments->scenarios[i].options), arguments->first};
+        schedule->lanes[i].seeds = farm_shard_share(&schedule->lanes[i].shard, whole);
         schedule->lanes[i].favour = favour_of(schedule, i);
         schedule->total += timed ? 0 : schedule->lanes[i].seeds;
     }
@@ -197,9 +204,8 @@ static bool seed_take(struct farm_schedule *schedule, struct farm_task *task)
 {
     const struct farm_arguments *arguments = schedule->arguments;
     struct farm_lane *lane = &schedule->lanes[task->scenario];
-    const uint64_t base = arguments->first + arguments->shard - 1;
 
-    task->seed = base + lane->taken++ * arguments->shards;
+    task->seed = farm_shard_seed(&lane->shard, lane->taken++);
     if (arguments->for_ns == 0 || task->seed < lane->untried_end)
         return true;
     const struct farm_range tried =
@@ -207,7 +213,8 @@ static bool seed_take(struct farm_schedule *schedule, struct farm_task *task)
     lane->untried_end = tried.low;
     if (task->seed < tried.low)
         return true;
-    lane->taken = octo_min_u64((tried.high - base) / arguments->shards + 1, lane->seeds);
+    lane->taken = octo_min_u64(farm_shard_share(&lane->shard, tried.high - arguments->first + 1),
+                               lane->seeds);
     return false;
 }
 

@@ -1,10 +1,17 @@
 #include "sim/main/report/known.h"
 
+#include "common/text/text.h"
+#include "sim/base/host_memory.h"
+
 #include <errno.h>
 #include <fnmatch.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 
 #define BLANKS          " \t\r"
+#define AVOID           "avoid"
 #define WORD_BYTES      128u
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
@@ -99,6 +106,118 @@ static bool mistake_find(const char *at, char word[WORD_BYTES])
     return false;
 }
 
+/* ---- Plans to avoid -------------------------------------------------------------------------- */
+
+/* Returns the size of an entry's text up to its limits, without blanks at its end. */
+static int head_size(const char *text)
+{
+    int size = (int)strcspn(text, ";");
+
+    while (size > 0 && strchr(BLANKS, text[size - 1]) != NULL)
+        size--;
+    return size;
+}
+
+static bool plan_add(struct sim_known *known, const char *path, const struct sim_known_entry *entry,
+                     char error[SIM_KNOWN_ERROR_BYTES])
+{
+    const char *const name =
+        entry->text + strlen(AVOID) + strspn(entry->text + strlen(AVOID), BLANKS);
+    const char *const slash = name[0] != '/' ? strrchr(path, '/') : NULL;
+    const int size = head_size(name), folder = slash != NULL ? (int)(slash - path) + 1 : 0;
+    char whole[PATH_MAX], why[OCTO_PLAN_ERROR_BYTES] = "expected the path of a minimized plan";
+    struct stat status;
+
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        (void)snprintf(why, sizeof why, "replay commands need this line in a regular file");
+    } else if (known->plan_count == AVOIDANCES_MAX) {
+        (void)snprintf(why, sizeof why, "a file has at most %u such lines", AVOIDANCES_MAX);
+    } else if (size > 0 &&
+               (size_t)snprintf(whole, sizeof whole, "%.*s%.*s", folder, path, size, name) <
+                   sizeof whole &&
+               sim_known_plan_read(&known->plans[known->plan_count], whole, why)) {
+        known->plans[known->plan_count++].line = entry->line;
+        return true;
+    }
+    (void)snprintf(error, SIM_KNOWN_ERROR_BYTES, "%.120s:%u: cannot avoid '%.*s': %s", path,
+                   entry->line, size < 100 ? size : 100, name, why);
+    return false;
+}
+
+static const struct sim_known_plan *plan_of(const struct sim_known *known,
+                                            const struct sim_known_entry *entry)
+{
+    for (uint32_t i = 0; i < known->plan_count; i++) {
+        if (known->plans[i].line == entry->line)
+            return &known->plans[i];
+    }
+    return NULL;
+}
+
+/* A run's faults are not known in advance, so only the limits `scenario` count. */
+static bool plan_applies(const struct sim_known_plan *plan, const char *at, const char *scenario)
+{
+    char word[WORD_BYTES];
+    bool limited = false, holds = true;
+
+    while (holds && (at = strchr(at, ';')) != NULL) {
+        at++;
+        if (!word_next(&at, word) || strcmp(word, "scenario") != 0)
+            continue;
+        limited = true;
+        for (holds = false; word_next(&at, word);)
+            holds |= fnmatch(word, scenario, 0) == 0;
+    }
+    return limited ? holds : strcmp(plan->scenario, scenario) == 0;
+}
+
+static void rule_give(struct programs *programs, const struct avoidance *rule, const char *path)
+{
+    if (programs->avoided == NULL)
+        programs->avoided = calloc(1, sizeof *programs->avoided);
+    host_memory_require(programs->avoided != NULL);
+    octo_assert(programs->avoided != NULL && programs->avoided->count < AVOIDANCES_MAX);
+    programs->avoided->path = path;
+    programs->avoided->items[programs->avoided->count++] = *rule;
+}
+
+void sim_known_avoid(const struct sim_known *known, const char *path,
+                     const struct octo_scenario *scenarios, uint32_t count, const char *teller)
+{
+    char text[AVOIDANCE_TEXT_BYTES];
+
+    for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
+        const struct sim_known_plan *const plan = plan_of(known, &entry);
+        bool applies = false;
+        for (uint32_t i = 0; plan != NULL && i < count; i++) {
+            struct programs *const programs = programs_of(&scenarios[i].options);
+            if (programs == NULL || !plan_applies(plan, entry.text, scenarios[i].name))
+                continue;
+            rule_give(programs, &plan->rule, path);
+            applies = true;
+        }
+        if (teller != NULL && applies)
+            octo_complain_as(teller, "note: most seeds avoid %s: %s", plan->rule.name,
+                             avoidance_text(&plan->rule, text));
+        else if (teller != NULL && plan != NULL)
+            octo_complain_as(teller,
+                             "note: no seed avoids %s, which is for another scenario; "
+                             "'; scenario NAMES' at the end of its line names others",
+                             plan->rule.name);
+    }
+}
+
+bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario,
+                          const char *teller, char error[SIM_KNOWN_ERROR_BYTES])
+{
+    static struct sim_known known;
+
+    if (!sim_known_read(&known, path, error))
+        return false;
+    sim_known_avoid(&known, path, scenario, 1, teller);
+    return true;
+}
+
 /* ---- Entries --------------------------------------------------------------------------------- */
 
 bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KNOWN_ERROR_BYTES])
@@ -122,6 +241,9 @@ bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KN
     lines_split(known);
     for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
         char word[WORD_BYTES];
+        if (strcspn(entry.text, BLANKS ";") == strlen(AVOID) &&
+            strncmp(entry.text, AVOID, strlen(AVOID)) == 0 && !plan_add(known, path, &entry, error))
+            return false;
         if (!mistake_find(entry.text, word))
             continue;
         (void)snprintf(
@@ -173,7 +295,7 @@ static bool pattern_matches(const char *pattern, const char *signature)
     return fnmatch(pattern, signature, 0) == 0 || sim_signatures_equal(pattern, signature);
 }
 
-static bool matches(const char *entry, const char *signature, const struct sim_known_run *run)
+static bool text_matches(const char *entry, const char *signature, const struct sim_known_run *run)
 {
     const char *const limits = strchr(entry, ';');
     char text[SIM_PLAIN_BYTES];
@@ -184,18 +306,27 @@ static bool matches(const char *entry, const char *signature, const struct sim_k
         sim_signature_oldest(signature, text);
         return pattern_matches(entry, signature) || pattern_matches(entry, text);
     }
-    int size = (int)(limits - entry);
-    while (size > 0 && strchr(BLANKS, entry[size - 1]) != NULL)
-        size--;
-    return (size_t)snprintf(text, sizeof text, "%.*s", size, entry) < sizeof text &&
+    return (size_t)snprintf(text, sizeof text, "%.*s", head_size(entry), entry) < sizeof text &&
            pattern_matches(text, signature) && limits_hold(limits, run);
+}
+
+static bool matches(const struct sim_known *known, const struct sim_known_entry *entry,
+                    const char *signature, const struct sim_known_run *run)
+{
+    const struct sim_known_plan *const plan = plan_of(known, entry);
+
+    if (plan == NULL)
+        return text_matches(entry->text, signature, run);
+    return run != NULL && sim_signatures_equal(plan->rule.signature, signature) &&
+           plan_applies(plan, entry->text, run->scenario) &&
+           limits_hold(entry->text + strcspn(entry->text, ";"), run);
 }
 
 bool sim_known_lists(const struct sim_known *known, const char *signature,
                      const struct sim_known_run *run)
 {
     for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
-        if (matches(entry.text, signature, run))
+        if (matches(known, &entry, signature, run))
             return true;
     }
     return false;
@@ -207,7 +338,7 @@ bool sim_known_use(struct sim_known *known, const char *signature, const struct 
 
     for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
         const size_t at = (size_t)(entry.text - known->text);
-        if (!matches(entry.text, signature, run))
+        if (!matches(known, &entry, signature, run))
             continue;
         known->used[at / 8] |= (uint8_t)(1u << at % 8);
         listed = true;

@@ -6,10 +6,14 @@
  * ignored. No signature has a semicolon, so limits follow after one, and all must hold:
  *
  *     consistency: lost; scenario restarts, upgrades; faults kill, crash-*
- */
+ *
+ * An entry `avoid PLAN` stands for the signature of a minimized plan, whose path counts from the
+ * file's folder. Without a limit `scenario`, it applies to the scenario of that plan. Most seeds
+ * there go around the defect. */
 #ifndef OCTO_SIM_MAIN_REPORT_KNOWN_H
 #define OCTO_SIM_MAIN_REPORT_KNOWN_H
 
+#include "sim/plan/avoidance.h"
 #include "sim/sim.h"
 
 #include <stdio.h>
@@ -18,11 +22,18 @@
 #define SIM_KNOWN_ERROR_BYTES 512u
 #define SIM_KNOWN_NO_FAULT    "none"
 
+struct sim_known_plan {
+    uint32_t line; /* of its entry */
+    char scenario[OCTO_SCENARIO_NAME_BYTES];
+    struct avoidance rule;
+};
+
 /* This has no pointers, because processes share it. A zeroed one has no entries. */
 struct sim_known {
     char text[SIM_KNOWN_BYTES];        /* the lines, each ended by '\0' */
     uint8_t used[SIM_KNOWN_BYTES / 8]; /* a bit for the first byte of each entry */
-    uint32_t size;
+    uint32_t size, plan_count;
+    struct sim_known_plan plans[AVOIDANCES_MAX];
 };
 
 struct sim_known_entry {
@@ -34,6 +45,19 @@ struct sim_known_entry {
 /* sim_known_read reads a file. If that fails, it returns false and says why in `error`. */
 bool sim_known_read(struct sim_known *known, const char *path,
                     char error[SIM_KNOWN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* sim_known_plan_read (known_plan.c) fills all of *plan but its line, or says why it cannot. */
+bool sim_known_plan_read(struct sim_known_plan *plan, const char *path,
+                         char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* sim_known_avoid makes the seeds of these scenarios avoid the plans that apply to each, until the
+ * process ends. `path` names the file in replay commands, and must last as long. Unless `teller` is
+ * NULL, a note of that program says what each entry does. sim_known_avoid_file first reads the
+ * file, and fails like sim_known_read. */
+void sim_known_avoid(const struct sim_known *known, const char *path,
+                     const struct octo_scenario *scenarios, uint32_t count, const char *teller);
+bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario,
+                          const char *teller, char error[SIM_KNOWN_ERROR_BYTES]) OCTO_MUST_USE;
 
 /* This is what the limits of an entry ask about. */
 struct sim_known_run {

@@ -36,7 +36,7 @@ void sim_observations_table(FILE *out, const struct observations *all, enum obse
 {
     uint32_t count;
     const struct observation *const items = observations_of(all, kind, &count);
-    const int columns = kind == OBSERVED_PROBE ? 22 : 40;
+    const int columns = kind == OBSERVED_PROBE ? 22 : kind == OBSERVED_AVOIDED ? 58 : 40;
 
     if (count > 0)
         fprintf(out, "%*s%s\n", indent, "", observation_heading(kind));
@@ -116,17 +116,22 @@ void sim_observations_tables(FILE *out, const struct observations *all, int inde
     sim_assertions_print(out, all, indent);
 }
 
+void sim_observations_map(struct octo_json *object, const struct observations *all,
+                          enum observation_kind kind)
+{
+    uint32_t count;
+    const struct observation *const items = observations_of(all, kind, &count);
+    struct octo_json map = octo_json_open(object, observation_key(kind));
+    for (uint32_t i = 0; i < count; i++)
+        octo_json_number(&map, items[i].name, items[i].count);
+    octo_json_close(&map);
+}
+
 void sim_observations_json(struct octo_json *object, const struct observations *all)
 {
     sim_operations_json(object, all);
-    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVATION_KIND_COUNT; kind++) {
-        uint32_t count;
-        const struct observation *const items = observations_of(all, kind, &count);
-        struct octo_json map = octo_json_open(object, observation_key(kind));
-        for (uint32_t i = 0; i < count; i++)
-            octo_json_number(&map, items[i].name, items[i].count);
-        octo_json_close(&map);
-    }
+    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVATION_KIND_COUNT; kind++)
+        sim_observations_map(object, all, kind);
     const struct assertion_list *const list = assertions_list(&all->assertions);
     octo_json_number(object, "assertions", list->count);
     struct octo_json names = octo_json_open_list(object, "never_held");

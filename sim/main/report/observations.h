@@ -30,4 +30,8 @@ void sim_assertions_print(FILE *out, const struct observations *all, int indent)
 /* sim_observations_json adds a map from names to counts for each kind, and the assertions. */
 void sim_observations_json(struct octo_json *object, const struct observations *all);
 
+/* sim_observations_map adds the object of one kind. */
+void sim_observations_map(struct octo_json *object, const struct observations *all,
+                          enum observation_kind kind);
+
 #endif

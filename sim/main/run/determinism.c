@@ -1,5 +1,6 @@
 #include "sim/main/run/determinism.h"
 
+#include "sim/main/report/known.h"
 #include "sim/machine/guard.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/base/child.h"
@@ -243,7 +244,12 @@ bool sim_determinism_witness(const struct sim_program *program, int *status)
         return true;
     }
     FILE *pipe = fdopen(descriptor, "wb");
-    if (pipe == NULL)
+    const struct sim_arguments *const arguments = &program->arguments;
+    char error[SIM_KNOWN_ERROR_BYTES];
+    if (arguments->many && arguments->known != NULL && programs_of(&arguments->options) != NULL &&
+        !sim_known_avoid_file(arguments->known, &arguments->scenario, NULL, error))
+        sim_complain(program, "%s", error);
+    else if (pipe == NULL)
         sim_complain(program, WITNESS_VARIABLE " is set, but its pipe is not there");
     else
         *status = witness_run(program, pipe, seed, (const void *)apart);

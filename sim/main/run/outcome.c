@@ -5,6 +5,7 @@
 #include "sim/engine/registry.h"
 #include "sim/faults/exempt.h"
 #include "sim/main/isolation/supervisor.h"
+#include "sim/plan/avoidance.h"
 #include "sim/scenario/programs.h"
 #include "common/command/command.h"
 
@@ -162,6 +163,16 @@ __attribute__((format(printf, 2, 3))) static void line_add(struct command_text *
     line->used += (size_t)size;
 }
 
+static void known_add(struct command_text *line, const struct avoidances *avoided)
+{
+    char word[500];
+
+    if (avoided == NULL)
+        return;
+    shell_word(avoided->path, word, sizeof word);
+    line_add(line, SIM_REPLAY_AVOIDS "%s", word);
+}
+
 /* Options that have their default values are omitted. */
 void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
                      char *out)
@@ -195,6 +206,7 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         usual = arguments->scenario.options;
         shell_word(arguments->scenario_name, word, sizeof word);
         line_add(&line, " --scenario %s", word);
+        known_add(&line, avoidances_of(options, options->seed));
     }
     line_add(&line, " --seed %llu --nodes %u", (unsigned long long)options->seed,
              options->node_count);

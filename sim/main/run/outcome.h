@@ -77,9 +77,11 @@ const char *sim_excuse_text(enum octo_excuse excuse);
 
 /* sim_replay_text writes the command line that repeats a run with these options, or the plan that
  * was given, quoted for a shell. */
-#define SIM_REPLAY_BYTES  7680u /* Nearly all of it is for --env. */
+#define SIM_REPLAY_BYTES  8192u /* Nearly all of it is for --env. */
 /* The command line of a seed ends like this if and only if the run has servers. */
 #define SIM_REPLAY_SERVER " --host server"
+/* It has this if and only if the seed avoids known defects. */
+#define SIM_REPLAY_AVOIDS " --known "
 void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
                      char *out);
 

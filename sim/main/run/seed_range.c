@@ -319,9 +319,12 @@ enum sim_exit sim_many(const struct sim_program *program)
     many->seed = program->arguments.first;
     many->begin_ns = sim_clock_ns();
     many->shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
-    const enum sim_exit status = sim_groups_read(program, &many->groups)
-                                     ? sim_crash_supervise(program, run_and_sum, many)
-                                     : SIM_EXIT_USAGE;
+    const bool read = sim_groups_read(program, &many->groups);
+    if (read)
+        sim_known_avoid(&many->groups.known, program->arguments.known, &program->arguments.scenario,
+                        1, program->arguments.quiet ? NULL : program->name);
+    const enum sim_exit status =
+        read ? sim_crash_supervise(program, run_and_sum, many) : SIM_EXIT_USAGE;
     sim_shared_unmap(many, sizeof *many);
     return status;
 }

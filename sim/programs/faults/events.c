@@ -1,6 +1,7 @@
 /* This passes what nodes do to the triggers, the policies and the table of exits. */
 #include "sim/faults/timed.h"
 #include "sim/programs/debug/debug.h"
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/state.h"
 #include "sim/world/survey.h"
 
@@ -15,7 +16,7 @@ static bool run_hears(const struct octo_world *world, enum event_kind kind, bool
 
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
 {
-    return run_hears(world, kind, before) || follow_hears(world);
+    return run_hears(world, kind, before) || follow_hears(world) || avoid_hears(world, kind);
 }
 
 static uint32_t rank_of(const struct octo_world *world, octo_node_id id)
@@ -55,6 +56,8 @@ void event_tell(struct octo_world *world, const struct node_event *event)
         exits_listen(world, event->node, event->text);
     if (follow_hears(world) && follows_setup(world, event))
         followed.listener->event(event, rank_of(world, event->node));
+    if (avoid_hears(world, event->kind) && follows_setup(world, event))
+        avoid_listen(world, event, rank_of(world, event->node));
     if (!run_hears(world, event->kind, event->before))
         return;
     triggers_tell(world, event);

@@ -1,5 +1,6 @@
 /* This checks, records, counts and applies each fault of programs (injector.h). */
 #include "sim/faults/schedule.h"
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/state.h"
 #include "sim/world/network.h"
 
@@ -294,9 +295,12 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
 
     if (obstacle != NULL)
         return obstacle;
+    if (avoid_prevents(world, fault))
+        return "it would lead to a known defect";
     /* Only the attempt shows whether a mapped file has unsynced stores. */
     if (fault->action == OCTO_SIM_DAMAGE && !damage_apply(world, fault))
         return "the sector holds no data that is synced";
+    avoid_note(world, fault);
     if (fault->origin <= FROM_PLAN)
         line_record(world, fault);
     if (fault->aim[0] != '\0')

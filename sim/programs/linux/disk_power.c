@@ -43,6 +43,7 @@ struct disk *disk_next(struct computer *computer, const struct disk *disk)
     if (next != NULL) {
         next->computer = computer;
         next->volume.host = computer->disk->volume.host;
+        next->volume.veto = computer->disk->volume.veto;
     }
     return next;
 }

@@ -1,0 +1,319 @@
+/* This derives a rule from a minimized plan, and puts it into words (avoidance.h). */
+#include "sim/plan/avoidance.h"
+
+#include "sim/plan/file_words.h"
+#include "sim/plan/parse.h"
+#include "sim/plan/waits.h"
+
+#define PLAIN_EVERY 8u          /* One seed in so many avoids nothing. */
+#define REACH_NS    OCTO_SECOND /* The minimizer anchors no fault at an earlier event. */
+
+/* The place in a group selects a seed's strategy, so it differs between groups. */
+const struct avoidances *avoidances_of(const struct octo_sim_options *options, uint64_t seed)
+{
+    const struct programs *const programs = programs_of(options);
+
+    if (programs == NULL || (seed + octo_mix(programs_start_group(seed))) % PLAIN_EVERY == 0)
+        return NULL;
+    return programs->avoided;
+}
+
+/* ---- Lines ----------------------------------------------------------------------------------- */
+
+/* Returns AVOIDED_COUNT unless the line is a timed fault. A power loss that loses nothing could as
+ * well be a kill. */
+static enum avoided_fault fault_of(const struct octo_plan_line *line)
+{
+    if (!line->timed || line->none)
+        return AVOIDED_COUNT;
+    switch ((int)line->key.purpose) {
+    case OCTO_DECIDE_CRASH:
+        if (line->fault == OCTO_FAULT_POWER_LOSS && !plan_line_has(line, VALUE_LOSES))
+            return AVOIDED_POWER_LOSS;
+        return line->fault == OCTO_FAULT_TERMINATE ? AVOIDED_SHUTDOWN : AVOIDED_CRASH;
+    case OCTO_DECIDE_DAMAGE:
+        return line->fault == OCTO_FAULT_DISK_FULL   ? AVOIDED_FULL_DISK
+               : line->fault == OCTO_FAULT_DISK_SLOW ? AVOIDED_SLOW_DISK
+               : line->fault == OCTO_FAULT_DISK_WIPE ? AVOIDED_WIPE
+                                                     : AVOIDED_ROT;
+    case OCTO_DECIDE_PAUSE:
+        return AVOIDED_PAUSE;
+    case OCTO_DECIDE_PARTITION:
+        return AVOIDED_PARTITION;
+    case OCTO_DECIDE_ACTION:
+        return AVOIDED_ACTION;
+    case OCTO_DECIDE_RELEASE:
+        return AVOIDED_RELEASE;
+    case OCTO_DECIDE_CLIENT_FAULT:
+        return AVOIDED_CLIENT;
+    default:
+        return AVOIDED_COUNT;
+    }
+}
+
+static bool is_crash_at_io(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_CRASH_AT_IO && !line->none;
+}
+
+/* Returns the one node that a fault hits, or 0. */
+static octo_node_id victim_of(const struct octo_plan_line *line)
+{
+    return fault_of(line) == AVOIDED_PARTITION || line->key.actor > OCTO_SIM_NODES_MAX
+               ? 0
+               : line->key.actor;
+}
+
+static void fault_take(const struct octo_plan *plan, const struct octo_plan_line *line,
+                       struct avoidance *out)
+{
+    const struct programs_role *const role =
+        victim_of(line) != 0 ? programs_role(programs_of(&plan->options), victim_of(line)) : NULL;
+    char name[PLAN_PATTERN_BYTES];
+
+    out->fault = fault_of(line);
+    (void)snprintf(out->role, sizeof out->role, "%s", role != NULL ? role->name : "");
+    (void)snprintf(out->action, sizeof out->action, "%.31s",
+                   plan_line_text(plan->data, line, VALUE_NAME, name));
+}
+
+/* `path=` is the end of a path, whose digits are mostly a counter. */
+static void files_put(struct plan_text *text, const struct octo_plan_line *line)
+{
+    char buffer[FS_TAG_BYTES];
+    const char *tail = simfs_tag_text(line->key.identity[0], buffer);
+
+    if (tail == NULL || strlen(tail) == FS_TAG_BYTES - 1)
+        plan_put(text, "*");
+    for (; tail != NULL && *tail != '\0'; tail++) {
+        if (isdigit((unsigned char)*tail))
+            plan_put(text, "[0-9]");
+        else
+            plan_put(text, "%c", *tail);
+    }
+}
+
+/* ---- The rules ------------------------------------------------------------------------------- */
+
+static bool loss_derive(const struct octo_plan *plan, const struct octo_plan_line *line,
+                        struct avoidance *out)
+{
+    struct plan_text text = {out->files, sizeof out->files, 0};
+    const char *word = NULL;
+
+    (void)plan_line_text(plan->data, line, VALUE_LOSES, out->files);
+    if (line->key.purpose == OCTO_DECIDE_FILE_LOST)
+        word = line->key.detail == FS_DETAIL + OCTO_FS_OPEN ? "create"
+                                                            : simfs_detail_text(line->key.detail);
+    else if (line->key.purpose == OCTO_DECIDE_FILE_KEPT && plan_line_has(line, VALUE_HOW) &&
+             plan_line_value(line, VALUE_HOW) != 0)
+        word = "torn";
+    if (word != NULL) {
+        plan_put(&text, "%s ", word);
+        files_put(&text, line);
+    }
+    out->rule = AVOID_LOSS;
+    return !line->none && out->files[strspn(out->files, ", ")] != '\0';
+}
+
+static enum avoided_node node_of(const struct octo_plan_line *wait, const struct trigger *trigger,
+                                 octo_node_id victim)
+{
+    const uint32_t nodes = wait->key.actor != 0 ? 1u << wait->key.actor : trigger->nodes;
+
+    if (victim == 0 || __builtin_popcount(nodes) != 1)
+        return ON_ANY_NODE;
+    return nodes == 1u << victim ? ON_THAT_NODE : ON_ANOTHER_NODE;
+}
+
+/* Of several waits in a row, the first has the rare event, and the others only count from it. A
+ * wait for an election or an answer mostly sets the scene, so any other event is preferred. */
+static bool window_derive(const struct octo_plan *plan, uint32_t index, struct avoidance *out)
+{
+    const struct octo_plan_line *const fault = &plan->lines[index];
+    struct trigger trigger;
+
+    while (index-- > 0 && fault_of(&plan->lines[index]) == AVOIDED_COUNT) {
+        const struct octo_plan_line *const wait = &plan->lines[index];
+        if (!plan_line_is_wait(wait) || fault->at_ns - wait->at_ns > REACH_NS ||
+            plan_line_trigger(&plan->options, plan->data, wait, &trigger) != NULL ||
+            trigger.kind == EVENT_SERVING ||
+            (out->event.kind != EVENT_NONE &&
+             (trigger.kind == EVENT_LEADER || trigger.kind == EVENT_OPERATION)))
+            continue;
+        out->node = node_of(wait, &trigger, victim_of(fault));
+        out->event = trigger;
+        out->event.nodes = UINT32_MAX;
+        out->event.count = 1;
+        out->event.delay_ns += fault->at_ns - wait->at_ns;
+    }
+    out->rule = AVOID_WINDOW;
+    fault_take(plan, fault, out);
+    return out->event.kind != EVENT_NONE;
+}
+
+static void operation_derive(const struct octo_plan_line *line, struct avoidance *out)
+{
+    out->rule = AVOID_OPERATION;
+    out->operation = line->key.detail;
+    files_put(&(struct plan_text){out->files, sizeof out->files, 0}, line);
+}
+
+/* Returns how many faults still last at this one. */
+static uint32_t combination_derive(const struct octo_plan *plan, const struct octo_plan_line *fault,
+                                   struct avoidance *out)
+{
+    uint32_t lasting = 0;
+
+    out->rule = AVOID_COMBINATION;
+    out->early = plan->options.tuning.engine_values[PROGRAMS_START] == PROGRAMS_START_FAULTY;
+    fault_take(plan, fault, out);
+    for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
+         line++) {
+        const enum avoided_fault family = avoided_family(fault_of(line));
+        const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
+        if (!line->timed || line->at_ns + (line >= fault) > fault->at_ns)
+            continue;
+        out->early &= !plan_line_is_wait(line) && line->key.purpose != OCTO_PLAN_OP;
+        if (family == AVOIDED_COUNT)
+            continue;
+        out->begun[family]++;
+        if (plan_line_has(line, length) &&
+            line->at_ns + plan_line_value(line, length) > fault->at_ns) {
+            out->lasting[family]++;
+            lasting++;
+        }
+    }
+    return lasting;
+}
+
+/* Later lines come first, because the earlier ones mostly set the scene. */
+static bool rule_derive(const struct octo_plan *plan, struct avoidance *out)
+{
+    static const struct avoidance none;
+    uint32_t most = 0;
+
+    for (uint32_t i = plan->count; i-- > 0; *out = none) {
+        if (loss_derive(plan, &plan->lines[i], out))
+            return true;
+    }
+    for (uint32_t i = plan->count; i-- > 0; *out = none) {
+        if (is_crash_at_io(&plan->lines[i])) {
+            operation_derive(&plan->lines[i], out);
+            return true;
+        }
+        if (fault_of(&plan->lines[i]) != AVOIDED_COUNT && window_derive(plan, i, out))
+            return true;
+    }
+    /* The more faults overlap, the rarer is the combination. */
+    for (uint32_t i = 0; i < plan->count; i++) {
+        struct avoidance one = none;
+        if (fault_of(&plan->lines[i]) == AVOIDED_COUNT)
+            continue;
+        const uint32_t lasting = combination_derive(plan, &plan->lines[i], &one);
+        if (lasting >= most) {
+            most = lasting;
+            *out = one;
+        }
+    }
+    return out->rule == AVOID_COMBINATION;
+}
+
+const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out)
+{
+    uint32_t faults = 0;
+
+    *out = (struct avoidance){.early = false};
+    if (programs_of(&plan->options) == NULL)
+        return "it is no plan of programs; list its signature instead";
+    if (plan->expect[0] == '\0')
+        return "it has no line 'expect', so it shows no failure";
+    for (uint32_t i = 0; i < plan->count; i++)
+        faults += fault_of(&plan->lines[i]) != AVOIDED_COUNT || is_crash_at_io(&plan->lines[i]);
+    if (plan->base != OCTO_BASE_CALM)
+        return "its faults come from its seed; minimize it with octo-min";
+    if (faults > AVOIDANCE_FAULTS_MAX)
+        return "it has more than 16 faults; minimize it with octo-min";
+    if (!rule_derive(plan, out))
+        return "it needs no crash, partition or the like that a seed could leave out; list its "
+               "signature instead";
+    memcpy(out->signature, plan->expect, sizeof out->signature);
+    return NULL;
+}
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+#define AVOIDED_NOUN(name, noun) noun,
+static const char *const nouns[AVOIDED_COUNT] = {AVOIDED_FAULTS(AVOIDED_NOUN)};
+#undef AVOIDED_NOUN
+
+static void fault_put(struct plan_text *text, const struct avoidance *avoidance)
+{
+    plan_put(text, "no %s", nouns[avoidance->fault]);
+    if (avoidance->action[0] != '\0')
+        plan_put(text, " '%s'", avoidance->action);
+    if (avoidance->role[0] != '\0')
+        plan_put(text, " in the role %s", avoidance->role);
+}
+
+static void window_put(struct plan_text *text, const struct avoidance *avoidance)
+{
+    static const char *const nodes[] = {[ON_ANY_NODE] = "",
+                                        [ON_THAT_NODE] = " on that node",
+                                        [ON_ANOTHER_NODE] = " on another node"};
+    struct trigger event = avoidance->event;
+    char words[PLAN_PATTERN_BYTES];
+
+    event.delay_ns = 0;
+    trigger_write(&event, words, sizeof words);
+    plan_put(text, "%s, ", words);
+    fault_put(text, avoidance);
+    plan_put(text, "%s for a moment", nodes[avoidance->node]);
+    if (avoidance->event.delay_ns != 0) {
+        plan_put(text, " and ");
+        plan_duration_put(text, 2 * avoidance->event.delay_ns);
+    }
+}
+
+static void counts_put(struct plan_text *text, const char *before, const uint8_t *counts,
+                       const uint8_t *without)
+{
+    for (enum avoided_fault fault = 0; fault < AVOIDED_COUNT; fault++) {
+        const int count = counts[fault] - (without != NULL ? without[fault] : 0);
+        if (count == 0)
+            continue;
+        plan_put(text, "%s%s %s", before, strchr("ae", nouns[fault][0]) != NULL ? "an" : "a",
+                 nouns[fault]);
+        if (count > 1)
+            plan_put(text, " (%d times)", count);
+        before = " and ";
+    }
+}
+
+const char *avoidance_text(const struct avoidance *avoidance, char text[AVOIDANCE_TEXT_BYTES])
+{
+    struct plan_text out = {text, AVOIDANCE_TEXT_BYTES, 0};
+    const char *const operation = simfs_detail_text(avoidance->operation);
+
+    switch (avoidance->rule) {
+    case AVOID_LOSS:
+        plan_put(&out, "no loss of \"%s\"", avoidance->files);
+        break;
+    case AVOID_WINDOW:
+        window_put(&out, avoidance);
+        break;
+    case AVOID_OPERATION:
+        plan_put(&out, "no power loss at \"%s %s\"",
+                 operation != NULL ? operation
+                                   : octo_disk_kind_text((enum octo_disk_kind)avoidance->operation),
+                 avoidance->files);
+        break;
+    case AVOID_COMBINATION:
+        fault_put(&out, avoidance);
+        counts_put(&out, " during ", avoidance->lasting, NULL);
+        counts_put(&out, " after ", avoidance->begun, avoidance->lasting);
+        plan_put(&out, "%s", avoidance->early ? " before the cluster serves" : "");
+        break;
+    }
+    return text;
+}

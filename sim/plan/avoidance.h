@@ -1,0 +1,86 @@
+/* How seeds of programs go around a known defect. Private to sim/.
+ *
+ * A minimized plan needs each of its faults, so preventing one is enough. The rule is the first of
+ * these that the plan has, which is the narrowest:
+ *
+ *     rule         the plan has                  seeds do not
+ *     loss         a power loss that names what  lose or damage those changes
+ *                  it loses
+ *     window       a fault behind a wait         inject that kind shortly after that event
+ *     operation    a line `crash-at-io`          cut the power at that operation on such a file
+ *     combination  only faults at fixed times    inject one kind after and during the others
+ *
+ * Only what a seed draws is prevented, so a recorded plan replays without any rule. */
+#ifndef OCTO_SIM_PLAN_AVOIDANCE_H
+#define OCTO_SIM_PLAN_AVOIDANCE_H
+
+#include "sim/plan/values.h"
+#include "sim/scenario/programs.h"
+
+#define AVOIDANCES_MAX       32u
+#define AVOIDANCE_FAULTS_MAX 16u /* A plan with more is not minimized. */
+#define AVOIDANCE_TEXT_BYTES 640u
+
+/* The table lists (name, noun). A power loss is also a crash. */
+/* clang-format off */
+#define AVOIDED_FAULTS(F) \
+    F(CRASH, "crash") F(POWER_LOSS, "power loss") F(SHUTDOWN, "shutdown") F(PAUSE, "pause") \
+    F(PARTITION, "partition") F(FULL_DISK, "full disk") F(SLOW_DISK, "slow disk") \
+    F(WIPE, "erased disk") F(ROT, "damaged sector") F(ACTION, "action") \
+    F(RELEASE, "change of release") F(CLIENT, "fault of a client")
+/* clang-format on */
+enum avoided_fault {
+#define AVOIDED_ENUM(name, noun) AVOIDED_##name,
+    AVOIDED_FAULTS(AVOIDED_ENUM)
+#undef AVOIDED_ENUM
+        AVOIDED_COUNT,
+};
+
+enum avoidance_rule { AVOID_LOSS = 1, AVOID_WINDOW, AVOID_OPERATION, AVOID_COMBINATION };
+
+/* This has no pointers, because processes share it. */
+struct avoidance {
+    char name[32];                        /* of the plan's file, in reports */
+    char signature[OCTO_SIGNATURE_BYTES]; /* of its failure */
+    enum avoidance_rule rule;
+    char files[PLAN_PATTERN_BYTES]; /* LOSS: as `loses=`; OPERATION: one pattern */
+    uint8_t operation;              /* OPERATION: the detail of a CRASH_AT_IO decision */
+
+    /* WINDOW and COMBINATION prevent this fault. An empty name matches all. */
+    enum avoided_fault fault;
+    char role[PROGRAMS_NAME_BYTES], action[PROGRAMS_NAME_BYTES];
+
+    /* WINDOW: the plan's fault came delay_ns after this event, on such a node. */
+    struct trigger event;
+    enum avoided_node { ON_ANY_NODE, ON_THAT_NODE, ON_ANOTHER_NODE } node;
+
+    /* COMBINATION: so many faults had begun, and so many of those still lasted. */
+    uint8_t begun[AVOIDED_COUNT], lasting[AVOIDED_COUNT];
+    bool early; /* The cluster did not serve yet. */
+};
+
+/* These apply to one scenario. `path` is the file of --known, as a replay command names it. */
+struct avoidances {
+    const char *path;
+    uint32_t count;
+    struct avoidance items[AVOIDANCES_MAX];
+};
+
+static inline enum avoided_fault avoided_family(enum avoided_fault fault)
+{
+    return fault == AVOIDED_POWER_LOSS ? AVOIDED_CRASH : fault;
+}
+
+/* avoidance_derive fills all of *out but its name. It returns NULL, or a static text that says why
+ * the plan gives no rule. */
+const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out);
+
+/* avoidance_text says in words what is prevented, and returns `text`. Rules that differ have
+ * different texts. */
+const char *avoidance_text(const struct avoidance *avoidance, char text[AVOIDANCE_TEXT_BYTES]);
+
+/* avoidances_of returns what a seed avoids with the options of any host, or NULL for nothing. Two
+ * seeds of each start group avoid nothing, so that the defects still show. */
+const struct avoidances *avoidances_of(const struct octo_sim_options *options, uint64_t seed);
+
+#endif

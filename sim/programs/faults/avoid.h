@@ -1,0 +1,24 @@
+/* This keeps a seed away from known defects, by the rules of sim/plan/avoidance.h. It never
+ * prevents a step, a line of a plan, or a fault that `require` still lacks. Private to
+ * sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_FAULTS_AVOID_H
+#define OCTO_SIM_PROGRAMS_FAULTS_AVOID_H
+
+#include "sim/programs/faults/injector.h"
+
+/* avoid_create follows the creation of the computers. False: the arena is full. */
+bool avoid_create(struct octo_world *world) OCTO_MUST_USE;
+
+/* avoid_hears says whether avoid_listen needs a kind of event. */
+bool avoid_hears(const struct octo_world *world, enum event_kind kind);
+void avoid_listen(struct octo_world *world, const struct node_event *event, uint32_t rank);
+
+/* avoid_prevents is asked about each fault that has no obstacle, and counts those for which it
+ * returns true. avoid_note is told of those that are applied. */
+bool avoid_prevents(struct octo_world *world, const struct fault *fault);
+void avoid_note(struct octo_world *world, const struct fault *fault);
+
+/* avoid_observe says whether the run avoided anything, and whether it met a defect all the same. */
+void avoid_observe(const struct octo_world *world, struct observations *out);
+
+#endif

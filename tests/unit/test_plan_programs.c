@@ -1,0 +1,156 @@
+/* Plans of programs: their values as text, and the rules by which seeds avoid them. */
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "sim/plan/avoidance.h"
+#include "sim/plan/waits.h"
+
+#define HEAD                                                                               \
+    "octo-plan 2\nscenario none.yaml\n| name: test\n| summary: a test\n| host: programs\n" \
+    "| programs:\n|   node: sleep 9\n|   check: ls\n"
+#define FAILS HEAD "expect crash: #\n"
+#define KILL  "crash by=n1 time=2s fault=kill down=1s\n"
+
+static const char *unsupported(void)
+{
+    return NULL;
+}
+
+static uint64_t processor(void)
+{
+    return 1;
+}
+
+static struct octo_plan plan_of(const char *text)
+{
+    static const struct programs_support support = {.unsupported = unsupported,
+                                                    .processor = processor};
+    char error[OCTO_PLAN_ERROR_BYTES] = "";
+    FILE *const file = fmemopen((void *)(uintptr_t)text, strlen(text), "r");
+    struct octo_plan plan;
+
+    programs_support_use(&support);
+    cr_assert(octo_plan_read(&plan, file, error), "%s: %s", text, error);
+    (void)fclose(file);
+    return plan;
+}
+
+static void text_check(const struct octo_plan *plan, uint32_t line, enum plan_value name,
+                       const char *wanted)
+{
+    char text[PLAN_PATTERN_BYTES];
+
+    cr_assert_str_eq(plan_line_text(plan->data, &plan->lines[line], name, text), wanted);
+}
+
+Test(plan_programs, waits_and_preemptions_survive_text)
+{
+    struct octo_plan first = plan_of(
+        HEAD "wait by=n2 time=1.5s from=250ms leader=n3 "
+             "trigger=\"5ms after the leader prints 'a \\\"b\\\" #1' for the 3rd time\"\n"
+             "crash by=n2 time=2s fault=power-loss down=1s loses=\"torn:2f *.log, rename a/b\"\n"
+             "preemption what=function how=stall delay=10ms steps=7 in=\"ns::lock<a, b>\" "
+             "caller=\"pay\"\n");
+    struct trigger trigger;
+    char *text;
+    size_t size;
+    FILE *const file = open_memstream(&text, &size);
+
+    cr_assert(octo_plan_write(&first, file, "the test") && fclose(file) == 0);
+    struct octo_plan plan = plan_of(text);
+    cr_assert_eq(plan.count, 3);
+    for (uint32_t i = 0; i < plan.count; i++)
+        cr_assert_eq(octo_key_hash(0, &plan.lines[i].key), octo_key_hash(0, &first.lines[i].key));
+    const struct octo_plan_line *const wait = &plan.lines[0], *const preemption = &plan.lines[2];
+    cr_assert(wait->key.actor == 2 && wait->timed && wait->at_ns == 1500 * OCTO_MS);
+    cr_assert(plan_line_from(wait) == 250 * OCTO_MS && plan_line_value(wait, VALUE_LEADER) == 3);
+    cr_assert_null(plan_line_trigger(&plan.options, plan.data, wait, &trigger));
+    cr_assert(trigger.rank == OCTO_SIM_LEADER && trigger.count == 3 &&
+              trigger.delay_ns == 5 * OCTO_MS);
+    cr_assert_str_eq(trigger.text, "a \"b\" #1");
+    text_check(&plan, 1, VALUE_LOSES, "torn:2f *.log, rename a/b");
+    text_check(&plan, 2, VALUE_IN, "ns::lock<a, b>");
+    text_check(&plan, 2, VALUE_CALLER, "pay");
+    cr_assert_eq(plan_line_value(preemption, VALUE_DELAY), 10 * OCTO_MS);
+    cr_assert_eq(plan_line_value(preemption, VALUE_STEPS), 7);
+    cr_assert_eq(plan_line_value(preemption, VALUE_HOW),
+                 plan_line_value(&first.lines[2], VALUE_HOW));
+    octo_plan_free(&first);
+    octo_plan_free(&plan);
+    free(text);
+}
+
+Test(plan_programs, the_narrowest_rule_is_chosen)
+{
+    static const char *const cases[][2] = {
+        {FAILS "wait time=1s trigger=\"when n1 starts\"\n"
+               "crash by=n1 time=1s fault=power-loss down=1ms loses=\"write a\"\n" KILL,
+         "no loss of \"write a\""},
+        {FAILS "file-lost by=n1 life=1 what=open path=a7 nth=1\n", "no loss of \"create a[0-9]\""},
+        {FAILS "file-kept by=n1 life=1 what=write path=_stats.ibd nth=1 how=zeros\n",
+         "no loss of \"torn *_stats.ibd\""},
+        {FAILS "wait time=1.9s trigger=\"when any node leads\"\n"
+               "wait by=n1 time=1.99s trigger=\"when any node prints 'copy'\"\n"
+               "wait time=2s trigger=\"when n1 writes db\"\n" KILL,
+         "when any node prints 'copy', no crash on that node for a moment and 20ms"},
+        {FAILS "wait time=2s trigger=\"before n2 renames a for the 2nd time\"\n"
+               "crash by=n1 time=2s fault=power-loss down=1s\n",
+         "before any node renames 'a', no power loss on another node for a moment"},
+        {FAILS KILL "crash-at-io by=n1 life=2 what=write path=db nth=1 how=after down=1s\n",
+         "no power loss at \"write db\""},
+        {FAILS "pause by=n1 time=1ms for=1ms\npartition time=1s cut=n1/n2 for=2s\n" KILL
+               "pause by=n1 time=9s for=1ms\n",
+         "no crash during a partition after a pause"},
+        {FAILS "start faulty\n" KILL, "no crash before the cluster serves"},
+        {FAILS "start faulty\nwait time=1.9s trigger=\"when the cluster serves\"\n" KILL,
+         "no crash"},
+        {FAILS "action time=1s name=\"compact\"\n", "no action 'compact'"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct octo_plan plan = plan_of(cases[i][0]);
+        char text[AVOIDANCE_TEXT_BYTES];
+        struct avoidance rule;
+        cr_assert_null(avoidance_derive(&plan, &rule), "%s", cases[i][0]);
+        cr_expect_str_eq(avoidance_text(&rule, text), cases[i][1]);
+        octo_plan_free(&plan);
+    }
+}
+
+#define FOUR(text) text text text text
+
+Test(plan_programs, other_plans_give_no_rule)
+{
+    static const char *const cases[][2] = {{"octo-plan 2\n" KILL, "no plan of programs"},
+                                           {HEAD KILL, "'expect'"},
+                                           {FAILS "base seeded\n" KILL, "from its seed"},
+                                           {FAILS FOUR(FOUR(KILL)) KILL, "more than 16"},
+                                           {FAILS, "needs no crash"}};
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct octo_plan plan = plan_of(cases[i][0]);
+        struct avoidance rule;
+        const char *const why = avoidance_derive(&plan, &rule);
+        cr_assert(why != NULL && strstr(why, cases[i][1]) != NULL, "%s", cases[i][0]);
+        octo_plan_free(&plan);
+    }
+}
+
+Test(plan_programs, two_seeds_of_each_group_avoid_nothing_and_each_strategy_has_its_turn)
+{
+    static struct avoidances all;
+    const struct octo_plan plan = plan_of(HEAD);
+    uint32_t places = 0;
+
+    programs_of(&plan.options)->avoided = &all;
+    for (uint64_t group = 0; group < 64; group++) {
+        uint32_t plain = 0;
+        for (uint32_t i = 0; i < PROGRAMS_GROUP_SEEDS; i++)
+            plain |= (uint32_t)(avoidances_of(&plan.options,
+                                              group * PROGRAMS_GROUP_SEEDS + 1 + i) == NULL)
+                     << i;
+        cr_assert_eq(__builtin_popcount(plain), 2);
+        places |= plain;
+    }
+    cr_assert_eq(places, 0xffff);
+}
