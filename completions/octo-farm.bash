@@ -8,7 +8,7 @@ _octo_farm()
         mapfile -t COMPREPLY < <(compgen -W 'kernel server any' -- "$word")
         return
         ;;
-    --db | --baseline | --known | --plans | --markdown | --ndjson | --junit | --pairs | --html | report | merge)
+    --db | --baseline | --known | --coverage | --plans | --markdown | --ndjson | --junit | --pairs | --html | report | merge)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
@@ -22,6 +22,6 @@ _octo_farm()
     esac
     mapfile -t COMPREPLY < <(compgen -W 'report merge --host --scenario --seeds --for --shard --jobs
         --budget --memory --fail-on-warning --no-checkpoints --db --mended --ndjson --junit --pairs --html --pictures --baseline --require-complete
-        --known --plans --markdown --relative-paths --list-scenarios -q --quiet -h --help --version' -- "$word")
+        --known --coverage --coverage-only --plans --markdown --relative-paths --list-scenarios -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_farm octo-farm

@@ -14,6 +14,8 @@ complete -c octo-farm -l no-checkpoints -d 'start the programs anew for every ru
 complete -c octo-farm -l db -r -d 'store the results in this database, and resume it if it exists'
 complete -c octo-farm -l mended -d 'reuse the database of an earlier build'
 complete -c octo-farm -l baseline -r -d 'an earlier database: repeat its failures, skip its seeds'
+complete -c octo-farm -l coverage -r -F -d 'write the code that the nodes reach, as LCOV'
+complete -c octo-farm -l coverage-only -x -d 'report the coverage of only the files that match'
 complete -c octo-farm -l known -r -d 'expect the failures that FILE lists'
 complete -c octo-farm -l plans -r -d 'write a minimized plan of each new failure into this folder'
 complete -c octo-farm -l markdown -r -d 'write a summary for a CI job'

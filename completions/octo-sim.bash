@@ -25,7 +25,7 @@ _octo_sim()
             cut -d ' ' -f 1)" -- "$word"; compgen -f -X '!*.yaml' -- "$word")
         return
         ;;
-    --trace | --html | --record | --replay | --verify | --pack | --known | --history | --keep | --sweep)
+    --trace | --html | --record | --replay | --verify | --pack | --known | --coverage | --history | --keep | --sweep)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
@@ -33,7 +33,7 @@ _octo_sim()
         return
         ;;
     esac
-    mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --known --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
+    mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --known --coverage --coverage-only --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
         --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

@@ -3,6 +3,8 @@ complete -c octo-sim -f
 complete -c octo-sim -l seed -x -d 'the seed of the run'
 complete -c octo-sim -l seeds -x -d 'run the seeds from A to B, inclusive'
 complete -c octo-sim -l keep-going -d 'with --seeds, continue after a failure'
+complete -c octo-sim -l coverage -r -F -d 'write the code that the nodes reach, as LCOV'
+complete -c octo-sim -l coverage-only -x -d 'report the coverage of only the files that match'
 complete -c octo-sim -l known -r -F -d 'expect the failures that a file lists'
 complete -c octo-sim -l scenario -x -a '(octo-sim --list-scenarios 2>/dev/null | string replace -r "  +" "\t"; __fish_complete_suffix .yaml)' -d 'the system, workload and faults to test'
 complete -c octo-sim -l host -x -a 'kernel server any' -d 'what runs on each node'

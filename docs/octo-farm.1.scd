@@ -119,6 +119,10 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	folder of *--plans* decide instead, as with *octo-sim --verify*. If one of those fails,
 	the group is _open_, and the exit status is 1.
 
+*--coverage* _FILE_, *--coverage-only* _PATTERN_
+	For programs: write the functions and lines that the nodes reach, as LCOV; with a
+	pattern, only of the files that match. Java and Python are not covered.
+
 *--known* _FILE_
 	Failures whose signatures are in _FILE_ are marked _known_, and do not change the exit
 	status. Each line is a signature, a shell pattern, or a comment that begins with #.

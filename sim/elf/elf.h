@@ -13,6 +13,8 @@
 /* elf_program_table returns the size in bytes of the program headers, which begin at e_phoff. It
  * returns 0 if Linux on x86-64 would not execute a file with this header. */
 size_t elf_program_table(const Elf64_Ehdr *header);
+/* elf_loaded_bytes returns where the last segment ends in the file, or 0 if it is no ELF file. */
+size_t elf_loaded_bytes(const uint8_t *file, size_t size);
 
 /* ---- functions.c ---- */
 
@@ -21,7 +23,9 @@ size_t elf_program_table(const Elf64_Ehdr *header);
 /* This is a range of offsets that lies in the file. */
 struct code_function {
     size_t from, to;
-    const char *name; /* in the file, and terminated there; NULL: it has none */
+    const char *name;   /* in the file, and terminated there; NULL: it has none */
+    const char *source; /* likewise; only elf_go_sources gives this and the line */
+    uint32_t line;
 };
 typedef void range_visitor(void *context, const struct code_function *range);
 
@@ -31,6 +35,8 @@ bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *cont
 /* elf_functions visits the functions that the unwind table, the symbols or Go's table name. It may
  * visit one twice. */
 void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void *context);
+/* elf_go_sources visits those of Go's table, which even a stripped program has. */
+void elf_go_sources(const uint8_t *file, size_t size, range_visitor *visit, void *context);
 /* elf_symbol_at finds the first symbol of a function that contains an address, as the file was
  * linked, and gives the offset of that address. It works for any processor. False: there is none.
  */
@@ -65,6 +71,8 @@ struct symbols {
 };
 
 struct symbols elf_symbols_list(const uint8_t *file, size_t size);
+/* elf_symbol_readable demangles a symbol of C++ or Rust, and copies any other. */
+void elf_symbol_readable(const char *symbol, char *name, size_t capacity);
 /* elf_function_name writes the readable name of the function that has an offset. False: it has
  * none. */
 bool elf_function_name(const uint8_t *file, const struct symbols *symbols, size_t offset,

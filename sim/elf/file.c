@@ -57,6 +57,21 @@ bool elf_open(struct elf *elf)
     return true;
 }
 
+size_t elf_loaded_bytes(const uint8_t *file, size_t size)
+{
+    struct elf elf = {.bytes = file, .size = size};
+    size_t end = 0;
+
+    if (!elf_open(&elf))
+        return 0;
+    for (uint32_t i = 0; i < elf.header.e_phnum; i++) {
+        const Elf64_Phdr segment = elf_segment_at(&elf, i);
+        if (segment.p_type == PT_LOAD)
+            end = octo_max_u64(end, segment.p_offset + segment.p_filesz);
+    }
+    return end;
+}
+
 size_t elf_program_table(const Elf64_Ehdr *header)
 {
     const size_t size = header->e_phnum * sizeof(Elf64_Phdr);

@@ -14,6 +14,7 @@ struct elf {
     uint32_t code_count;
     range_visitor *visit;
     void *context;
+    bool wants_sources;
 };
 
 static inline bool holds(const struct elf *elf, uint64_t offset, uint64_t size)

@@ -33,21 +33,27 @@ static const char *name_at(const struct elf *elf, uint64_t offset)
     return strnlen(name, most) < most ? name : NULL;
 }
 
-/* Visits a range of addresses, if it lies in an executable segment. Its name is at an offset, or
- * that is 0. */
-static bool range_visit(const struct elf *elf, uint64_t address, uint64_t size, uint64_t name)
+/* Visits a range of addresses, if it lies in an executable segment. */
+static bool function_visit(const struct elf *elf, uint64_t address, uint64_t size,
+                           struct code_function function)
 {
     for (uint32_t i = 0; i < elf->code_count && size > 0; i++) {
         const Elf64_Phdr *const segment = &elf->code[i];
         const uint64_t at = address - segment->p_vaddr;
         if (at < segment->p_filesz && size <= segment->p_filesz - at) {
-            elf->visit(elf->context,
-                       &(struct code_function){segment->p_offset + at,
-                                               segment->p_offset + at + size, name_at(elf, name)});
+            function.from = segment->p_offset + at;
+            function.to = function.from + size;
+            elf->visit(elf->context, &function);
             return true;
         }
     }
     return false;
+}
+
+/* The name is at an offset, or that is 0. */
+static bool range_visit(const struct elf *elf, uint64_t address, uint64_t size, uint64_t name)
+{
+    return function_visit(elf, address, size, (struct code_function){.name = name_at(elf, name)});
 }
 
 bool elf_code(const uint8_t *file, size_t size, range_visitor *visit, void *context)
@@ -140,6 +146,32 @@ static uint64_t go_start(const struct elf *elf)
                                                                                           : 0;
 }
 
+/* A table of values by address begins with the first one's distance from -1, as a zigzag varint. */
+static uint32_t go_first_value(const struct elf *elf, uint64_t table)
+{
+    uint32_t value = 0, byte = 0x80;
+
+    for (uint32_t shift = 0; (byte & 0x80) != 0 && shift < 32; shift += 7) {
+        byte = get32(elf, table++);
+        value |= (byte & 0x7f) << shift;
+    }
+    return value / 2 - 1;
+}
+
+/* A record has its tables of files and lines at 20 and 24, and its unit's first file at 32. */
+static void go_source_find(const struct elf *elf, uint64_t header, uint64_t record,
+                           struct code_function *function)
+{
+    const uint64_t tables = header + get64(elf, header + 56);
+    const uint32_t files = get32(elf, record + 20), lines = get32(elf, record + 24);
+    const uint64_t file = (uint64_t)get32(elf, record + 32) + go_first_value(elf, tables + files);
+    const uint32_t path = get32(elf, header + get64(elf, header + 40) + 4 * file);
+
+    function->line = go_first_value(elf, tables + lines);
+    if (files != 0 && lines != 0 && function->line != 0)
+        function->source = name_at(elf, header + get64(elf, header + 48) + path);
+}
+
 /* Since Go 1.18, the table of functions has this header, and then a pair of 32-bit numbers for each
  * function and for the end. The first of a pair is the distance from the start of the code, and the
  * second leads from the pairs to a record, whose second number is the offset of the name.
@@ -149,6 +181,9 @@ static uint64_t go_start(const struct elf *elf)
  *     8        the number of functions
  *     24       the start of the code; since Go 1.26, 0
  *     32       the offset of the names
+ *     40       the offset of the units' files, which are offsets among the paths
+ *     48       the offset of the paths
+ *     56       the offset of the tables of values by address
  *     64       the offset of the pairs
  */
 static void go_table_visit(const struct elf *elf, const char *name)
@@ -167,10 +202,21 @@ static void go_table_visit(const struct elf *elf, const char *name)
     for (uint64_t i = 0; start != 0 && i < count && holds(elf, pairs + 8 * i, 12); i++) {
         const uint64_t from = get32(elf, pairs + 8 * i), to = get32(elf, pairs + 8 * i + 8);
         const uint64_t record = pairs + get32(elf, pairs + 8 * i + 4);
-        if (!range_visit(elf, start + from, to - from, names + get32(elf, record + 4)) &&
-            to != from)
+        struct code_function function = {.name = name_at(elf, names + get32(elf, record + 4))};
+        if (elf->wants_sources)
+            go_source_find(elf, header, record, &function);
+        if (!function_visit(elf, start + from, to - from, function) && to != from)
             return;
     }
+}
+
+static void go_tables_visit(const struct elf *elf)
+{
+    if (elf_section_named(elf, ".go.buildinfo").sh_size == 0)
+        return;
+    go_table_visit(elf, ".gopclntab");
+    go_table_visit(elf, ".data.rel.ro.gopclntab");
+    go_table_visit(elf, ".data.rel.ro");
 }
 
 void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void *context)
@@ -182,11 +228,16 @@ void elf_functions(const uint8_t *file, size_t size, range_visitor *visit, void 
     unwind_table_visit(&elf);
     symbols_visit(&elf, ".symtab");
     symbols_visit(&elf, ".dynsym");
-    if (elf_section_named(&elf, ".go.buildinfo").sh_size == 0)
-        return;
-    go_table_visit(&elf, ".gopclntab");
-    go_table_visit(&elf, ".data.rel.ro.gopclntab");
-    go_table_visit(&elf, ".data.rel.ro");
+    go_tables_visit(&elf);
+}
+
+void elf_go_sources(const uint8_t *file, size_t size, range_visitor *visit, void *context)
+{
+    struct elf elf = {
+        .bytes = file, .size = size, .visit = visit, .context = context, .wants_sources = true};
+
+    if (elf_open(&elf) && elf.header.e_machine == EM_X86_64)
+        go_tables_visit(&elf);
 }
 
 /* ---- One address ----------------------------------------------------------------------------- */

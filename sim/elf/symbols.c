@@ -66,6 +66,16 @@ static bool cxx_name(const char *symbol, char *name, size_t capacity)
     return used > strlen("std");
 }
 
+void elf_symbol_readable(const char *symbol, char *name, size_t capacity)
+{
+    if (!sim_rust_name(symbol, name, capacity) && !cxx_name(symbol, name, capacity))
+        (void)snprintf(name, capacity, "%s", symbol);
+    for (; *name != '\0'; name++) {
+        if (*name <= ' ' || *name > '~')
+            *name = '?';
+    }
+}
+
 struct listing {
     const char *file;
     struct symbols symbols;
@@ -102,11 +112,6 @@ bool elf_function_name(const uint8_t *file, const struct symbols *symbols, size_
     }
     if (found == NULL)
         return false;
-    if (!sim_rust_name(found, name, capacity) && !cxx_name(found, name, capacity))
-        (void)snprintf(name, capacity, "%s", found);
-    for (; *name != '\0'; name++) {
-        if (*name <= ' ' || *name > '~')
-            *name = '?';
-    }
+    elf_symbol_readable(found, name, capacity);
     return true;
 }

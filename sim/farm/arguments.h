@@ -20,6 +20,7 @@ enum farm_form {
     FARM_HTML,
     FARM_PAIRS,
     FARM_MARKDOWN,
+    FARM_LCOV,
     FARM_FORM_COUNT,
 };
 
@@ -54,6 +55,7 @@ struct farm_arguments {
     const char *plans;          /* the folder; NULL: none */
     bool relative_paths;
     const char *outputs[FARM_FORM_COUNT]; /* NULL: none; "-": standard output */
+    const char *coverage_only;            /* NULL: all */
     bool pictures;                        /* write plans and diagrams next to the page */
     const struct octo_machine *machine;   /* used for the pictures */
     const char *simulator;                /* the program that replays a run, from any folder */

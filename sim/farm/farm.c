@@ -1,7 +1,9 @@
 /* octo_farm_main is the whole program octo-farm, for any state machine. */
 #include "sim/farm/farm.h"
 
+#include "sim/coverage/coverage.h"
 #include "sim/farm/database/baseline.h"
+#include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
@@ -111,8 +113,9 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     programs_output_add(arguments->plans);
     for (int form = 0; form < FARM_FORM_COUNT; form++)
         programs_output_add(arguments->outputs[form]);
-    if (!farm_baseline_check(arguments, machine->name) || !farm_forms_check(arguments) ||
-        !farm_plans_check(arguments) || !farm_store_create(&farm.store, arguments, machine))
+    if (!farm_baseline_check(arguments, machine->name) || !farm_code_watch(arguments) ||
+        !farm_forms_check(arguments) || !farm_plans_check(arguments) ||
+        !farm_store_create(&farm.store, arguments, machine))
         return SIM_EXIT_USAGE;
     if (!farm_baseline_load(&farm.store, arguments) || !farm_baseline_keep(&farm.store)) {
         (void)farm_store_close(&farm.store);
@@ -127,6 +130,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     const bool good = farm_inputs_watch(arguments) && farm_pool_run(arguments, machine, &owner) &&
                       !farm.store.outdated;
     input_log_close();
+    coverage_close();
     if (good && !interrupted)
         farm_store_end(&farm.store);
     farm_store_commit(&farm.store);
@@ -155,7 +159,8 @@ static enum sim_exit report(const struct farm_arguments *arguments)
         return SIM_EXIT_USAGE;
     farm_store_says(&store, "machine", machine, sizeof machine);
     if (!farm_baseline_check(arguments, machine) || !farm_baseline_load(&store, arguments) ||
-        !farm_forms_check(arguments) || !farm_plans_check(arguments)) {
+        !farm_code_check(&store, arguments) || !farm_forms_check(arguments) ||
+        !farm_plans_check(arguments)) {
         (void)farm_store_close(&store);
         return SIM_EXIT_USAGE;
     }

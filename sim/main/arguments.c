@@ -96,6 +96,12 @@ static const struct command_flag flags[] = {
      .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
     {"keep-going", 0, "", "with --seeds, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
+    {"coverage", 0, "FILE",
+     "programs: write the functions and lines that the nodes reach, as LCOV; not of Java or Python",
+     COMMAND_TEXT, INTO(coverage)},
+    {"coverage-only", 0, "PATTERN",
+     "report the coverage of only the source files or programs that match, as in '*/wal/*'",
+     COMMAND_TEXT, INTO(coverage_only), .wants = "a shell pattern"},
     {"known", 0, "FILE",
      "expect the failures that FILE lists, with --seeds, --verify or a folder of plans; most seeds "
      "of programs go around those of its lines 'avoid PLAN'",
@@ -288,8 +294,9 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
 static bool files_differ(const struct sim_program *program)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    const char *const files[] = {arguments->replay, arguments->record,  arguments->trace,
-                                 arguments->html,   arguments->history, arguments->pack};
+    const char *const files[] = {arguments->replay,  arguments->record,  arguments->trace,
+                                 arguments->html,    arguments->history, arguments->pack,
+                                 arguments->coverage};
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         for (size_t j = 0; j < i; j++) {
@@ -365,6 +372,23 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
     return NULL;
 }
 
+/* Returns why --coverage does not go with the other flags, or NULL. */
+static const char *coverage_flaw(const struct sim_arguments *arguments)
+{
+    const char *const file = arguments->coverage;
+
+    if (file == NULL)
+        return arguments->coverage_only != NULL ? "--coverage-only is for --coverage FILE" : NULL;
+    if (arguments->verify != NULL || arguments->sweep != NULL || arguments->near != 0 ||
+        sim_is_folder(arguments->replay))
+        return "--coverage is for seeds or one plan: it goes without --verify, --sweep and --near";
+    if (strcmp(file, "-") == 0 ||
+        (arguments->known != NULL && command_same_file(file, arguments->known)) ||
+        (arguments->scenario_name != NULL && command_same_file(file, arguments->scenario_name)))
+        return "--coverage wants a file of its own";
+    return NULL;
+}
+
 static bool is_consistent(const struct sim_program *program, uint32_t given)
 {
     const struct sim_arguments *arguments = &program->arguments;
@@ -380,6 +404,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
                                          arguments->pack != NULL || arguments->check_determinism))
         text = "--exec, --stacks and --gdb are for one run: give --seed or --replay PLAN, without "
                "--pack and --check-determinism";
+    else if (coverage_flaw(arguments) != NULL)
+        text = coverage_flaw(arguments);
     else if (bundle_flaw(arguments) != NULL)
         text = bundle_flaw(arguments);
     else if (arguments->many && (given & SIM_GIVEN_SEED) != 0)
@@ -494,6 +520,10 @@ bool sim_inspection_fits(const struct sim_program *program)
         sim_complain(program, "--env is for scenarios with 'host: programs'");
         return false;
     }
+    if (!programs && program->arguments.coverage != NULL) {
+        sim_complain(program, "--coverage is for scenarios with 'host: programs'");
+        return false;
+    }
     if (wanted->keep != NULL && mkdir(wanted->keep, 0777) != 0) {
         sim_complain(program, "cannot make the folder '%s': %s; --keep wants a new one",
                      quote(wanted->keep).text, strerror(errno));
@@ -503,6 +533,7 @@ bool sim_inspection_fits(const struct sim_program *program)
     programs_output_add(wanted->history);
     programs_output_add(program->arguments.trace);
     programs_output_add(program->arguments.html);
+    programs_output_add(program->arguments.coverage);
     programs_output_add(program->arguments.record);
     programs_output_add(program->arguments.sweep);
     wanted->cores = program->arguments.dump;

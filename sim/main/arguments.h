@@ -22,6 +22,7 @@ struct sim_arguments {
     const char *trace, *html;               /* NULL: none; "-": standard output */
     const char *record, *replay;            /* NULL: none */
     const char *pack;                       /* NULL: none */
+    const char *coverage, *coverage_only;   /* NULL: none */
     uint32_t near;                          /* the number of tries; 0: one replay */
     const char *verify;                     /* a plan or a folder; NULL: none */
     uint32_t tries;                         /* of each of its plans; 0: as many as needed */

@@ -2,6 +2,7 @@
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/main/isolation/supervisor.h"
+#include "sim/main/run/coverage.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/interruption.h"
 #include "sim/main/run/plan_folder.h"
@@ -23,6 +24,16 @@ static bool wants_colour(FILE *out)
     const char *terminal = getenv("TERM");
     return (no_colour == NULL || *no_colour == '\0') && terminal != NULL &&
            strcmp(terminal, "dumb") != 0 && isatty(fileno(out)) == 1;
+}
+
+static enum sim_exit single_run(struct sim_program *program)
+{
+    const enum sim_exit status = sim_single(program);
+
+    if (status == SIM_EXIT_USAGE || !sim_coverage_save(program, 1))
+        return SIM_EXIT_USAGE;
+    sim_coverage_print(program);
+    return status;
 }
 
 static enum sim_exit dispatch(struct sim_program *program)
@@ -48,11 +59,13 @@ static enum sim_exit dispatch(struct sim_program *program)
         (arguments->record != NULL && strcmp(arguments->record, "-") == 0))
         program->out = stderr;
     program->colour = wants_colour(program->out);
+    if (!sim_coverage_begin(program))
+        return SIM_EXIT_USAGE;
     if (arguments->sweep != NULL || arguments->many)
         sim_interruption_watch(program);
     const enum sim_exit done = arguments->sweep != NULL ? sim_sweep(program)
                                : arguments->many        ? sim_many(program)
-                                                        : sim_single(program);
+                                                        : single_run(program);
     sim_interruption_unwatch();
     if (!arguments->quiet && program->machine->query != NULL && program->machine->reads == NULL)
         sim_complain(program,

@@ -38,6 +38,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'debug/sources.c', 'debug/stacks.c', 'debug/timeline.c', 'debug/until.c', 'linux/debug.c', 'tracer/observe.c',
     'gdb/choice.c', 'gdb/conditions.c', 'gdb/connection.c', 'gdb/files.c', 'gdb/packets.c', 'gdb/queries.c',
     'gdb/server.c', 'gdb/session.c',
+    'coverage/debug_info.c', 'coverage/points.c', 'coverage/scope.c', 'tracer/traps.c',
     'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/services.c',
     'census.c', 'deliveries.c', 'recovery.c',
     'faults/avoid.c',
@@ -48,7 +49,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])
-  # Only --stacks uses it, for source lines.
+  # Only --stacks and --coverage use it, for source lines.
   libdw = dependency('libdw').partial_dependency(link_args: true, links: true)
   # The shared libarchive loads a dozen libraries for other formats than tar, gzip and zstd.
   archive = cc.find_library('archive', has_headers: 'archive.h', static: true, required: false)

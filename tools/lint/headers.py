@@ -40,7 +40,7 @@ LAYERS = {
 # The layers inside sim/, from the lowest up, with their folders.
 SIM_LAYERS = {
     "base": ["base", "elf"],
-    "data": ["scenario", "plan", "history", "results", "view"],
+    "data": ["scenario", "plan", "history", "results", "coverage", "view"],
     "world": ["world", "decisions", "faults", "workload", "files"],
     "engines": ["octo", "release", "programs", "engine", "foreign", "machine"],
     "commands": ["farm", "min", "main"],

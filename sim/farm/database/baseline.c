@@ -129,6 +129,7 @@ bool farm_baseline_retire(struct farm_store *store)
     return add(store, "main") && execute_on(store, "main", remove_repeated) &&
            farm_store_execute(store,
                               "DELETE FROM run; DELETE FROM scenario; DELETE FROM kind;"
+                              "DELETE FROM module; DELETE FROM reached; DELETE FROM covered;"
                               "DELETE FROM run_features; DELETE FROM pair; DELETE FROM observation;"
                               "DELETE FROM pending; DELETE FROM warning; DELETE FROM former;"
                               "DELETE FROM assertion; DELETE FROM variable; DELETE FROM vary;"

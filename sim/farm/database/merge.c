@@ -4,6 +4,7 @@
 
 #include "sim/farm/database/assertions.h"
 #include "sim/farm/database/baseline.h"
+#include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
@@ -77,7 +78,7 @@ static bool join(struct farm_store *store, const char *from)
     return farm_store_execute(store, add_runs) && farm_store_execute(store, add_shards) &&
            farm_pairs_merge(store) && farm_baseline_merge(store) && farm_kinds_merge(store) &&
            farm_observations_merge(store) && farm_assertions_merge(store) &&
-           farm_variation_merge(store) && farm_signatures_merge(store);
+           farm_variation_merge(store) && farm_signatures_merge(store) && farm_code_merge(store);
 }
 
 static bool join_file(struct farm_store *store, const char *from)

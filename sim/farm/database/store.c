@@ -2,6 +2,7 @@
 
 #include "sim/farm/database/assertions.h"
 #include "sim/farm/database/baseline.h"
+#include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/counts.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/inputs.h"
@@ -320,6 +321,7 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
     if (!open_file(store, arguments->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
         return false;
     if ((is_new(store) || is_readable(store)) && farm_store_execute(store, schema) &&
+        farm_store_execute(store, FARM_CODE_SCHEMA) &&
         farm_store_execute(store, temporary_schema) && agree_all(store, arguments, machine) &&
         farm_store_execute(store, "INSERT OR REPLACE INTO meta VALUES('ended', 'no')") &&
         farm_store_execute(store, "COMMIT")) {
@@ -341,7 +343,8 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
 bool farm_store_create_empty(struct farm_store *store, const char *path)
 {
     return open_file(store, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE) &&
-           farm_store_execute(store, schema) && farm_store_execute(store, "COMMIT");
+           farm_store_execute(store, schema) && farm_store_execute(store, FARM_CODE_SCHEMA) &&
+           farm_store_execute(store, "COMMIT");
 }
 
 static void begin_writing(struct farm_store *store)
@@ -519,6 +522,7 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         (void)complain(store);
     }
     (void)sqlite3_reset(put);
+    farm_code_put(store, &arguments->scenarios[result->task.scenario], result->task.seed);
     if (result->ending <= FARM_UNDECIDED && !store->failed)
         farm_pairs_put(store, arguments->scenarios[result->task.scenario].name, result);
     if (!store->failed)

@@ -1,3 +1,4 @@
+#include "sim/farm/database/code_coverage.h"
 #include "sim/farm/report/formats.h"
 
 #include <errno.h>
@@ -37,6 +38,9 @@ static void write_form(FILE *out, enum farm_form form, const struct farm_summary
         return;
     case FARM_MARKDOWN:
         farm_markdown_write(out, summary, store, arguments);
+        return;
+    case FARM_LCOV:
+        farm_code_write(out, store, arguments->coverage_only);
         return;
     case FARM_FORM_COUNT:
         break;

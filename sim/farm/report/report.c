@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "sim/farm/database/code_coverage.h"
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
@@ -169,7 +170,8 @@ static void print_reason(FILE *out, const char *text)
 }
 
 static void print_text(FILE *out, const struct farm_summary *summary,
-                       const struct farm_coverage *coverage, struct farm_store *store)
+                       const struct farm_coverage *coverage, struct farm_store *store,
+                       const char *coverage_only)
 {
     const struct farm_counts *counts = coverage->of[summary->scenario_count];
     const bool is_own = strcmp(summary->machine, octo_machine_kv.name) != 0;
@@ -216,6 +218,7 @@ static void print_text(FILE *out, const struct farm_summary *summary,
         fputc('\n', out);
         farm_cases_print(out, summary);
     }
+    farm_code_print(out, store, coverage_only);
     if (!is_own)
         print_all_failures(out, store);
     fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
@@ -262,7 +265,8 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
     const enum sim_exit status = summary.status;
     if (!store->failed) {
         if (!arguments->quiet || status != SIM_EXIT_OK)
-            print_text(writes_to_stdout(arguments) ? stderr : stdout, &summary, coverage, store);
+            print_text(writes_to_stdout(arguments) ? stderr : stdout, &summary, coverage, store,
+                       arguments->coverage_only);
         else if (summary.finished) /* A shard sees only some of the failures. */
             print_unused(stderr, &summary);
         if (arguments->quiet && status == SIM_EXIT_OK && summary.risen[0] != '\0')

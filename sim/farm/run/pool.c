@@ -1,6 +1,7 @@
 #include "sim/farm/run/pool.h"
 
 #include "oracle/verdict/verdict.h"
+#include "sim/coverage/coverage.h"
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/isolation/isolate.h"
 #include "sim/main/run/checkpoints.h"
@@ -162,6 +163,7 @@ static void work(void *context, uint32_t number, int socket)
                                       .starts = pool->arguments->scenario_count,
                                       .runner = &pool->runners[number]});
     (void)setrlimit(RLIMIT_CORE, &none);
+    coverage_images_renew();
     if (cache == NULL || !map_largest(pool->arguments, &block))
         _exit(SIM_EXIT_HARNESS);
     while (sim_worker_receive(socket, &result.task, sizeof result.task)) {

@@ -3,6 +3,7 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/engine/registry.h"
+#include "sim/main/run/coverage.h"
 #include "common/json/json.h"
 
 static void put_map(struct octo_json *object, const char *name, size_t count,
@@ -249,6 +250,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     put_availability(&object, &sums->availability);
     sim_properties_json(&object, &sums->properties);
     put_cases(&object, &sums->cases);
+    sim_coverage_json(&object);
     octo_json_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);
     if (arguments->check_determinism)
         octo_json_number(&object, "different", sums->different);

@@ -1,5 +1,6 @@
 #include "sim/main/run/seed_range.h"
 
+#include "sim/main/run/coverage.h"
 #include "sim/main/run/world_memory.h"
 #include "sim/main/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
@@ -221,6 +222,7 @@ static void sums_report(const struct sim_program *program, struct many *many)
     else if ((!program->arguments.quiet && many->sums.runs > 0) ||
              (program->arguments.fail_on_warning && many->sums.warned))
         sim_report_sums(program, &many->sums);
+    sim_coverage_print(program);
     if (!program->arguments.json && sim_groups_wanted(program))
         sim_groups_report(program, &many->groups, &many->sums.vary_runs);
 }
@@ -269,6 +271,7 @@ static bool run_all(struct many *many)
         if ((many->sums.broken > many->sums.known || many->sums.different != 0) &&
             !arguments->keep_going)
             return true;
+        sim_coverage_update(many->program, many->sums.runs);
     }
 }
 
@@ -296,6 +299,7 @@ static enum sim_exit run_and_sum(void *context)
     progress_clear(many);
     checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
+    const bool saved = sim_coverage_save(program, many->sums.runs);
     if (!good)
         return SIM_EXIT_HARNESS;
     judge_sums(program, &many->sums);
@@ -305,6 +309,8 @@ static enum sim_exit run_and_sum(void *context)
         sim_groups_report_unused(program, &many->groups);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
+    if (!saved)
+        return SIM_EXIT_USAGE;
     return sim_exit_warned(program, status_of(&many->sums), many->sums.warned);
 }
 

@@ -1,5 +1,6 @@
 /* This reads debug information with libdw: from a program's own file, or from the one that its
  * build ID names. */
+#include "sim/programs/debug/build_id.h"
 #include "sim/programs/debug/debug.h"
 
 #include <dwarf.h>
@@ -7,9 +8,8 @@
 #include <elfutils/libdwelf.h>
 #include <stdlib.h>
 
-#define BUILD_ID_BYTES_MAX 64
-#define DEPTH_MAX          64u
-#define DWARF_RSP          7u
+#define DEPTH_MAX 64u
+#define DWARF_RSP 7u
 
 struct module {
     struct module *next;
@@ -20,18 +20,25 @@ struct module {
 
 static struct module *modules;
 
-static Dwarf *separate_open(const struct linux_thread *thread, Elf *elf)
+bool build_id_path(Elf *elf, char path[BUILD_ID_PATH_BYTES])
 {
-    char path[64 + 2 * BUILD_ID_BYTES_MAX] = "/usr/lib/debug/.build-id/";
     const void *id;
     const ssize_t size = dwelf_elf_gnu_build_id(elf, &id);
 
     if (size < 2 || size > BUILD_ID_BYTES_MAX)
-        return NULL;
+        return false;
+    (void)snprintf(path, BUILD_ID_PATH_BYTES, "/usr/lib/debug/.build-id/");
     for (ssize_t i = 0; i < size; i++)
-        (void)snprintf(path + strlen(path), sizeof path - strlen(path), "%02x%s%s",
+        (void)snprintf(path + strlen(path), BUILD_ID_PATH_BYTES - strlen(path), "%02x%s%s",
                        ((const uint8_t *)id)[i], i == 0 ? "/" : "", i == size - 1 ? ".debug" : "");
-    const int handle = linux_thread_open(thread, path);
+    return true;
+}
+
+static Dwarf *separate_open(const struct linux_thread *thread, Elf *elf)
+{
+    char path[BUILD_ID_PATH_BYTES];
+    const int handle = build_id_path(elf, path) ? linux_thread_open(thread, path) : -1;
+
     return handle >= 0 ? dwarf_begin(handle, DWARF_C_READ) : NULL;
 }
 

@@ -21,6 +21,7 @@ static const char *const heads[] = {
     "<?xml *>\n<testsuites name=\"octo-farm\"*",
     "SQLite format 3 *CREATE TABLE run(build TEXT NOT NULL, scenario TEXT NOT NULL*",
     "## Seed farm *",
+    "TN:octo\n*",
     "# [0-9]* of [0-9]* pairs never met in [0-9]* finished runs\n*",
     /* These go to the standard output. */
     "seed [0-9]*: * nodes, scenario *",

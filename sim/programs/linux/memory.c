@@ -1,8 +1,10 @@
 /* The calls that add, move, protect and remove memory maps. */
+#include "sim/programs/coverage/modules.h"
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/maps.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/base/host_limits.h"
+#include "sim/programs/tracer/traps.h"
 
 #include <sys/syscall.h>
 
@@ -108,6 +110,33 @@ static int64_t place_choose(const struct thread *thread, uint64_t hint, uint64_t
     return span_check(thread, (struct span){hint, hint + size}) != 0 ? CALL_SETTLED : (int64_t)hint;
 }
 
+/* Coverage is of the code that nodes load from files. */
+static struct coverage_module *module_of(const struct thread *thread, const struct map *map)
+{
+    char path[PATH_BYTES];
+
+    if (!coverage_is_open() || thread->computer->node == 0 || map->shared ||
+        (map->protection & (PROT_EXEC | PROT_WRITE)) != PROT_EXEC)
+        return NULL;
+    return coverage_module_of(map->inode->handle, inode_path(map->inode, path) ? path : "unnamed");
+}
+
+static int64_t host_map(const struct thread *thread, const struct map *map, uint32_t flags)
+{
+    const uint64_t arguments[] = {map->start, map->end - map->start, map->protection, flags, 0,
+                                  map->offset};
+
+    if (map->inode == NULL)
+        return tracer_map(thread->tracee, arguments, NULL);
+    const struct mapped_file file = {map->inode->handle, contents_identity(map->inode),
+                                     map->stores};
+    struct coverage_module *const module = module_of(thread, map);
+    if (module == NULL)
+        return tracer_map(thread->tracee, arguments, &file);
+    return tracer_map_trapped(thread->tracee, arguments, &file, module,
+                              &thread->computer->model->world->start.own_seed);
+}
+
 /* The computer always overcommits. With MAP_NORESERVE, the real kernel does so too. */
 int64_t memory_map(struct thread *thread, struct map added, struct span wanted, uint32_t flags)
 {
@@ -128,11 +157,7 @@ int64_t memory_map(struct thread *thread, struct map added, struct span wanted, 
     const uint32_t real = MAP_NORESERVE | (added.shared ? MAP_SHARED : MAP_PRIVATE) |
                           (inode == NULL ? MAP_ANONYMOUS : 0) |
                           (is_free(space, added.start, size) ? MAP_FIXED_NOREPLACE : MAP_FIXED);
-    const int64_t result = tracer_map(
-        thread->tracee,
-        (const uint64_t[]){added.start, size, added.protection, real, 0, added.offset},
-        inode != NULL ? &(struct mapped_file){inode->handle, contents_identity(inode), added.stores}
-                      : NULL);
+    const int64_t result = host_map(thread, &added, real);
     if (result < 0)
         return host_result(thread, result);
     octo_assert(result == address);

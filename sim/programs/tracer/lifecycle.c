@@ -240,6 +240,8 @@ int64_t tracer_map(struct tracee *tracee, const uint64_t *arguments, const struc
     if (address == -EPERM && file != NULL && (rights & PROT_EXEC) != 0)
         tracee_abandon(tracee, "it runs code that the host forbids, as on a mount with noexec");
     denial_check(tracee, SYS_mmap, address);
+    if (address >= 0)
+        traps_unmap(tracee->process, (uint64_t)address, octo_align_up(size, PAGE_BYTES));
     if (address < 0 || (rights & PROT_EXEC) == 0)
         return address;
     const struct code_range code = {(uint64_t)address,
@@ -265,6 +267,8 @@ int64_t tracer_memory_call(struct tracee *tracee, uint64_t number, const uint64_
         watches_drop(tracee, arguments[4], arguments[2]);
     const int64_t result = tracee_call(tracee, number, arguments);
     denial_check(tracee, number, result);
+    if (number == SYS_munmap && result == 0)
+        traps_unmap(tracee->process, address, octo_align_up(size, PAGE_BYTES));
     /* The real kernel merges fewer maps after a fork, and mremap works only within one. */
     if (number == SYS_mremap && result == -EFAULT)
         borrowed_give_up("a program moves memory that it has mapped before and after the copy");

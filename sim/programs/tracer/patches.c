@@ -5,13 +5,14 @@
 #include "sim/programs/tracer/memo.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/tracer/traps.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 
-enum scan { SCAN_PATCHES, SCAN_PREEMPTION, SCAN_SYMBOLS };
+enum scan { SCAN_PATCHES, SCAN_PREEMPTION, SCAN_SYMBOLS, SCAN_DIGEST };
 
 /* Returns the key under which the memo has a scan of this version of a file. */
 static uint64_t version_key(const struct stat *facts, enum scan scan)
@@ -163,15 +164,30 @@ struct scanned_file {
     bool is_go;
 };
 
-/* A file that programs can change is known by its contents. */
-static uint64_t scan_key(int handle, const struct stat *facts, enum scan scan)
+static uint64_t contents_key(int handle, enum scan scan)
 {
-    if (storage_is_fixed(handle))
-        return version_key(facts, scan);
     const struct file_view view = view_open(handle);
     const uint64_t digest = octo_hash(view.bytes, view.size, scan);
     view_close(view);
     return digest;
+}
+
+/* A file that programs can change is known by its contents. */
+static uint64_t scan_key(int handle, const struct stat *facts, enum scan scan)
+{
+    return storage_is_fixed(handle) ? version_key(facts, scan) : contents_key(handle, scan);
+}
+
+uint64_t tracer_digest(int handle)
+{
+    struct stat facts;
+
+    if (!storage_is_fixed(handle) || fstat(handle, &facts) != 0)
+        return contents_key(handle, SCAN_DIGEST);
+    const uint64_t key = version_key(&facts, SCAN_DIGEST), *known = memo_find(key);
+    if (known == NULL)
+        known = memo_keep(key, &(uint64_t){contents_key(handle, SCAN_DIGEST)}, sizeof *known);
+    return *known;
 }
 
 /* A trace names the function of each preemption, and a large program has 100,000s of symbols. */

@@ -94,7 +94,11 @@ int tracee_resume(struct tracee *tracee, int request, int signal)
     tracee->call_tid = 0;
     tracee->changed = false;
     (void)ptrace((enum __ptrace_request)request, tracee->tid, NULL, (long)signal);
-    const int status = tracee_wait(tracee->tid);
+    int status = tracee_wait(tracee->tid);
+    while (traps_pass(tracee, status)) {
+        (void)ptrace((enum __ptrace_request)request, tracee->tid, NULL, 0L);
+        status = tracee_wait(tracee->tid);
+    }
     tracee->lost = !WIFSTOPPED(status) || status_is(status, PTRACE_EVENT_EXIT);
     if (tracee->lost) {
         long end = status;
@@ -535,7 +539,10 @@ bool tracer_read(const struct tracee *tracee, uint64_t address, void *bytes, siz
 {
     const struct iovec here = {bytes, size}, there = {(void *)address, size};
 
-    return size == 0 || process_vm_readv(tracee->tid, &here, 1, &there, 1, 0) == (ssize_t)size;
+    if (size > 0 && process_vm_readv(tracee->tid, &here, 1, &there, 1, 0) != (ssize_t)size)
+        return false;
+    traps_hide(tracee->process, address, bytes, size);
+    return true;
 }
 
 bool tracer_write(const struct tracee *tracee, uint64_t address, const void *bytes, size_t size)

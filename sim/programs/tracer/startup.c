@@ -200,6 +200,7 @@ static void process_reset(struct tracee *tracee, const uint8_t *random)
 
     tracee->stack = (struct alternate_stack){0};
     process->has_handler = false;
+    process->traps.count = 0;
     memset(process->cycles, 0, sizeof process->cycles);
     process->pauses = (struct pauses){.budget = 0};
     process->counters = (struct counters){.count = 0};

@@ -95,6 +95,20 @@ struct counters {
     uint16_t stops[COUNTER_SLOTS]; /* of the others, by their address */
 };
 
+#define TRAPPED_MAX 128u
+
+/* These are the maps of images (traps.h), the oldest first. */
+struct traps {
+    struct trapped {
+        uint64_t from, to; /* around its points */
+        uint64_t base;     /* the address of offset 0 */
+        struct coverage_module *module;
+        bool replaced; /* Some of it has been unmapped. */
+    } items[TRAPPED_MAX];
+    uint32_t count;
+    const uint64_t *seed;
+};
+
 struct area {
     struct area *next;
     int descriptor;
@@ -115,6 +129,7 @@ struct traced_process {
     uint8_t first_random[TRACER_RANDOM_BYTES];
     struct first_strings *strings; /* from program_begin to tracer_enter; one block of malloc */
     uint64_t auxiliary[21][2];     /* the vector that its program began with */
+    struct traps traps;
     struct watches watches;
     struct pauses pauses;
     struct counters counters;
@@ -274,6 +289,14 @@ bool counter_trap(struct tracee *tracee, const struct counter_site *site);
  * counters_drop must precede any call that changes the maps or the rights of whole pages. */
 void counters_lift(const struct tracee *tracee, uint64_t from, uint64_t to);
 void counters_drop(struct tracee *tracee, uint64_t from, uint64_t size);
+
+/* ---- traps.c ---- */
+
+/* traps_pass returns true if a wait status is that of a trap. The thread must then be resumed as it
+ * was before. traps_hide removes the traps from bytes that have been read at an address. */
+bool traps_pass(const struct tracee *tracee, int status);
+void traps_hide(const struct traced_process *process, uint64_t address, void *bytes, size_t size);
+void traps_unmap(struct traced_process *process, uint64_t from, uint64_t size);
 
 /* ---- frames.c ---- */
 
