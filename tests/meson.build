@@ -346,6 +346,8 @@ test('programs-gdb', python, args: [runner, files('programs/test_debugging.py'),
   depends: [debugged, octo_sim], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-cost', python, args: [runner, files('programs/test_cost.py'), meson.project_build_root()],
   depends: [octo_sim], suite: 'cli', kwargs: usual)
+test('programs-coverage', python, args: [runner, files('programs/test_coverage.py'), meson.project_build_root(), 'Short'],
+  depends: [guests, octo_sim, octo_farm], suite: 'cli', kwargs: usual)
 test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson.project_build_root()],
   depends: [octo_sim], suite: 'cli', kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],

@@ -1,6 +1,7 @@
 /* The decoder of instructions, and the search for cpuid in files that may be damaged. */
 #include <criterion/criterion.h>
 #include <elf.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,6 +90,67 @@ Test(sites, a_damaged_file_has_sites_only_within_itself)
             cr_assert(sites.items[i].offset < size &&
                       sites.items[i].before == bytes[sites.items[i].offset]);
         free(sites.items);
+        free(bytes);
+    }
+}
+
+struct go_sample {
+    Elf64_Ehdr header;
+    Elf64_Phdr segment;
+    Elf64_Shdr sections[3];
+    char names[32];
+    struct go_table {
+        uint64_t header[9];
+        uint32_t pairs[3], record[9], files[1];
+        uint8_t values[4];
+        char text[16];
+    } table;
+};
+
+#define IN_TABLE(member) offsetof(struct go_table, member)
+#define GO_SECTION(name, member, size)                                                        \
+    {                                                                                         \
+        .sh_name = (name), .sh_offset = offsetof(struct go_sample, member), .sh_size = (size) \
+    }
+
+static const struct go_sample go_sample = {
+    .header = {.e_ident = {ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64},
+               .e_machine = EM_X86_64,
+               .e_phoff = offsetof(struct go_sample, segment),
+               .e_phnum = 1,
+               .e_shoff = offsetof(struct go_sample, sections),
+               .e_shnum = 3},
+    .segment = {.p_type = PT_LOAD, .p_flags = PF_X, .p_vaddr = 4096, .p_filesz = 64},
+    .sections = {GO_SECTION(0, names, 32), GO_SECTION(1, names, 1),
+                 GO_SECTION(15, table, sizeof(struct go_table))},
+    .names = "\0.go.buildinfo\0.gopclntab",
+    .table = {.header = {0x08010000fffffff1, 1, 1, 4096, IN_TABLE(text), IN_TABLE(files),
+                         IN_TABLE(text), IN_TABLE(values), IN_TABLE(pairs)},
+              .pairs = {0, 12, 16},
+              .record = {[5] = 1, [6] = 2},
+              .files = {7},
+              .values = {0, 2, 0xca, 1},
+              .text = "main.f\0a.go"},
+};
+
+static void source_print(void *text, const struct code_function *function)
+{
+    if (function->name != NULL && function->source != NULL)
+        (void)snprintf(text, 64, "%s %s:%u", function->name, function->source, function->line);
+}
+
+Test(sites, the_sources_of_a_damaged_go_table_are_within_the_file)
+{
+    char text[64] = "";
+
+    elf_go_sources((const uint8_t *)&go_sample, sizeof go_sample, source_print, text);
+    cr_assert_str_eq(text, "main.f a.go:100");
+    for (uint64_t seed = 1; seed <= 5000; seed++) {
+        uint8_t *const bytes = memcpy(malloc(sizeof go_sample), &go_sample, sizeof go_sample);
+        for (uint64_t i = 0, bits = octo_mix(seed); i < 4; i++, bits = octo_mix(bits))
+            bytes[bits % sizeof go_sample] = (uint8_t)(bits >> 32);
+        elf_go_sources(bytes, sizeof go_sample, source_print, text);
+        cr_assert_leq(elf_loaded_bytes(bytes, sizeof go_sample), sizeof go_sample);
         free(bytes);
     }
 }

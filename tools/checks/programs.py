@@ -180,6 +180,14 @@ def debugging(scope: Scope) -> None:
         for case in ("Languages", "Etcd"))
 
 
+def coverage(scope: Scope) -> None:
+    """--coverage of Go and Rust, with a JVM, with a rewound loop and under gdb"""
+    scope.sim()
+    RELEASE.make(scope.report, "tests/thread-loops")
+    scope.report.check(Check("coverage: other languages", [
+        sys.executable, "tests/run.py", "tests/programs/test_coverage.py", RELEASE.folder, "Long"]))
+
+
 def compose(scope: Scope) -> None:
     """an application runs from its compose file and images; its worker gets stuck with Celery 5.2.7, and not with 5.5.3"""
     scope.sim()
@@ -232,4 +240,5 @@ STAGES: list[Stage] = [
     damage,
     compose,
     debugging,
+    coverage,
 ]

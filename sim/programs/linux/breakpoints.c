@@ -1,6 +1,7 @@
 /* The breakpoints of an address space, in a table that is sorted by address. */
 #include "sim/programs/linux/threads.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/tracer/traps.h"
 
 #define COPY_BYTES 4u /* that follow a breakpoint, by which a copy of it is known */
 
@@ -151,23 +152,35 @@ static const struct breakpoint *original_find(const struct thread *thread, uint6
     return NULL;
 }
 
-bool breakpoint_copy_repair(struct thread *thread)
+/* Says whether a thread has stopped at a copy of a breakpoint, or of a trap of coverage. */
+static bool copy_find(const struct thread *thread, uint64_t address, uint8_t *before)
 {
     if (!is_trap(&thread->call))
-        return false;
-    const uint64_t address = thread->call.address - 1;
-    const struct map *const map = maps_find(thread->process->space, address);
+        return thread->call.kind == STOP_FAULT && thread->call.signal.si_signo == SIGILL &&
+               tracer_trap_original(thread->tracee, address, before);
     const struct breakpoint *const original = original_find(thread, address);
-    uint8_t byte;
+    if (original != NULL)
+        *before = original->before;
+    return original != NULL;
+}
 
-    if (map == NULL || original == NULL)
+bool breakpoint_copy_repair(struct thread *thread)
+{
+    const uint64_t address = thread->call.address - (is_trap(&thread->call) ? 1 : 0);
+    uint8_t before = 0, byte;
+
+    if (!copy_find(thread, address, &before))
+        return false;
+    const struct map *const map = maps_find(thread->process->space, address);
+    if (map == NULL)
         return false;
     if (map->shared) /* ptrace cannot write there. */
-        (void)storage_write(map->inode->handle, map->offset + (address - map->start),
-                            &original->before, 1);
+        (void)storage_write(map->inode->handle, map->offset + (address - map->start), &before, 1);
+    else if (is_trap(&thread->call))
+        tracer_breakpoint_clear(thread->tracee, address, before);
     else
-        tracer_breakpoint_clear(thread->tracee, address, original->before);
-    if (guest_read(thread, address, &byte, 1) != 0 || byte != original->before)
+        tracer_trap_clear(thread->tracee, address, before);
+    if (guest_read(thread, address, &byte, 1) != 0 || byte != before)
         return false;
     tracer_jump(thread->tracee, address);
     return true;

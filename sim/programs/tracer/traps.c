@@ -14,7 +14,9 @@
 
 #define OPCODE_TRAP    0xd6u /* It is invalid in 64-bit mode. */
 #define IMAGE_IDENTITY (FILE_OUTDATED - 1)
-#define JUMP_BYTES     5u /* that may replace an rdtsc */
+#define JUMP_BYTES     7u /* The jump that replaces an rdtsc may include so many. */
+#define LIKE_LEAST     3u /* bytes after a trap, by which a copy of it is known */
+#define LIKE_MOST      64u
 #define CHUNK_BYTES    (16 * (uint64_t)PAGE_BYTES)
 
 /* ---- Places ---------------------------------------------------------------------------------- */
@@ -22,6 +24,16 @@
 /* These say what is known of a byte of a file. */
 #define BEGINS  (1u << 0) /* an instruction */
 #define PATCHED (1u << 1)
+
+/* These bytes are seldom a part of another instruction, and then only move a point. */
+static void counters_mark(struct file_view file, const char *code, uint8_t *marks)
+{
+    const uint8_t *const end = file.bytes + elf_loaded_bytes(file.bytes, file.size);
+
+    for (const uint8_t *at = file.bytes;
+         (at = memmem(at, (size_t)(end - at), code, strlen(code))) != NULL; at++)
+        memset(marks + (at - file.bytes), PATCHED, JUMP_BYTES);
+}
 
 /* Unless the function is a plain row of instructions, only its first is certain. */
 static void function_mark(struct file_view file, const struct code_function *function,
@@ -36,9 +48,6 @@ static void function_mark(struct file_view file, const struct code_function *fun
             return;
         }
         marks[at] |= BEGINS;
-        const bool counts = instruction.query == QUERY_RDTSC || instruction.query == QUERY_RDTSCP;
-        for (size_t i = at; counts && i < at + JUMP_BYTES && i < function->to; i++)
-            marks[i] |= PATCHED;
         if (last_point == function->from && marks[at] == BEGINS)
             return;
     }
@@ -65,10 +74,12 @@ uint32_t tracer_points_place(int handle, const struct functions *functions,
 {
     const struct file_view file = view_open(handle);
     const struct sites sites = sites_find(file.bytes, file.size);
-    uint8_t *const marks = calloc(file.size + 1, 1);
+    uint8_t *const marks = calloc(file.size + JUMP_BYTES, 1);
     uint32_t kept = 0, next = 0;
 
     octo_assert(marks != NULL);
+    counters_mark(file, "\x0f\x31", marks);
+    counters_mark(file, "\x0f\x01\xf9", marks);
     for (size_t i = 0; i < sites.count; i++)
         marks[sites.items[i].offset] = PATCHED;
     for (size_t i = 0; i < functions->count && functions->items[i].to <= file.size; i++) {
@@ -105,6 +116,14 @@ static uint32_t point_from(const struct coverage_module *module, uint64_t offset
     return low;
 }
 
+/* storage_write would give a run from a checkpoint a file of its own. */
+static bool image_store(const struct coverage_module *module, uint64_t offset, const void *bytes,
+                        size_t size)
+{
+    return pwrite(coverage_images(), bytes, size, (off_t)(module->image_offset + offset)) ==
+           (ssize_t)size;
+}
+
 /* The ELF header comes last, and shows that the image is whole. A point that only higher seeds have
  * reached gets a trap too, so the result does not depend on the pace of other workers. */
 static bool image_write(const struct coverage_module *module, int handle, uint64_t seed)
@@ -124,8 +143,7 @@ static bool image_write(const struct coverage_module *module, int handle, uint64
             if (module->seeds[left - 1] >= seed)
                 chunk[module->points[left - 1].offset - at] = OPCODE_TRAP;
         }
-        if (storage_write(coverage_images(), module->image_offset + at, chunk, size) !=
-            (int64_t)size)
+        if (!image_store(module, at, chunk, size))
             return false;
     }
     return true;
@@ -250,7 +268,7 @@ static bool trap_remove(const struct tracee *tracee, const struct trapped *range
     for (uint32_t i = first; !is_old && i < module->count && module->points[i].offset == offset;
          i++)
         coverage_reach(module, i, seed);
-    (void)storage_write(coverage_images(), module->image_offset + offset, &byte, 1);
+    (void)image_store(module, offset, &byte, 1);
     if (code_replace(tracee, address, OPCODE_TRAP, byte) && is_old)
         page_update(tracee, range, address - address % PAGE_BYTES, seed);
     return true;
@@ -270,4 +288,47 @@ bool traps_pass(const struct tracee *tracee, int status)
             return trap_remove(tracee, &traps->items[i], address);
     }
     return false;
+}
+
+/* ---- Copied code ----------------------------------------------------------------------------- */
+
+static size_t likeness(const uint8_t *copy, const uint8_t *code, size_t size)
+{
+    size_t equal = 0;
+
+    for (size_t i = 1;
+         i < size && (copy[i] == code[i] || copy[i] == OPCODE_TRAP || code[i] == OPCODE_TRAP); i++)
+        equal += copy[i] != OPCODE_TRAP && code[i] != OPCODE_TRAP;
+    return equal;
+}
+
+bool tracer_trap_original(const struct tracee *tracee, uint64_t address, uint8_t *byte)
+{
+    const struct traps *const traps = &tracee->process->traps;
+    uint8_t copy[LIKE_MOST];
+    size_t size = sizeof copy, best = 0;
+
+    while (traps->count > 0 && !tracer_read(tracee, address, copy, size))
+        size--;
+    if (traps->count == 0 || size == 0 || copy[0] != OPCODE_TRAP)
+        return false;
+    const struct file_view images = view_open(coverage_images());
+    for (uint32_t i = 0; i < traps->count && images.size > 0; i++) {
+        const struct coverage_module *const module = traps->items[i].module;
+        for (uint32_t j = 0; j < module->count; j++) {
+            const uint64_t at = module->image_offset + module->points[j].offset;
+            const size_t equal =
+                likeness(copy, images.bytes + at, octo_min_u64(size, images.size - at));
+            if (equal > best)
+                *byte = (uint8_t)module->points[j].first_byte;
+            best = octo_max_u64(best, equal);
+        }
+    }
+    view_close(images);
+    return best >= LIKE_LEAST;
+}
+
+void tracer_trap_clear(const struct tracee *tracee, uint64_t address, uint8_t byte)
+{
+    (void)code_replace(tracee, address, OPCODE_TRAP, byte);
 }

@@ -19,6 +19,11 @@ int64_t tracer_map_trapped(struct tracee *tracee, const uint64_t *arguments,
                            const struct mapped_file *file, struct coverage_module *module,
                            const uint64_t *seed);
 
+/* A program may copy its code. If an address has a copy of a trap, tracer_trap_original gives the
+ * byte of the point whose code is most alike. tracer_trap_clear writes that to private memory. */
+bool tracer_trap_original(const struct tracee *tracee, uint64_t address, uint8_t *byte);
+void tracer_trap_clear(const struct tracee *tracee, uint64_t address, uint8_t byte);
+
 /* tracer_digest hashes the contents of a file of storage.h; of a fixed one, only once. */
 uint64_t tracer_digest(int handle);
 
