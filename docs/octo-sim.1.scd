@@ -70,9 +70,12 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--keep-going*
 	With *--seeds* or *--sweep*, continue after a failure.
 
-*--coverage* _FILE_, *--coverage-only* _PATTERN_
-	For programs: write the functions and lines that the nodes reach, as LCOV; with a
-	pattern, only of the files that match. Java and Python are not covered.
+*--coverage* _FILE_
+	For programs: write the functions and lines that the nodes reach, as LCOV. Java and Python
+	are not covered.
+
+*--coverage-only* _PATTERN_
+	Report only the source files or programs that match.
 
 *--known* _FILE_
 	With *--seeds*, *--sweep* or a folder of plans, expect the failures whose signatures are in _FILE_: they neither stop the runs nor change the exit

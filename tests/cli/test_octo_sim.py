@@ -163,7 +163,8 @@ class Usage(unittest.TestCase):
         for word in ("0", "1", "2", "3", "4"):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
-            "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--no-checkpoints", "--counters",
+            "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--coverage", "--coverage-only",
+            "--no-checkpoints", "--counters",
             "--seed", "--seeds", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--pack", "--near", "--verify", "--tries", "--exec", "--stacks", "--gdb",

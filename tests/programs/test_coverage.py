@@ -13,7 +13,7 @@ SOURCES = HERE / "covered"
 RACES = BUILD / "tests/thread-races"
 LOOPS = BUILD / "tests/thread-loops"
 SEARCH = ("--scenario", "test.yaml", "--seeds")
-VARIED = "vary:\n  WAY: [a, b, c, rotate]\n"
+VARIED = "vary:\n  WAY: [append, rotate]\n"
 
 
 class Coverage(Case):
@@ -106,11 +106,10 @@ class Short(Coverage):
         self.assertEqual({run["verdict"] for run in runs}, {"ok"})
 
     def test_ranges_farms_and_merged_shards_agree_on_the_last_new_seed(self):
-        self.journal("-g", more=VARIED, start="alone")
-        rotates = []
-        for last in self.seeds_until("a rotation after a seed without one"):
-            rotates.append(self.run_seed(seed=last)["vary"]["WAY"] == "rotate")
-            if rotates[-2:] == [False, True]:
+        self.journal("-g", more=VARIED)
+        for group in self.seeds_until("a rotation after a seed without one"):
+            last = 16 * group + 1  # The seeds of a start group have the same values.
+            if [self.run_seed(seed=seed)["vary"]["WAY"] for seed in (last - 1, last)] == ["append", "rotate"]:
                 break
         self.assertIn(f"may still grow: seed {last} ", self.search(seeds=f"{last - 1}..{last}"))
         seeds = f"{last - 1}..{last + 4}"
@@ -119,10 +118,10 @@ class Short(Coverage):
         whole = self.lcov()
         self.assertIn(report, self.search("--jobs", 2, seeds=seeds, tool="octo-farm"))
         self.assertEqual(self.lcov(), whole)
-        for shard in 0, 1:
+        for shard in 1, 2:
             self.search("--jobs", 1, "--shard", f"{shard}/2", "--db", f"{shard}.db", seeds=seeds, tool="octo-farm")
-        self.tool("octo-farm", "merge", "all.db", "1.db", "0.db", status=0)
-        self.assertIn(report, self.tool("octo-farm", "report", "all.db", "--coverage", "merged.info", status=0).stdout)
+        self.tool("octo-farm", "merge", "all.db", "2.db", "1.db", status=0)
+        self.assertIn(report, self.tool("octo-farm", "report", "--coverage", "merged.info", "all.db", status=0).stdout)
         self.assertEqual(self.lcov("merged.info"), whole)
         for damage in "reached SET point=point+9999", "module SET text=x'00'", "module SET points=x'01'":
             shutil.copy(self.folder / "all.db", self.folder / "bad.db")
@@ -163,7 +162,7 @@ class Short(Coverage):
                 ("octo-sim", (*SEARCH, "1..2", "--coverage", "test.yaml"), "a file of its own"),
                 ("octo-sim", (*SEARCH, "1..2", "--coverage-only", "*"), "is for --coverage"),
                 ("octo-farm", ("--seeds", "1..2", "--coverage", "a"), "host: programs"),
-                ("octo-farm", ("report", "plain.db", "--coverage", "a"), "has no coverage")):
+                ("octo-farm", ("report", "--coverage", "a", "plain.db"), "has no coverage")):
             with self.subTest(words):
                 self.assertIn(message, self.tool(tool, *words, status=2).stderr)
 

@@ -23,6 +23,10 @@ static const char go_packages[] =
     " reflect regexp runtime slices sort strconv strings sync syscall testing text time unicode"
     " unique vendor weak ";
 
+/* These are of C++ and Rust, with the crates that print Rust's backtraces. */
+static const char namespaces[] =
+    " std core alloc __gnu_cxx __rustc addr2line adler2 gimli miniz_oxide rustc_demangle ";
+
 /* Says whether a list has the start of a text, up to one of the characters of `ends`. */
 static bool is_listed(const char *list, const char *text, const char *ends)
 {
@@ -93,6 +97,5 @@ bool scope_has_symbol(const char *symbol, bool has_source)
     if (has_source)
         return true;
     elf_symbol_readable(symbol, name, sizeof name);
-    return strchr(name, ':') == NULL ||
-           !is_listed(" std core alloc __gnu_cxx __rustc ", name + (name[0] == '<'), ":");
+    return strchr(name, ':') == NULL || !is_listed(namespaces, name + (name[0] == '<'), ":");
 }
