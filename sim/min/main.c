@@ -9,6 +9,7 @@
 #include "sim/min/program.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
+#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -257,10 +258,11 @@ static bool pool_start(struct program *program, struct min_search *search)
                           : cores < 1          ? 1
                                                : (uint32_t)octo_min_u64(JOBS_MAX, (uint64_t)cores);
 
-    program->limit_ms =
-        arguments->for_ns != OCTO_NEVER
-            ? arguments->for_ns / OCTO_MS
-            : octo_max_u64(DEFAULT_MS, programs ? PROGRAMS_RUNS * min_elapsed_ms(program) : 0);
+    if (program->limit_ms == 0)
+        program->limit_ms =
+            arguments->for_ns != OCTO_NEVER
+                ? arguments->for_ns / OCTO_MS
+                : octo_max_u64(DEFAULT_MS, programs ? PROGRAMS_RUNS * min_elapsed_ms(program) : 0);
     if (arguments->no_checkpoints)
         checkpoints_memory_limit(0);
     search->pool = min_pool_create(jobs, &search->best.options, search->machine,
@@ -320,6 +322,43 @@ static int search_run(struct program *program, struct min_search *search, struct
     (void)alarm(0);
     memcpy(search->best.expect, search->signature, sizeof search->best.expect);
     return EXIT_OK;
+}
+
+static bool best_vanishes(const struct min_search *search)
+{
+    struct octo_sim_result result;
+
+    real_starts.confirms = CONFIRM_ALL;
+    return min_run(&search->best, search->machine, UINT64_MAX, NULL, &result) &&
+           real_starts.vanished[0] != '\0';
+}
+
+/* Confirming each candidate with real starts of clients would undo the gain of checkpoints. That
+ * is done only in a second search, if the first has ended at a failure that needs the copies. */
+static int search_with_copies(struct program *program, struct min_search *search,
+                              struct summary *summary)
+{
+    struct min_search given;
+
+    real_starts.is_silent = true;
+    real_starts.confirms = CONFIRM_ALL;
+    if (real_starts.vanished[0] != '\0' || !min_copy(&given, search))
+        return search_run(program, search, summary);
+    real_starts.confirms = CONFIRM_NONE;
+    int status = search_run(program, search, summary);
+    if (status == EXIT_OK && best_vanishes(search)) {
+        min_progress_clear(program);
+        min_complain("note: the shortest plan fails only with copies of clients, so the search "
+                     "begins again; it is faster with 'client-copies: off'");
+        min_exchange(search, &given);
+        min_pool_destroy(given.pool);
+        if (program->arguments->for_ns == OCTO_NEVER)
+            program->limit_ms += 2 * min_elapsed_ms(program);
+        status = search_run(program, search, summary);
+    }
+    real_starts.confirms = CONFIRM_NONE;
+    octo_plan_free(&given.best);
+    return status;
 }
 
 static bool programs_confirm(struct min_search *search, struct min_times *times)
@@ -388,7 +427,8 @@ static int search_and_finish(struct program *program, struct min_search *search,
         min_output_drop(output);
         program->output = output;
     }
-    int status = search_run(program, search, summary);
+    int status = real_starts.has_copied ? search_with_copies(program, search, summary)
+                                        : search_run(program, search, summary);
     if (status == EXIT_OK)
         status = plan_finish(program, search, summary);
     if (saves && !min_output_reopen(output) && status == EXIT_OK)

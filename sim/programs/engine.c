@@ -130,7 +130,7 @@ static bool create(struct octo_world *world)
     static const struct linux_observer observer = {
         output_line,     command_exited,    input,           node_power_fails, service_received,
         service_refused, service_unwatched, assertions_line, run_repeat,       events_heard,
-        event_tell};
+        event_tell,      client_started};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
@@ -151,6 +151,8 @@ static bool create(struct octo_world *world)
     const struct environment *const given = environment_in_use(&run->programs->environment);
     for (uint32_t i = 0; i < given->count; i++)
         settings.environment[2 + run->programs->vary.count + i] = given->settings[i];
+    if (programs_rules(&world->options) >= 3)
+        settings.starts = run->programs->starts_really ? LINUX_STARTS_REAL : LINUX_STARTS_COPIED;
     settings.logs_draw = programs_rules_are_old(&world->options);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
@@ -191,6 +193,7 @@ static void destroy(struct octo_world *world)
     driver_destroy(world);
     linux_destroy(run->model);
     run->model = NULL;
+    failure_confirm(world);
 }
 
 static bool survives(const struct octo_world *world, enum octo_fault fault)
@@ -279,7 +282,7 @@ void programs_use(void)
     static const struct programs_support support = {
         tracer_unsupported, &plain,          &led,     inputs_digest,   tracer_processor,
         setup_prepare,      service_observe, evidence, &bundle_support, inputs_fact_digest,
-        containers_check};
+        containers_check,   failure_confirm};
 
     programs_support_use(&support);
     programs_inspector = &debug_inspector;

@@ -108,6 +108,7 @@ struct programs_run {
     struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
     struct octo_verdict verdict;
+    bool unconfirmed; /* A client has been copied, so a failure has yet to be confirmed. */
     uint32_t clients;
     enum phase phase;
     octo_time_ns phase_since;
@@ -310,10 +311,16 @@ void setup_begin(struct octo_world *world);
 bool setup_load(struct octo_world *world, octo_node_id id);
 void setup_save(struct octo_world *world, octo_node_id id);
 
-/* ---- repeat.c ---- */
+/* ---- repeat.c, real_starts.c ---- */
 
 /* run_repeat is the observer's `repeat`. */
 void run_repeat(const struct octo_world *original);
+/* world_again is for a fork of the simulator. It returns the same world at its beginning, or NULL.
+ * `recording` may be NULL. */
+struct octo_world *world_again(const struct octo_world *original, struct octo_plan *recording);
+/* These are the observer's `started`, and `confirm` of struct programs_support. */
+void client_started(struct octo_world *world, bool copied, const char *why);
+void failure_confirm(const struct octo_world *world);
 
 /* ---- output.c -------------------------------------------------------------------------------- */
 

@@ -10,7 +10,7 @@
 #define OBSERVATION_NAME_BYTES 64u
 #define OBSERVED_NAMES_MAX     128u  /* of each kind */
 #define OBSERVED_FUNCTIONS_MAX 32u   /* of each outcome of operations */
-#define OBSERVATIONS_MAX       1280u /* six full kinds, functions, computers, faults and steps */
+#define OBSERVATIONS_MAX       1536u /* eight full kinds, functions, computers, faults and steps */
 #define OBSERVED_OTHERS        "(others)" /* counts what is beyond OBSERVED_NAMES_MAX */
 
 /* The table lists (name, key in JSON and in a farm's database, heading in reports). */
@@ -24,6 +24,7 @@
     K(REFUSAL, "refused_calls", "calls and options that were refused") \
     K(AVOIDED, "avoided", "known defects that are avoided") \
     K(SEARCH_OFF, "search_off", "parts of the search that are off") \
+    K(CLIENT_START, "client_starts", "starts of 'invoke'") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
@@ -36,6 +37,7 @@
     K(KILLED_SHUTDOWN, "killed_shutdowns", "nodes that were killed, because they did not stop after SIGTERM") \
     K(FAILED_ACTION, "failed_actions", "actions that ran, but never succeeded") \
     K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor") \
+    K(VANISHED, "vanished_failures", "failures that vanish with real starts of clients ('client-copies: off' turns copies off)") \
     K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them")
 /* clang-format on */
 

@@ -1,5 +1,6 @@
 /* This reads the section `programs`, and refuses what programs cannot do. */
 #include "sim/scenario/programs.h"
+#include "sim/scenario/real_starts.h"
 
 #include "sim/scenario/accepted.h"
 #include "sim/scenario/values.h"
@@ -14,6 +15,7 @@
 #define TIMEOUT_DEFAULT  (5 * OCTO_SECOND)
 
 struct programs_inspection programs_inspection;
+struct real_starts real_starts;
 
 static const struct programs_support *registered;
 static struct programs **sections;
@@ -155,6 +157,7 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
         sections[section_count]->packed = origin->packed;
         origin->taken = true;
     }
+    sections[section_count]->file = strdup(entries->file);
     if (sections[section_count]->bundle == NULL)
         sections[section_count]->folder = file_folder(entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;

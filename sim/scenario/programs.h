@@ -45,7 +45,8 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") T(MIN_SERVING, "min-serving") \
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
     T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
-    T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose")
+    T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose") \
+    T(CLIENT_COPIES, "client-copies")
 /* clang-format on */
 
 enum programs_text {
@@ -199,6 +200,7 @@ struct programs_place {
 /* One exists for each scenario that has been read, until the process ends. */
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
+    char *file;                       /* the scenario's path, as it was given, or NULL */
     char *folder;                     /* of the scenario, absolute; NULL: it was not found */
     char *inputs;  /* the paths that runs in this process have depended on, one per line, or NULL */
     char *changes; /* how the host differs from the plan's, one difference per line, or NULL */
@@ -219,6 +221,7 @@ struct programs {
     uint64_t min_serving; /* 0: not given */
     bool preempts;        /* if the key `preemption` is given */
     bool aims;            /* This is `aim`, if that is given. */
+    bool starts_really;   /* `client-copies` is off. */
     bool time_is_stated;
     uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
     char **images_paths; /* This is `images`, as a list of service.h. */
@@ -353,6 +356,8 @@ struct programs_support {
     /* This reads all images, and says why if it returns false. It may be NULL. */
     bool (*containers_check)(const struct programs *programs,
                              char error[OCTO_SCENARIO_ERROR_BYTES]);
+    /* This makes the verdict final, as destroying the world does; see real_starts.h. */
+    void (*confirm)(const struct octo_world *world);
 };
 
 void programs_support_use(const struct programs_support *support);

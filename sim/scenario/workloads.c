@@ -33,6 +33,12 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
     const char *const *words = NULL, *wants = NULL;
     uint32_t number = 0;
 
+    if (key == PROGRAMS_CLIENT_COPIES) {
+        bool copies = true;
+        const bool read = value_switch(apply, &copies);
+        programs->starts_really = !copies;
+        return read;
+    }
     if (key == PROGRAMS_DUPLICATES)
         return value_switch(apply, &programs->duplicates);
     if (key == PROGRAMS_MIN_SERVING)
@@ -131,7 +137,8 @@ static bool model_keys_fit(const struct entries *entries, const struct programs 
 
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
 {
-    static const char *const generated[] = {"invoke", "functions", "timeout", "min-serving"};
+    static const char *const generated[] = {"invoke", "functions", "timeout", "min-serving",
+                                            "client-copies"};
     static const char *const printed[] = {"client", "model"};
     struct programs *const programs = programs_of(&scenario->options);
 

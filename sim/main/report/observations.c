@@ -111,8 +111,10 @@ void sim_assertions_print(FILE *out, const struct observations *all, int indent)
 
 void sim_observations_tables(FILE *out, const struct observations *all, int indent)
 {
-    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++)
-        sim_observations_table(out, all, kind, indent);
+    for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++) {
+        if (kind != OBSERVED_CLIENT_START) /* --cost shows that. */
+            sim_observations_table(out, all, kind, indent);
+    }
     sim_assertions_print(out, all, indent);
 }
 

@@ -14,6 +14,8 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
 {
     *outcome = (struct sim_outcome){
         .options = *options, .wall_ns = wall_ns, .stopped = !octo_world_over(world)};
+    if (options->host == OCTO_SIM_HOST_PROGRAMS)
+        programs_support()->confirm(world);
     octo_world_result(world, &outcome->result);
     outcome->cases = cases_so_far(world);
     outcome->memory_hash = programs_inspection.memory_hash;

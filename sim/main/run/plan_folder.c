@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "sim/main/run/replay.h"
 #include "sim/plan/folder.h"
+#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -114,6 +115,9 @@ static enum sim_exit attempt_run(void *context)
     const enum sim_exit status = sim_outcome_exit(&outcome);
     attempt->trial->warns = status == SIM_EXIT_OK && sim_outcome_warns(&outcome);
     memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
+    if (real_starts.vanished[0] != '\0')
+        (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s: %s",
+                       observation_heading(OBSERVED_VANISHED), real_starts.vanished);
     if (status == SIM_EXIT_BROKEN) {
         const struct verdict_finding finding = verdict_finding(verdict);
         memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);

@@ -12,6 +12,7 @@
 #include "sim/main/report/json.h"
 #include "sim/main/report/report.h"
 #include "sim/base/host_limits.h"
+#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -143,6 +144,27 @@ static bool run(struct many *many, const struct octo_sim_options *options)
     return true;
 }
 
+static bool has_group(const void *context, const char *signature)
+{
+    const struct sim_groups *const groups = context;
+
+    for (uint32_t i = 0; i < groups->count; i++) {
+        if (strcmp(groups->groups[i].signature, signature) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool had_copies(const struct sim_outcome *outcome)
+{
+    uint32_t count;
+    const struct observation *const starts =
+        observations_of(&outcome->observations, OBSERVED_CLIENT_START, &count);
+
+    return count > 0 && strncmp(starts->name, START_COPIED, strlen(START_COPIED)) == 0;
+}
+
+/* The engine has already repeated a run with copies of clients, from its beginning. */
 static void confirm(struct many *many)
 {
     struct sim_outcome *const outcome = &many->outcome;
@@ -152,7 +174,10 @@ static void confirm(struct many *many)
         return;
     sim_replay_text(many->program, &outcome->options, command);
     octo_sim_signature(&outcome->result.verdict, signature);
-    outcome->repeats = sim_confirm(command, signature, 0);
+    outcome->repeats =
+        had_copies(outcome) && outcome->result.verdict.property != OCTO_PROPERTY_NON_VACUOUS
+            ? SIM_REPEATS_ALIKE
+            : sim_confirm(command, signature, 0);
 }
 
 /* Reports a single run: every run with --json, and otherwise only runs that did not pass. */
@@ -294,7 +319,10 @@ static enum sim_exit run_and_sum(void *context)
     if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */
         (void)sim_crash_settle(&many->outcome);
     kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
+    real_starts.is_confirmed = has_group;
+    real_starts.context = &many->groups;
     const bool good = run_all(many);
+    real_starts.is_confirmed = NULL;
     kinds_watch(NULL);
     progress_clear(many);
     checkpoints_destroy(many->cache);

@@ -4,6 +4,7 @@
 
 #include "sim/base/child.h"
 #include "sim/plan/folder.h"
+#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -126,7 +127,12 @@ static void conclude(const struct verifier *verifier)
 {
     struct verification *const result = verifier->result;
 
-    if (result->survived == 0)
+    if (real_starts.vanished[0] != '\0')
+        answer(result, VERIFY_CANNOT_TELL,
+               "a try (%s) fails only with copies of clients, which repeat random IDs; add "
+               "'client-copies: off' to the scenario",
+               real_starts.vanished);
+    else if (result->survived == 0)
         answer(result, VERIFY_CANNOT_TELL, "%s; none of %u tries counted", verifier->missed,
                result->tries);
     else if (result->needed == 0)
@@ -152,6 +158,7 @@ static void tries_make(struct verifier *verifier)
         result->tries_before = rate->tries;
         result->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
     }
+    real_starts = (struct real_starts){.confirms = CONFIRM_ALL};
     bool open = try_make(verifier, 0);
     while (open && wants_try(verifier))
         open = try_make(verifier, result->tries + 1);

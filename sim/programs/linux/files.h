@@ -67,6 +67,7 @@ struct transfer {
     bool takes_rights; /* A read returns those that it meets, instead of closing them. */
 };
 
+struct duplicates;
 /* Every member but the name is optional. */
 struct file_kind {
     const char *name;
@@ -78,6 +79,7 @@ struct file_kind {
     uint32_t (*ready)(struct file *file, const struct thread *thread);
     size_t (*unread)(const struct file *file);
     void (*release)(struct file *file);
+    struct file *(*duplicate)(struct duplicates *all, const struct file *file); /* starts.h */
 };
 
 /* This is an open file description. A kind with more state has it as its first member. */
@@ -184,8 +186,6 @@ int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
 /* pipe_reopen is open for a pipe without a name, as through /dev/fd. It never waits. */
 int pipe_reopen(struct thread *thread, const struct file *file, int flags);
 extern const struct file_kind counter_kind; /* eventfd */
-/* pipe_input makes computer->input, and returns the other end. */
-struct file *pipe_input(struct computer *computer);
 /* These return the capacity of a pipe, or a negative errno. */
 int64_t pipe_capacity(const struct file *file);
 int64_t pipe_resize(struct file *file, uint32_t wanted);

@@ -1,6 +1,6 @@
 /* This starts commands, with an environment that is the same wherever the simulator runs. */
 #include "sim/programs/linux/launch.h"
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/starts.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -161,12 +161,15 @@ static void command_run(struct linux_model *model, uint32_t number, char *const 
     computer->incarnation++;
     computer->draws = 0;
     computer->lack_count = 0;
-    computer->disk_failed = false;
+    computer->disk_failed = computer->starting = false;
+    computer->held_until = 0;
     (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);
     memset(computer->datagrams, 0, sizeof computer->datagrams);
     if (computer_service(computer)->container && !computer_service(computer)->init)
         computer->next_id = INIT_ID;
+    if (piped && start_begin(computer))
+        return;
     if (container_start(computer))
         first_start(computer, number, argv, piped || computer_service(computer)->tty);
 }

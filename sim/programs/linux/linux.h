@@ -88,6 +88,16 @@ struct linux_observer {
      * kind is `heard`. */
     bool (*heard)(const struct octo_world *world, enum event_kind kind, bool before);
     void (*event)(struct octo_world *world, const struct node_event *event);
+    /* This follows linux_start_piped. It says why the start is real, or why a copy still has a part
+     * of it to do, or is "". */
+    void (*started)(struct octo_world *world, bool copied, const char *why);
+};
+
+/* This is how linux_start_piped starts a command again; see starts.h. */
+enum linux_starts {
+    LINUX_STARTS_PLAIN = 0, /* like any other */
+    LINUX_STARTS_COPIED,
+    LINUX_STARTS_REAL, /* with the virtual times and the draws of a copy */
 };
 
 struct linux_settings {
@@ -98,6 +108,7 @@ struct linux_settings {
     const char *environment[LINUX_VARIABLES_MAX];
     char hosts[LINUX_CLIENT + 1][LINUX_HOST_BYTES]; /* Nodes have these names, and "nN" too. */
     uint32_t clients, actions;
+    enum linux_starts starts;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
     const char *cores;  /* Each crash leaves a core file in this folder, unless it is NULL. */
@@ -142,7 +153,8 @@ void linux_clocks_look(struct linux_model *model);
  * if that is impossible. */
 void linux_start(struct linux_model *model, uint32_t number, const char *command);
 /* linux_start_piped does so with a pipe on standard input. linux_input writes at most 4096 bytes to
- * it, which are lost if it is full or has no reader. linux_input_end closes it, if it is open. */
+ * it, which are lost if it is full or has no reader. linux_input_end closes it, if it is open.
+ * A computer must always get the same such command. */
 void linux_start_piped(struct linux_model *model, uint32_t number, const char *command);
 void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size);
 void linux_input_end(struct linux_model *model, uint32_t number);

@@ -2,6 +2,7 @@
 #include "sim/decisions/table.h"
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/starts.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/spin.h"
@@ -292,6 +293,7 @@ void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns unti
 {
     octo_assert(computer > LINUX_CLIENT);
     model->computers[computer]->paused_until = until;
+    start_pause(model->computers[computer]);
 }
 
 void linux_signal(struct linux_model *model, uint32_t computer, int signal)

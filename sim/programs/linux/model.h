@@ -149,7 +149,10 @@ struct computer {
     uint32_t lack_count;
     int64_t credit; /* for breakpoints; see sites.c */
     uint32_t credit_incarnation;
-    octo_time_ns stalls_from; /* No long stall is drawn before. */
+    octo_time_ns stalls_from;   /* No long stall is drawn before. */
+    struct client_start *start; /* See starts.h. NULL: it has had none. */
+    bool starting;
+    octo_time_ns held_until; /* Its threads go on from their start then. */
 };
 
 struct descriptor {
@@ -211,7 +214,8 @@ struct process {
     struct thread *vfork_parent;
     const struct thread *parent_thread; /* parent_death_signal is sent when this one ends. */
     int id, group, session;
-    int status; /* as wait gives it; 0 while a live process has nothing to report */
+    int id_shift; /* as of a thread */
+    int status;   /* as wait gives it; 0 while a live process has nothing to report */
     int exit_signal, parent_death_signal;
     uint32_t owner; /* the computer whose command it belongs to; see linux_start_guest */
     bool first, stopped, reaps_orphans, leads_session, execed;
@@ -258,6 +262,7 @@ struct thread {
     struct computer *computer;
     struct tracee *tracee;
     int id;
+    int id_shift; /* It is a copy, and a real start would have given it so much more. */
     uint32_t slot;
     char name[NAME_BYTES];
     uint64_t steps;       /* its calls and other stops */
@@ -340,6 +345,12 @@ struct linux_model {
 static inline struct linux_model *model_of(const struct thread *thread)
 {
     return thread->computer->model;
+}
+
+/* This identifies a thread in the keys of draws. */
+static inline uint64_t thread_key(const struct thread *thread)
+{
+    return (uint64_t)thread->id + (uint64_t)thread->id_shift;
 }
 
 /* ---- model.c --------------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 /* This resolves paths, as path_resolution(7) describes. */
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/starts.h"
 
 #include <unistd.h>
 
@@ -41,6 +41,8 @@ static void place_look(const struct thread *thread, struct place *place, bool fo
     } else {
         place->inode = directory_find(model_of(thread), directory, place->name);
         input_note(thread, place);
+        if (directory->writable && thread_is_starting(thread))
+            start_look_note(thread, directory, place->name);
         if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
             place->inode = shown_find(thread->computer, place->name);
     }

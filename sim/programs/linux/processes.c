@@ -2,6 +2,7 @@
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/meter.h"
+#include "sim/programs/linux/starts.h"
 #include "sim/programs/linux/threads.h"
 
 #include <linux/sched.h>
@@ -46,6 +47,21 @@ static uint32_t free_slot(const struct linux_model *model)
     return slot;
 }
 
+bool threads_have_space(const struct linux_model *model, uint32_t count)
+{
+    for (uint32_t i = 0; i < LINUX_COMPUTERS; i++)
+        count += model->computers[i] != NULL ? model->computers[i]->thread_count : 0;
+    return count <= THREADS_MAX - LINUX_COMPUTERS;
+}
+
+void thread_enlist(struct thread *thread)
+{
+    thread->slot = free_slot(model_of(thread));
+    thread->wake = thread->queued = OCTO_NEVER;
+    octo_assert(thread->slot < THREADS_MAX);
+    model_of(thread)->threads[thread->slot] = thread;
+}
+
 static struct thread *thread_add(struct process *process, struct tracee *tracee, int id)
 {
     struct linux_model *const model = process->computer->model;
@@ -57,11 +73,8 @@ static struct thread *thread_add(struct process *process, struct tracee *tracee,
     thread->tracee = tracee;
     thread->user = process->user;
     thread->id = id;
-    thread->slot = free_slot(model);
-    thread->wake = thread->queued = OCTO_NEVER;
     memcpy(thread->name, process->name, sizeof thread->name);
-    octo_assert(thread->slot < THREADS_MAX);
-    model->threads[thread->slot] = thread;
+    thread_enlist(thread);
     thread->computer->thread_count++;
     thread->options = (struct thread_options){.cores = ALL_CORES, .slack_ns = SLACK_NS};
     while (*link != NULL)

@@ -5,6 +5,7 @@
  * nothing and does not end a stretch, so that more logging leaves the schedule as it is. */
 #include "sim/programs/linux/debug.h"
 #include "sim/programs/linux/meter.h"
+#include "sim/programs/linux/starts.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/scenario/programs.h"
 
@@ -40,14 +41,19 @@ static void thread_schedule(struct thread *thread, octo_time_ns wake)
     thread->queued = wake;
     thread->token = ++model->serial;
     world_at_named(model->world, wake, ITEM_THREAD, thread->slot, thread->token,
-                   (uint64_t)thread->computer->number << 32 | (uint32_t)thread->id);
+                   (uint64_t)thread->computer->number << 32 | thread_key(thread));
+}
+
+static uint64_t step_draw(const struct thread *thread, enum draw purpose)
+{
+    return thread->computer->starting
+               ? start_draw(thread)
+               : model_draw(thread->computer, purpose, thread_key(thread), thread->steps);
 }
 
 static uint64_t latency_ns(const struct thread *thread)
 {
-    return US + octo_range(
-                    model_draw(thread->computer, DRAW_LATENCY, (uint64_t)thread->id, thread->steps),
-                    WAKE_NS);
+    return US + octo_range(step_draw(thread, DRAW_LATENCY), WAKE_NS);
 }
 
 void thread_wake(struct thread *thread)
@@ -167,9 +173,8 @@ static void counter_read(struct thread *thread)
         map->protection == (PROT_READ | PROT_EXEC)) {
         tracer_counter_count(thread->tracee, map->inode->handle,
                              map->offset + (address - map->start));
-        thread->computer->clock->free_readings = octo_range(
-            model_draw(thread->computer, DRAW_PREEMPTION, (uint64_t)thread->id, thread->steps),
-            FREE_READINGS + 1);
+        thread->computer->clock->free_readings =
+            octo_range(step_draw(thread, DRAW_PREEMPTION), FREE_READINGS + 1);
     }
     tracer_counter(thread->tracee);
     thread_pace(thread, 1);
@@ -293,10 +298,9 @@ static void call_finish(struct thread *thread, int64_t result)
 
 static void thread_preempt_maybe(struct thread *thread)
 {
-    const uint64_t bits =
-        model_draw(thread->computer, DRAW_PREEMPTION, (uint64_t)thread->id, thread->steps);
+    const uint64_t bits = step_draw(thread, DRAW_PREEMPTION);
 
-    if (octo_strikes(bits, model_of(thread)->preemption_ppm))
+    if (!thread->computer->starting && octo_strikes(bits, model_of(thread)->preemption_ppm))
         thread_sleep(thread, 1 + octo_range(octo_mix(bits), PREEMPTION_NS));
 }
 
@@ -344,7 +348,11 @@ static void thread_step(struct thread *thread)
             return;
     }
     thread->wait = WAIT_NONE;
-    const int64_t result = call_perform(thread);
+    int64_t result;
+    if (!thread_is_starting(thread))
+        result = call_perform(thread);
+    else if (!start_call(thread, &result))
+        return;
     thread->retry = result == CALL_WAITS;
     if (thread->retry)
         return;
@@ -415,15 +423,18 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         return;
     const octo_node_id node = thread->computer->node;
     octo_assert(thread->process != NULL);
-    const bool pauses = thread->process->owner != LINUX_VISITOR;
+    /* Nothing can see a start, and a pause must delay it no more than it would a copy. */
+    const bool pauses = thread->process->owner != LINUX_VISITOR && !thread->computer->starting;
+    const octo_time_ns resumes =
+        octo_max_u64(thread->computer->paused_until, thread->computer->held_until);
     octo_assert(thread->slot == item->subject);
     thread->queued = OCTO_NEVER;
     if (thread->wake > world->now)
         thread_schedule(thread, thread->wake);
     else if (pauses && node != 0 && host_is_paused(world, node))
         thread_schedule(thread, world->hosts[node].paused_until + latency_ns(thread));
-    else if (pauses && world->now < thread->computer->paused_until)
-        thread_schedule(thread, thread->computer->paused_until + latency_ns(thread));
+    else if (pauses && world->now < resumes)
+        thread_schedule(thread, resumes + latency_ns(thread));
     else if (world->events >= EVENTS_MAX)
         (void)model_undecided(
             thread, "still runs after %u system calls of all programs; shorten 'time'", EVENTS_MAX);

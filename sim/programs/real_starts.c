@@ -1,0 +1,195 @@
+/* This repeats a failing run that had copies of clients, with real starts. The verdict of that run
+ * is the one that counts. */
+#include "sim/scenario/real_starts.h"
+#include "oracle/verdict/verdict.h"
+#include "sim/base/child.h"
+#include "sim/decisions/table.h"
+#include "sim/plan/preemptions.h"
+#include "sim/programs/linux/debug.h"
+#include "sim/programs/state.h"
+#include "sim/programs/tracer/copies.h"
+#include "sim/results/cost.h"
+#include "sim/world/survey.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/* A child process writes this. */
+struct answer_of_child {
+    bool given;
+    struct octo_verdict verdict;
+    char evidence[PROGRAMS_EVIDENCE_BYTES];
+};
+
+/* A run may be made several times, to compare it or to look at it. */
+static struct {
+    uint64_t hash; /* of the run with copies */
+    struct answer_of_child answer;
+} latest;
+
+void client_started(struct octo_world *world, bool copied, const char *why)
+{
+    char name[OBSERVATION_NAME_BYTES];
+
+    (void)snprintf(name, sizeof name, "%s%s",
+                   !copied          ? "real: "
+                   : why[0] != '\0' ? START_COPIED " until "
+                                    : START_COPIED,
+                   why);
+    verdict_text_clean(name);
+    observations_add(&run_of(world)->reached, OBSERVED_CLIENT_START, name, 1);
+    run_of(world)->unconfirmed |= copied;
+    real_starts.has_copied |= copied;
+}
+
+/* ---- In a child ------------------------------------------------------------------------------ */
+
+static struct octo_world *world_repeat(const struct octo_world *original,
+                                       struct octo_plan *recording)
+{
+    tracer_disown();
+    linux_follow(NULL, NULL);
+    cost_account = NULL;
+    run_survey = NULL;
+    simfs_survey = NULL;
+    preemption_survey = NULL;
+    programs_inspection.memory = false;
+    real_starts.confirms = CONFIRM_NONE;
+    struct octo_world *const world = world_again(original, recording);
+    if (world == NULL)
+        _exit(0);
+    octo_world_run(world, UINT64_MAX);
+    octo_world_destroy(world);
+    return world;
+}
+
+static _Noreturn void real_run(const struct octo_world *original, struct answer_of_child *answer)
+{
+    run_of(original)->programs->starts_really = true;
+    const struct programs_run *const run = run_of(world_repeat(original, NULL));
+    answer->verdict = run->verdict;
+    memcpy(answer->evidence, run->evidence, sizeof answer->evidence);
+    answer->given = true;
+    _exit(0);
+}
+
+/* The plan must not expect the failure, because that would vouch for it. */
+static _Noreturn void plan_save(const struct octo_world *original, const char *path)
+{
+    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
+    const struct octo_world *const world = world_repeat(original, &plan);
+    const char *const scenario = run_of(world)->programs->file;
+    char comment[OCTO_WHY_BYTES + 96], temporary[OBSERVATION_NAME_BYTES + 24];
+
+    octo_plan_record(NULL);
+    octo_plan_record_end(&plan, world);
+    octo_sim_signature(&latest.answer.verdict, plan.expect);
+    (void)snprintf(comment, sizeof comment, "Octo\n# Only with copies of clients: %s",
+                   run_of(world)->verdict.why);
+    (void)snprintf(temporary, sizeof temporary, "%s.%d.new", path, getpid());
+    FILE *const file =
+        scenario != NULL && octo_plan_named(&plan, scenario) ? fopen(temporary, "wx") : NULL;
+    if (file != NULL && (!octo_plan_write(&plan, file, comment) || fclose(file) != 0 ||
+                         rename(temporary, path) != 0))
+        (void)unlink(temporary);
+    _exit(0);
+}
+
+/* ---- The verdict ----------------------------------------------------------------------------- */
+
+static void child_await(pid_t child)
+{
+    const uint64_t before_ns = cost_total_ns();
+
+    if (child > 0)
+        (void)sim_child_wait(child);
+    if (cost_account != NULL)
+        cost_account->confirmed_ns += cost_total_ns() - before_ns;
+}
+
+static void answer_get(const struct octo_world *world)
+{
+    struct answer_of_child *const shared =
+        mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    latest.hash = world->hash;
+    latest.answer.given = false;
+    if (shared != MAP_FAILED) {
+        const pid_t child = sim_child_fork();
+        if (child == 0)
+            real_run(world, shared);
+        child_await(child);
+        latest.answer = *shared;
+        (void)munmap(shared, sizeof *shared);
+    }
+    if (latest.answer.given)
+        return;
+    latest.answer = (struct answer_of_child){.given = false};
+    verdict_undecided(&latest.answer.verdict,
+                      "the host lacks processes or memory to confirm a failure with real starts");
+}
+
+/* Writes the name of the plan, which is in the current directory, or why there is none. */
+static void plan_keep(const struct octo_world *world, char name[OBSERVATION_NAME_BYTES])
+{
+    (void)snprintf(name, OBSERVATION_NAME_BYTES, "vanished-%" PRIu64 "-%08" PRIx32 ".plan",
+                   world->start.own_seed, (uint32_t)(world->hash >> 32));
+    if (real_starts.is_silent || access(name, F_OK) == 0)
+        return;
+    const pid_t child = sim_child_fork();
+    if (child == 0)
+        plan_save(world, name);
+    child_await(child);
+    if (access(name, F_OK) != 0)
+        (void)snprintf(name, OBSERVATION_NAME_BYTES,
+                       "seed %" PRIu64 " (its plan cannot be written here)", world->start.own_seed);
+}
+
+static bool is_confirmed(const struct octo_world *world, const char *signature)
+{
+    if (real_starts.confirms != CONFIRM_NEW)
+        return real_starts.confirms == CONFIRM_NONE;
+    if (real_starts.is_confirmed != NULL &&
+        real_starts.is_confirmed(real_starts.context, signature))
+        return true;
+    return world->plan != NULL && strcmp(world->plan->source.expect, signature) == 0 &&
+           run_of(world)->programs->changes == NULL && environment_given.count == 0;
+}
+
+void failure_confirm(const struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    const struct octo_verdict copied = run->verdict;
+    char signature[OCTO_SIGNATURE_BYTES], real[OCTO_SIGNATURE_BYTES];
+
+    /* The last two blame the simulator and the scenario, and not the program. */
+    if (!run->unconfirmed || copied.property == OCTO_PROPERTY_NONE ||
+        copied.property == OCTO_PROPERTY_ASSERT || copied.property == OCTO_PROPERTY_NON_VACUOUS)
+        return;
+    run->unconfirmed = false;
+    octo_sim_signature(&copied, signature);
+    if (is_confirmed(world, signature))
+        return;
+    const bool is_new = !latest.answer.given || latest.hash != world->hash;
+    if (is_new)
+        answer_get(world);
+    octo_sim_signature(&latest.answer.verdict, real);
+    if (strcmp(real, signature) == 0)
+        return;
+    plan_keep(world, real_starts.vanished);
+    observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
+    run->verdict = latest.answer.verdict;
+    if (run->verdict.property != OCTO_PROPERTY_NONE)
+        run->verdict.event = copied.event;
+    memcpy(run->evidence, latest.answer.evidence, sizeof run->evidence);
+    /* It may be a real failure that needs certain random bytes, so even a quiet command says so. */
+    if (is_new && !real_starts.is_silent)
+        fprintf(stderr,
+                "%s: warning: %s fails only with copies of clients: %s: %s; copies repeat the "
+                "random IDs "
+                "of the first start, and 'client-copies: off' turns them off\n",
+                program_invocation_short_name, real_starts.vanished,
+                octo_property_text(copied.property), copied.why);
+}

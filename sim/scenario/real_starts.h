@@ -1,0 +1,31 @@
+/* A copy of a client repeats the random bytes, times and process IDs of the first start, which may
+ * look like a bug of the program. So a failure counts only if the same run fails with real starts.
+ * The engine makes that run before anyone reads the verdict (sim/programs/real_starts.c). This says
+ * when it need not. Private to sim/. */
+#ifndef OCTO_SIM_SCENARIO_REAL_STARTS_H
+#define OCTO_SIM_SCENARIO_REAL_STARTS_H
+
+#include "sim/results/observations.h"
+
+/* Such names of OBSERVED_CLIENT_START count copies. */
+#define START_COPIED "copied"
+
+struct real_starts {
+    enum {
+        /* A signature is confirmed once: by the run that a plan with unchanged inputs has recorded,
+         * or by an earlier one, as `is_confirmed` says. */
+        CONFIRM_NEW = 0,
+        CONFIRM_ALL,
+        CONFIRM_NONE, /* The caller confirms its result. */
+    } confirms;
+    bool (*is_confirmed)(const void *context, const char *signature); /* may be NULL */
+    const void *context;
+    bool
+        is_silent; /* A failure that vanishes leaves neither a plan nor a line on standard error. */
+    /* The engine sets these, for the runs of this process. */
+    bool has_copied;
+    char vanished[OBSERVATION_NAME_BYTES]; /* the plan of the latest failure that did, or "" */
+};
+extern struct real_starts real_starts;
+
+#endif

@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""A client starts once, and its later processes are copies. Usage: test_client_copies.py BUILD"""
+import json
+import re
+import unittest
+
+from scenario import Case
+
+# The set is in files of the only client. It drops a request whose ID it has seen, as an idempotent server does.
+CLIENT = r"""
+{start}
+for number in 1 2 3; do
+  read -r op
+  echo "id $id" >&2
+  case $op in
+  *'"add"'*)
+    value=${{op#*'"value":'}}
+    [ -e "seen-{key}" ] || {drops} || printf ,%s "${{value%%,*}}" >>set
+    : >"seen-{key}"
+    echo '{{"type":"ok"}}' ;;
+  *)
+    : >>set
+    read -r all <set
+    echo "{{\"type\":\"ok\",\"value\":[${{all#,}}]}}" ;;
+  esac
+done
+"""
+RANDOM = "read -r id </proc/sys/kernel/random/uuid"
+UNIQUE, REPEATED = "${value%%,*}", "$id-$number"
+
+# Its threads wait in a lock, a sleep and epoll when it is copied. It has a half-read file and pipe.
+THREADS = r"""
+import _socket, _thread, mmap, posix as os, select, sys, time
+_socket.socket().close()
+source = os.open(__file__, os.O_RDONLY)
+os.read(source, 1)
+reader, writer = os.pipe()
+os.write(writer, b"ab")
+os.read(reader, 1)
+pages = [mmap.mmap(-1, 4096, mmap.MAP_PRIVATE) for _ in range(2)]
+for page, advice in zip(pages, (mmap.MADV_DONTFORK, 18)):  # MADV_WIPEONFORK
+    page.madvise(advice)
+    page[0] = 7
+event, poller, lock, done = os.eventfd(0), select.epoll(), _thread.allocate_lock(), []
+poller.register(event, select.EPOLLIN)
+lock.acquire()
+for wait in (lock.acquire, poller.poll, lambda: time.sleep(0.02)):
+    _thread.start_new_thread(lambda wait=wait: done.append(wait()), ())
+time.sleep(0.005)
+sys.stdin.readline()
+early = len(done)
+lock.release()
+os.eventfd_write(event, 1)
+time.sleep(0.06)
+print("state", early, len(done), os.read(source, 6), os.read(reader, 9), pages[0][0], pages[1][0], file=sys.stderr)
+print('{"type":"ok","value":[]}')
+"""
+
+
+class CopiesCase(Case):
+    def client(self, start=RANDOM, key=UNIQUE, drops="false", invoke="sh $OCTO_FILES/client.sh; exit", **keys):
+        (self.folder / "client.sh").write_text(CLIENT.format(start=start, key=key, drops=drops))
+        self.scenario(workload="set", clients=1, invoke=invoke, time="500ms", recovery="300ms", **keys)
+
+    def printed(self, word):
+        return re.findall(rf"\b{word} (.*)", self.output())
+
+    def starts(self):
+        run = self.run_seed()
+        self.assertEqual((run["verdict"], run["vanished_failures"]), ("ok", {}), run["why"])
+        return run["client_starts"]
+
+
+class Starts(CopiesCase):
+    def test_a_shell_and_its_child_start_once(self):
+        self.client()
+        starts = self.starts()
+        self.assertGreater(starts.pop("copied"), 3)
+        self.assertEqual(starts, {"real: the first on its computer": 1})
+        self.assertEqual(len(set(self.printed("id"))), 1)
+
+    def test_each_client_has_its_own_variables(self):
+        self.scenario(workload="set", functions="read", clients=2, time="400ms",
+                      invoke="""me=$OCTO_CLIENT; read op; echo "is $me" >&2; echo '{"type":"ok","value":[]}'""")
+        self.assertGreater(self.run_seed("--keep", "kept")["client_starts"]["copied"], 3)
+        for number in "12":
+            self.assertEqual(set(re.findall(r"is (\d)", (self.folder / f"kept/c{number}.log").read_text())), {number})
+
+    def test_real_starts_have_the_same_times_and_later_random_bytes(self):
+        runs = []
+        for copies in ("on", "off"):
+            self.client(start=RANDOM + "; sleep 0.01", **{"client-copies": copies},
+                        drops='! { read -r late </proc/sys/kernel/random/uuid; echo "late $late" >&2; }')
+            self.run_seed("--history", "history.edn")
+            runs.append(((self.folder / "history.edn").read_text(), self.printed("late")))
+        self.assertEqual(runs[0], runs[1])
+        self.assertGreater(len(runs[0][1]), 3)
+        self.assertEqual(len(set(runs[0][1])), len(runs[0][1]))
+        self.assertGreater(len(set(self.printed("id"))), 3)
+
+    def test_threads_and_open_files_are_copied(self):
+        (self.folder / "client.py").write_text(THREADS)
+        self.scenario(workload="set", functions="read", clients=1, time="300ms", invoke="python3 -S $OCTO_FILES/client.py")
+        copied = self.run_seed("--keep", "kept")["client_starts"]["copied"]
+        states = re.findall("state (.*)", (self.folder / "kept/c1.log").read_text())
+        self.assertGreaterEqual(min(copied, len(states)), 2)
+        self.assertEqual(set(states), {"0 3 b'import' b'b' 7 7"})
+
+    def test_what_a_start_writes_is_written_each_time(self):
+        slow = "i=0; while [ $i != 400 ]; do [ -e /etc ]; i=$((i + 1)); done; "
+        for before, how in (("", "real: it calls openat on starts"), (slow, "copied until it calls openat on starts")):
+            self.client(start=before + "printf x >>starts; read -r id <starts")
+            self.assertGreater(self.starts()[how], 3)
+            self.assertLessEqual({"x", "xx", "xxx", "xxxx"}, set(self.printed("id")))
+
+    def test_a_start_sees_what_earlier_processes_wrote(self):
+        self.client(start="id=; [ ! -e set ] || read -r id <set")
+        self.assertIn("real: it reads set, which has changed", self.starts())
+        self.assertGreater(len(set(self.printed("id"))), 2)
+
+    def test_plans_of_earlier_rules_have_real_starts(self):
+        self.client()
+        recorded = self.run_seed("--record", "run.plan")
+        plan = self.folder / "run.plan"
+        replay = lambda: json.loads(self.tool("octo-sim", "--replay", plan, "--json", status=0).stdout)  # noqa: E731
+        self.assertEqual(replay()["hash"], recorded["hash"])
+        plan.write_text(plan.read_text().replace("\nrules 3\n", "\nrules 2\n"))
+        self.assertEqual(list(replay()["client_starts"]), ["real: the plan has earlier rules"])
+
+    def test_checkpoints_change_nothing(self):
+        self.client()
+        hashes = [re.findall(r'"hash":"\w+"', self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..3", "--json",
+                                                         *words, status=0).stdout) for words in ([], ["--no-checkpoints"])]
+        self.assertEqual(len(hashes[0]), 3)
+        self.assertEqual(*hashes)
+        self.run_seed("--check-determinism", status=0)
+
+
+class Verdicts(CopiesCase):
+    def assert_warns(self, tool, *words, status=0):
+        done = self.tool(tool, *words, status=status)
+        self.assertRegex(done.stdout + done.stderr, r"'client-copies:\s+off'")
+        return done.stdout + done.stderr
+
+    def test_no_command_blames_a_repeated_id(self):
+        self.client(key=REPEATED)
+        seed = ("--scenario", "test.yaml", "--seed", 1)
+        said = self.assert_warns("octo-sim", *seed)
+        [plan] = self.folder.glob("vanished-1-*.plan")
+        self.assertIn(plan.name, said)
+        self.assertIn("only with copies of clients: consistency: lost", said)
+        self.assert_warns("octo-sim", "--replay", plan)
+        self.assert_warns("octo-sim", "--replay", ".")
+        self.assert_warns("octo-sim", *seed, "--dump", 1)
+        self.assert_warns("octo-sim", *seed, "--check-determinism")
+        self.assert_warns("octo-sim", *seed, "--fail-on-warning", status=1)
+        self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2")
+        self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "-q")
+        self.assert_warns("octo-sim", *seed, "-q")
+        self.assert_warns("octo-farm", "--scenario", "test.yaml", "--seeds", "1..2", "--jobs", 1, "--db", "farm.db")
+        self.assertIn("nothing to minimize", self.assert_warns("octo-min", *seed, status=None))
+        self.client(key=REPEATED, **{"client-copies": "off"})
+        self.assertEqual(list(self.starts()), ["real: 'client-copies' is off"])
+
+    def test_process_ids_and_times_are_not_blamed_either(self):
+        for start in ("id=$$", "id=$(date +%N)"):
+            self.client(start=start, key=REPEATED)
+            self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1)
+
+    def test_a_real_failure_stays_and_its_fix_is_not_blamed(self):
+        self.client(key=REPEATED, drops='[ $number = 3 ]')
+        run = self.failing_run("consistency: lost", "--record", "lost.plan")
+        self.assertEqual(run["vanished_failures"], {})
+        self.assertIn("copied", run["client_starts"])
+        self.tool("octo-sim", "--verify", "lost.plan", status=1)
+        self.client(key=REPEATED)
+        self.assert_warns("octo-sim", "--replay", "lost.plan")
+        self.assert_warns("octo-sim", "--verify", "lost.plan", "--tries", 1, status=4)
+
+    def test_a_repeated_id_hides_no_other_failure(self):
+        self.client(drops='{ [ ! -e $id-$number ] || echo "octo: violated unique" >&2; : >$id-$number; }')
+        self.assertTrue(self.failing_run("consistency: lost")["vanished_failures"])
+
+    def test_the_minimizer_does_not_end_at_a_repeated_id(self):
+        self.client(key=REPEATED, drops='{ printf x >>adds; read -r adds <adds; [ $adds = xxxxxxxx ]; }')
+        seed = self.failing_run("consistency: lost")["seed"]
+        said = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-o", "short.plan", status=0).stderr
+        self.assertIn("the search begins again", said)
+        plan = self.folder / "short.plan"
+        plan.write_text(plan.read_text().replace("| programs:\n", "| programs:\n|   client-copies: off\n"))
+        run = json.loads(self.tool("octo-sim", "--replay", plan, "--json", status=1).stdout)
+        self.assertEqual(list(run["client_starts"]), ["real: 'client-copies' is off"])
+
+
+if __name__ == "__main__":
+    unittest.main()
