@@ -123,6 +123,21 @@ static void atomics(void)
     EXPECT(pthread_join(other, NULL) == 0 && total == 2 * READINGS);
 }
 
+/* The tracer performs the first of these loops in one stop, and the second turn by turn. */
+static void pauses(int in_one_stop)
+{
+    for (uint32_t turns = 1; turns < 60; turns += 3) {
+        uint32_t left = turns;
+        const uint64_t before = plain();
+        if (in_one_stop)
+            __asm__ volatile("1: pause; sub $1, %0; jne 1b" : "+a"(left) : : "cc", "memory");
+        else
+            __asm__ volatile("1: pause; nop; sub $1, %0; jne 1b" : "+a"(left) : : "cc", "memory");
+        printf("%u ", (unsigned)(plain() - before) + left);
+    }
+    printf("\n");
+}
+
 int main(int count, char **words)
 {
     const char *const way = count == 2 ? words[1] : "";
@@ -139,6 +154,10 @@ int main(int count, char **words)
         heat(pausing);
     } else if (strcmp(way, "changes") == 0) {
         changes();
+    } else if (strcmp(way, "pauses") == 0) {
+        usleep(1);
+        pauses(1);
+        pauses(0);
     } else if (strcmp(way, "race") == 0) {
         race();
     } else if (strcmp(way, "atomics") == 0) {

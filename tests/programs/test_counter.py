@@ -42,6 +42,12 @@ class Counter(Case):
     def test_a_program_may_change_its_maps_and_its_code(self):
         self.passes(f"{COUNTER} changes")
 
+    def test_a_loop_of_pauses_takes_the_time_of_its_turns(self):
+        self.scenario(check=f"exec {COUNTER} pauses", time="100ms")
+        at_once, one_by_one = self.output().splitlines()
+        self.assertEqual(at_once, one_by_one)
+        self.assertRegex(at_once, "^540 2040 .* 40 $")
+
     def test_a_race_around_a_hot_reading_is_found(self):
         self.scenario(check=f"exec {COUNTER} race", time="100ms", recovery="10s")
         self.failing_run(".*")

@@ -29,6 +29,11 @@ void tracer_observe(const struct tracee *tracee, const struct thread_observer *o
     own.stops_before = own.stops;
 }
 
+bool tracee_is_observed(const struct tracee *tracee)
+{
+    return tracee == own.tracee;
+}
+
 bool observed_is_slowed(const struct tracee *tracee)
 {
     return tracee == own.tracee && own.stops - own.stops_before >= STOPS_NOTICED;

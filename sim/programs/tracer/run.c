@@ -2,7 +2,6 @@
  * filter of the host can see it, and the kernel then skips the call. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
-#include "sim/programs/tracer/memo.h"
 #include "sim/programs/tracer/observe.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/base/host_limits.h"
@@ -22,13 +21,11 @@
 #define RESTART_RESULT  (-512)     /* ERESTARTSYS; the others are lower */
 #define CALL_BYTES      2u         /* of the instruction `syscall` */
 #define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
-#define THOROUGH_NS     200000000u /* Until a program has spun, probes are short for this long. */
 #define WAITING_SECONDS 2u         /* of CPU time, after which a loop that only waits is endless */
 #define ENDLESS_SECONDS 30u        /* after which any computation is */
 #define MEMORY_TICKS    8u         /* of the watchdog, between two looks at a process's size */
 #define CODE_SEGMENT    0x33u      /* of 64-bit programs */
 #define CODE_SEGMENT_32 0x23u      /* which a far jump or sysenter can load */
-#define SPUN_KEY        1u         /* in the memo, whose other keys are hashes */
 #define PUSH_FLAGS      0x9cu      /* the opcode of pushf */
 
 int tracee_wait(pid_t tid)
@@ -257,7 +254,7 @@ static bool signal_describe(struct tracee *tracee, struct stop *stop)
     }
     stop->kind = STOP_FAULT;
     if (is_protection_fault(&stop->signal) && processor_fetch(tracee, &instruction, &opcode)) {
-        if (opcode == PAUSE_PATCH && pause_answer(tracee))
+        if (opcode == PAUSE_PATCH && pause_answer(tracee, !tracee_is_observed(tracee)))
             return false;
         if (instruction.query != QUERY_RDTSC && instruction.query != QUERY_RDTSCP)
             return !processor_answer(tracee, &instruction);
@@ -360,7 +357,7 @@ bool tracee_step(struct tracee *tracee)
 
     if ((known && instruction.flow == FLOW_KERNEL) || tracee_is_at_watch(tracee))
         return false;
-    if (opcode == PAUSE_PATCH && pause_answer(tracee))
+    if (opcode == PAUSE_PATCH && pause_answer(tracee, false))
         return true;
     const struct counter_site *const hot = counter_site_of(tracee);
     if (hot != NULL) /* The reading is one step, with or without its jump. */
@@ -481,13 +478,6 @@ static bool run_sampled(struct tracee *tracee, bool endless, struct stop *stop)
     return stops;
 }
 
-/* A program that has spun will do so on its other nodes, after its restarts and in later runs. This
- * decides only how soon a loop is found, and never where it stops. */
-static bool has_spun(void)
-{
-    return memo_find(SPUN_KEY) != NULL;
-}
-
 uint32_t tracer_endless_seconds(void)
 {
     const char *const text = getenv("OCTO_COMPUTE_SECONDS");
@@ -503,7 +493,7 @@ static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
 
     for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
         computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
-        if (spin_probe(tracee, has_spun() || computed_ns >= THOROUGH_NS))
+        if (spin_probe(tracee, spin_is_likely(tracee, computed_ns)))
             return true;
         const bool endless =
             computed_ns >= tracer_endless_seconds() * OCTO_SECOND && !observed_is_slowed(tracee);
@@ -525,8 +515,6 @@ void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop)
         (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, may_wait, stop);
     if (tracee->spins) {
         stop->kind = STOP_SPIN;
-        if (!has_spun())
-            (void)memo_keep(SPUN_KEY, &(bool){true}, sizeof(bool));
     } else if (stop->kind == STOP_ENDLESS) { /* That time is undone, or ends the run. */
         tracee->process->marked_cpu_ns = process_cpu_ns(tracee->process->pid);
     }

@@ -8,6 +8,7 @@
 
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
+#include "sim/programs/tracer/memo.h"
 #include "sim/programs/tracer/state.h"
 
 #include <errno.h>
@@ -19,6 +20,9 @@
 #define LIMIT_VARIABLE     "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
 #define STEPS_MAX          1000u
 #define STEPS_SHORT        32u
+#define LIKELY_NS          (200 * OCTO_MS) /* of computing, after which a spin is likely anywhere */
+#define LIKELY_AGAIN_NS    (25 * OCTO_MS)  /* once any program has spun */
+#define ANY_PAGE           UINT64_MAX
 #define PAUSE_NS           250u
 #define PAUSES_MAX         512u /* at one address */
 #define PAUSES_PER_READING 8u   /* These do not count. */
@@ -163,6 +167,26 @@ static uint64_t rest_hash(const struct tracee *tracee, bool memory_too)
                          octo_mix(clock_of(process)->monotonic_ns));
 }
 
+/* A program that has spun will do so in the same pages of code on its other nodes, after its
+ * restarts and in later runs. This decides only how soon a loop is found, and never where it stops.
+ */
+static bool has_spun_in(uint64_t page)
+{
+    return memo_find(octo_mix(page)) != NULL;
+}
+
+static void spin_note(uint64_t page)
+{
+    if (!has_spun_in(page))
+        (void)memo_keep(octo_mix(page), &page, sizeof page);
+}
+
+bool spin_is_likely(const struct tracee *tracee, uint64_t computed_ns)
+{
+    return has_spun_in(tracee->registers.rip / PAGE_BYTES) ||
+           computed_ns >= (has_spun_in(ANY_PAGE) ? LIKELY_AGAIN_NS : LIKELY_NS);
+}
+
 /* If registers and memory return to the same values, only another thread can end the loop. The
  * thread then moves to the state of the cycle with the least rank, wherever it was stopped. Reading
  * all memory is slow, so it is done once for each cycle of instructions. */
@@ -182,12 +206,14 @@ bool spin_probe(struct tracee *tracee, bool thorough)
     uint64_t *const known = &tracee->process->cycles[cycle % CYCLES_KEPT];
     const uint64_t before = rest_hash(tracee, *known != cycle);
     for (uint32_t i = 0; i < length; i++) {
+        spin_note(tracee->registers.rip / PAGE_BYTES);
         if (!tracee_step(tracee))
             return false;
     }
     if (registers_hash(tracee) != first || rest_hash(tracee, *known != cycle) != before)
         return false;
     *known = cycle;
+    spin_note(ANY_PAGE);
     while (registers_hash(tracee) != least.hash) {
         if (length-- == 0 || !tracee_step(tracee))
             return false;
@@ -199,9 +225,22 @@ bool spin_probe(struct tracee *tracee, bool thorough)
 
 /* ---- pause ----------------------------------------------------------------------------------- */
 
+/* Returns how many turns follow this one, if the thread is in the loop of Go's locks. */
+static uint32_t turns_left(const struct tracee *tracee)
+{
+    /* pause; sub $1,%eax; jne to the pause */
+    static const uint8_t loop[] = {PAUSE_PATCH, PAUSE_SECOND, 0x83, 0xe8, 0x01, 0x75, 0xf9};
+    uint8_t code[sizeof loop];
+
+    if (!tracer_read(tracee, tracee->registers.rip, code, sizeof code) ||
+        memcmp(code, loop, sizeof loop) != 0)
+        return 0;
+    return (uint32_t)tracee->registers.rax - 1;
+}
+
 /* Runtimes measure `pause` against the clock, and would never end if it took no time. Others run
  * thousands in a row, and a trap is slow, so an instruction that is not timed loses its patch. */
-bool pause_answer(struct tracee *tracee)
+bool pause_answer(struct tracee *tracee, bool runs_on)
 {
     struct pauses *const pauses = &tracee->process->pauses;
     struct shared_clock *const clock = clock_of(tracee->process);
@@ -215,11 +254,15 @@ bool pause_answer(struct tracee *tracee)
     if (clock->budget != pauses->budget)
         *spent -= (uint16_t)octo_min_u64(*spent, PAUSES_PER_READING);
     pauses->budget = clock->budget;
-    if (++*spent == PAUSES_MAX) {
+    const uint64_t further =
+        runs_on ? octo_min_u64(turns_left(tracee), PAUSES_MAX - 1 - *spent) : 0;
+    tracee->registers.rax -= further;
+    *spent = (uint16_t)(*spent + further + 1);
+    if (*spent == PAUSES_MAX) {
         (void)code_replace(tracee, address, PAUSE_PATCH, PAUSE_FIRST);
         *spent = 0;
     }
-    clock->monotonic_ns += PAUSE_NS;
+    clock->monotonic_ns += (further + 1) * PAUSE_NS;
     tracer_jump(tracee, address + sizeof code);
     return true;
 }

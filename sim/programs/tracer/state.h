@@ -335,8 +335,15 @@ uint64_t process_cpu_ns(pid_t pid);
 /* spin_probe returns true if a thread is in a loop that changes nothing. Unless it is `thorough`,
  * it finds only short ones. */
 bool spin_probe(struct tracee *tracee, bool thorough);
-/* pause_answer performs a thread's next instruction, if that is a patched `pause`. */
-bool pause_answer(struct tracee *tracee);
+/* spin_is_likely says whether a thorough probe is worth its time. */
+bool spin_is_likely(const struct tracee *tracee, uint64_t computed_ns);
+/* pause_answer performs a thread's next instruction, if that is a patched `pause`. With `runs_on`,
+ * it may also perform the further turns of a loop that only counts them. */
+bool pause_answer(struct tracee *tracee, bool runs_on);
+
+/* ---- observe.c ---- */
+
+bool tracee_is_observed(const struct tracee *tracee);
 
 /* ---- loops.c ---- */
 
