@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Scores octo-min and `octo-sim --verify` on the mistakes of the Raft store (docs/measurements.md).
+"""Scores the search, octo-min and `octo-sim --verify` on the mistakes of the Raft store.
 
-For each mistake it records a failing run with many faults, minimizes that, and verifies the result after three harmless
+With --search, it gives the first of 64 seeds of store.yaml that fails with each mistake. Otherwise,
+for each mistake it records a failing run with many faults, minimizes that, and verifies the result after three harmless
 rebuilds and after the fix. FOLDER keeps each plan and result, and a step whose file is there is not repeated.
 A name that ends in .plan is a failure of another program, which is only minimized.
 """
@@ -16,6 +17,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 MISTAKES = ["log-not-synced", "rename-not-synced", "torn-tail-kept", "lease-never-expires", "read-before-barrier",
             "unknown-as-refused", "id-reused", "members-from-flags"]
+SET_ASIDE = ["snapshot-not-isolated", "old-lease-ignored", "bootstrap-when-alone", "old-member-kept"]
 REBUILDS = ["logging", "slow-start", "flags"]
 ANSWERS = {0: "fixed", 1: "fails", 4: "cannot tell"}
 FAULT = re.compile(r"(?m)^(?:crash|crash-at-io|partition|pause|damage|action|release|client-fault|step) (?!.* none$)")
@@ -53,6 +55,15 @@ class Subject:
     def fails(self, *words: object) -> bool:
         run = json.loads(self.tool("octo-sim", "--json", *words).stdout)
         return run["property"] not in (None, "non-vacuous")
+
+    def search(self) -> list[str]:
+        """Returns the first failing seed, and the property that it breaks."""
+        self.compile(self.name)
+        for seed in range(1, SEEDS + 1):
+            run = json.loads(self.tool("octo-sim", "--json", "--scenario", "./store.yaml", "--seed", seed).stdout)
+            if run["property"] not in (None, "non-vacuous"):
+                return [str(seed), run["property"]]
+        return ["none", ""]
 
     def record(self) -> None:
         """Takes a failing seed, or else mixes the mistake's plan with a seed's faults, and leaves out its waits."""
@@ -113,14 +124,21 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("folder", type=pathlib.Path)
-    parser.add_argument("names", nargs="*", default=MISTAKES, help="default: the eight that are not set aside")
+    parser.add_argument("names", nargs="*", help="default: the eight that are not set aside; with --search, all")
+    parser.add_argument("--search", action="store_true", help="only search")
     parser.add_argument("--no-verify", action="store_true", help="only minimize")
     arguments = parser.parse_args()
     columns = ["Failure", "Faults", "Small lines", "Cost in runs", "Rate", *REBUILDS, "the fix"]
+    if arguments.search:
+        columns = ["Mistake", "First failing seed", "Property"]
     print("| " + " | ".join(columns) + " |\n" + "|---" * len(columns) + "|")
-    for name in arguments.names:
+    for name in arguments.names or MISTAKES + (SET_ASIDE if arguments.search else []):
         subject = Subject(arguments.build.resolve() / "tools", arguments.folder.resolve(), name)
-        print("| " + " | ".join(subject.row(not arguments.no_verify)) + " |", flush=True)
+        if arguments.search:
+            cells = [f"{name} (set aside)" if name in SET_ASIDE else name, *subject.search()]
+        else:
+            cells = subject.row(not arguments.no_verify)
+        print("| " + " | ".join(cells) + " |", flush=True)
 
 
 if __name__ == "__main__":
