@@ -91,7 +91,7 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);
     survey_tell(&key, 0);
-    const bool due = vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO);
+    const bool due = vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO, key.actor);
     const uint32_t ppm = crash_ppm(volume, detail, path);
     if (may_veto(volume, OCTO_FAULT_CRASH_AT_IO) && seed_decides(world, &key, &bits) &&
         (due || octo_strikes(bits, ppm)) && volume->veto->crash(volume, detail, path))

@@ -101,7 +101,7 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
     if (driver->planned)
         return op_lines_due(&driver->lines, world, number);
     return world->now < generation_end(world) && driver->generated < PLAN_OPERATIONS_MAX
-               ? driver->generator.clients[number].due
+               ? load_due(world, number)
                : OCTO_NEVER;
 }
 
@@ -272,9 +272,7 @@ static void next_begin(struct octo_world *world, uint32_t number)
             (run_of(world)->census.closed || availability_waits(world, number)))
             driver->generator.unvisited = driver->generator.silent = 0;
         driver->generated++;
-        operation_begin(world, number,
-                        generator_next(&driver->generator, world, number, client->holds),
-                        PURPOSE_WORK);
+        operation_begin(world, number, load_next(world, number), PURPOSE_WORK);
     }
 }
 
@@ -353,7 +351,7 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     if (client->purpose == PURPOSE_WORK && driver->planned)
         line_end(world, number, ok);
     else if (client->purpose == PURPOSE_WORK)
-        generator_ended(&driver->generator, world, number, op, answer, lost);
+        load_ended(world, number, answer);
     if (ok && run_of(world)->phase == PHASE_STARTING)
         serving_begin(world);
 }

@@ -70,4 +70,10 @@ void driver_exited(struct octo_world *world, const struct linux_exit *exit);
 bool driver_finished(const struct octo_world *world);
 bool driver_rests(const struct octo_world *world, uint32_t client);
 
+/* These stand between the driver and the generator (load.c). load_due returns when a client's next
+ * operation is due, or OCTO_NEVER. load_next returns it, and load_ended follows its end. */
+octo_time_ns load_due(const struct octo_world *world, uint32_t client);
+struct generated_op load_next(struct octo_world *world, uint32_t client);
+void load_ended(struct octo_world *world, uint32_t client, const struct answer *answer);
+
 #endif

@@ -47,6 +47,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'faults/injector.c', 'faults/lines.c', 'faults/node.c', 'faults/replacements.c', 'faults/search.c',
     'faults/steps.c', 'faults/strategies.c',
     'faults/aims.c', 'faults/moments.c', 'faults/operator.c', 'faults/policies.c', 'faults/windows.c',
+    'faults/pairs.c', 'faults/ties.c', 'load.c',
     'linux/dns.c', 'linux/dns_message.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

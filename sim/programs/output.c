@@ -120,7 +120,7 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     run->leader = computer;
     run->leader_incarnation = world->hosts[computer].incarnation;
     output_trace(world, computer, "leader", "is the leader");
-    if (!changes) /* For faults and plans, it has remained the leader. */
+    if (!changes && programs_rules(&world->options) < 3) /* Older plans count only changes. */
         return;
     world->elections++;
     event_tell(world, &(struct node_event){.kind = EVENT_LEADER, .node = computer});

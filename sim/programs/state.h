@@ -125,7 +125,7 @@ struct programs_run {
     struct block_pool pool;    /* for the disks */
     const char *file_system;   /* the name of their profile, or "none" */
     octo_node_id leader;
-    uint32_t leader_incarnation; /* in which it has said so; only the trace depends on this */
+    uint32_t leader_incarnation; /* in which it has said so */
     uint32_t checks;             /* bits of enum programs_check */
     uint64_t output_bytes;
     char shown[INPUTS_SHOWN_BYTES];      /* as in struct linux_settings */

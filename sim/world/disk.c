@@ -221,10 +221,10 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
         return 0; /* avoids building a key */
     const struct octo_key key = question_key(world, id, question);
     uint64_t bits;
-    const bool due =
-        (kind == OCTO_CHANCE_WRITE_ERROR &&
-         vacuous_fault_due(world, OCTO_FAULT_DISK_WRITE_ERROR)) ||
-        (kind == OCTO_CHANCE_SYNC_ERROR && vacuous_fault_due(world, OCTO_FAULT_DISK_SYNC_ERROR));
+    const bool due = (kind == OCTO_CHANCE_WRITE_ERROR &&
+                      vacuous_fault_due(world, OCTO_FAULT_DISK_WRITE_ERROR, id)) ||
+                     (kind == OCTO_CHANCE_SYNC_ERROR &&
+                      vacuous_fault_due(world, OCTO_FAULT_DISK_SYNC_ERROR, id));
     if (!world_chance(world, &key, ppm, due, &bits))
         return 0;
     return answer_faulted(world, id, bits, question);

@@ -128,6 +128,10 @@ struct world_injector {
     void (*heal)(struct octo_world *world, uint32_t nodes);
     /* moved follows a change of the plan's clock, perhaps during a system call. */
     void (*moved)(struct octo_world *world);
+    /* forces says whether a kind with a rate is to hit a node's message or file operation now.
+     * counted follows every fault. Both may be called during a system call, and with a client. */
+    bool (*forces)(const struct octo_world *world, enum octo_fault kind, uint32_t actor);
+    void (*counted)(struct octo_world *world, enum octo_fault kind, uint32_t actor);
 };
 
 /* These supply the engine's text for the trace. Every member is optional. */

@@ -238,7 +238,7 @@ bool network_fault_occurs(struct octo_world *world, struct octo_key *key,
         : purpose == OCTO_DECIDE_MESSAGE_CORRUPTED  ? OCTO_FAULT_MESSAGE_CORRUPTED
                                                     : OCTO_FAULT_CONNECTION_RESET;
     key->purpose = (uint8_t)purpose;
-    return world_chance(world, key, ppm, vacuous_fault_due(world, fault), bits);
+    return world_chance(world, key, ppm, vacuous_fault_due(world, fault, key->actor), bits);
 }
 
 uint32_t network_loss(const struct octo_world *world, const struct octo_key *key)

@@ -18,4 +18,6 @@ __attribute__((noinline)) void record_fault(struct octo_world *world, enum octo_
     world->hash = record_chain(world->hash, world->now, world->events);
     if (text_watched(world))
         text_fault(world, fault, a, b, detail);
+    if (world->engine->injector != NULL)
+        world->engine->injector->counted(world, fault, a);
 }

@@ -8,15 +8,11 @@
  * periodic check, and leaves out the intervals in which no fault can occur. */
 void vacuous_chances_follow(struct octo_world *world);
 
-/* vacuous_fault_due says whether a kind with a rate is forced at its next opportunity. The runs of
- * programs last for a fixed time, and may offer few. So a kind that their scenario turns on is
- * forced in the second half of the faults, until it has occurred as often as is required. */
-static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_fault fault)
+/* vacuous_fault_due says whether a kind with a rate is forced at this opportunity of an actor. */
+static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_fault fault,
+                                     uint32_t actor)
 {
-    return world->engine->injector != NULL &&
-           world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON &&
-           world->faults[fault] < world_required(world, fault) &&
-           2 * world->now >= world->swarm.faults_from_ns + world->swarm.faults_to_ns;
+    return world->engine->injector != NULL && world->engine->injector->forces(world, fault, actor);
 }
 
 /* Whether any requirement of the scenario is still unmet. */

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The faults that Octo aims by itself: outages, and faults after moments (docs/programs/search.md).
+"""What Octo aims by itself: outages, faults after moments, ties and operations (docs/programs/search.md).
 
 The place of a seed in its group selects its strategy. What it then draws is searched for, never assumed.
 
@@ -118,7 +118,7 @@ class Aims(Case):
 
     def test_a_node_is_killed_after_its_files_rot(self):
         self.cluster(["kill: on", "disk-rot: on"], setup="seq 9999 > data")
-        self.find(lambda seed: any(re.match(r'crash by=(n.) .* aim="\1 rots"', line)
+        self.find(lambda seed: any(re.match(r'crash by=(n.) .* aim="the start of disk-rot on \1"', line)
                                    for _, _, line in self.faults(seed)), 12)
 
     def test_groups_take_the_profiles_in_turn(self):
@@ -226,6 +226,35 @@ class Aims(Case):
             runs = [[time for time, _, _ in self.faults(seed)] for seed in (2, 8)]
             return max(run.count(time) for run in runs for time in run)
         self.assertEqual((most_at_once("on"), most_at_once("off")), (9, 1))
+
+    def assert_replays(self, seed):
+        run = self.run_seed("--record", "seed.plan", seed=seed)
+        replay = self.tool("octo-sim", "--replay", "seed.plan", "--strict", "--json")
+        self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"])
+
+    def test_a_fault_that_is_tied_to_an_action_is_replayed_and_minimized(self):
+        self.cluster(["kill: on", "move: 50%"], nodes=2, time="8s",
+                     node="[ ! -e danger ] || echo octo: violated interrupted; exec sleep 1000",
+                     more="actions:\n  move:\n    run: ': > danger; sleep 0.01; rm danger'\n    on: n1\n")
+        seed = self.find(lambda seed: any('aim="the start of move' in line for _, _, line in self.faults(seed)[-1:]) and
+                         self.run_seed(seed=seed)["signature"] == "always: interrupted", 11, 12, 14)
+        self.assert_replays(seed)
+        plan = self.tool("octo-min", "seed.plan", "-q", status=0).stdout
+        self.assertEqual(re.findall(r"(?m)^(action|crash) ", plan), ["action", "crash"])
+
+    def test_free_clients_read_a_new_write_just_before_a_node_resumes(self):
+        self.cluster(["pause: on"], workload="register", functions="read write", time="3s", timeout="1s",
+                     invoke="""while read op; do echo '{"type": "ok", "value": null}'; done""")
+
+        def shows(seed):
+            time, length, line = self.faults(seed)[0]
+            ops = re.findall(r'(?m)^op by=c[23] time=([\d.]+)ms node=(n.) command="(\w+)',
+                             (self.folder / "seed.plan").read_text())
+            during = [(time + length - float(at), f"by={node}" in line, function)
+                      for at, node, function in ops if time < float(at) < time + length]
+            paused = [(left < 30, function) for left, there, function in during if there]
+            return len(during) < 16 and paused[:1] == [(True, "read")] and (False, "write") in [op[1:] for op in during]
+        self.assert_replays(self.find(shows, 5))
 
     def test_aim_is_a_switch(self):
         self.cluster(["kill: on"], aim="sometimes")

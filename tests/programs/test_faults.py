@@ -87,6 +87,13 @@ class Triggers(Faults):
         run = self.passes()
         self.assertEqual((run["missed_triggers"], run["missed_steps"]), ({}, {}))
 
+    def test_a_restarted_leader_leads_again(self):
+        self.steps("1s after n1 leads restart it", "when n1 leads for the 2nd time pause it for 1s", leader="I lead",
+                   node=f"sleep 0.5; echo I lead; echo I lead; {IDLE}")
+        self.assertEqual(self.passes()["elections"], 2)
+        self.assertEqual(self.times("fault +pause"), self.times("leader")[1:])
+        self.assertEqual(self.replay("rules 2")["elections"], 1)
+
     def test_a_connection_and_an_answer(self):
         server = 'import _socket, time; s = _socket.socket(); s.bind(("", 9)); s.listen(); time.sleep(99)'
         self.steps("when n1 accepts restart n2", "when n2 answers pause it for 1s", nodes=2, clients=1, time="2s",

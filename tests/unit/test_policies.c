@@ -2,6 +2,7 @@
 #include "sim/programs/faults/policies.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 
 #define SEEDS   200u
 #define FROM_NS (2 * OCTO_SECOND)
@@ -59,7 +60,8 @@ static struct run_view view_now(void)
         view.up |= (uint32_t)(world.now >= seen.down_until[id]) << id;
         view.awake |= view.up & (uint32_t)(world.now >= seen.paused_until[id]) << id;
     }
-    view.terminable = view.changeable = view.awake;
+    view.serving = roles_in_service(&world);
+    view.erasable = view.action_targets[0] = view.terminable = view.changeable = view.awake;
     return view;
 }
 
@@ -77,7 +79,7 @@ static void wake(uint32_t slot)
               "a policy only proposes");
     world.faults[OCTO_FAULT_MAJORITY_CRASH] += out.count > 0 && out.faults[0].majority;
     for (const struct fault *fault = out.faults; fault < out.faults + out.count; fault++) {
-        cr_assert(fault->length_ns > 0 && world.now < TO_NS);
+        cr_assert((fault->length_ns > 0 || fault->action == OCTO_SIM_RUN) && world.now < TO_NS);
         cr_assert(fault->action == OCTO_SIM_CUT || (view.up >> fault->node & 1) != 0);
         if (fault->kind != OCTO_FAULT_COUNT)
             world.faults[fault->kind]++;
@@ -88,6 +90,7 @@ static void wake(uint32_t slot)
         seen.upgraded |= (uint32_t)(fault->action == OCTO_SIM_UPGRADE) << fault->node;
         seen.times[seen.count] = world.now;
         seen.faults[seen.count++] = *fault;
+        policies_follow(&policies, &view, fault);
     }
 }
 
@@ -123,7 +126,8 @@ Test(policies, required_kinds_occur_despite_long_downtimes)
         OCTO_FAULT_TERMINATE, OCTO_FAULT_MAJORITY_CRASH, OCTO_FAULT_PARTITION_CLIENTS};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 1 + seed % 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 5});
+        begin(seed, 1 + seed / 6 % 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 6});
+        policies.tie_ppm = 500000;
         world.swarm.crash_ppm = world.swarm.pause_ppm = 900000;
         for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
             world.swarm.on[kinds[i]] = true;
@@ -172,7 +176,8 @@ Test(policies, a_relay_begins_with_a_follower_and_goes_on_as_that_returns)
 Test(policies, a_target_narrows_every_policy)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 5});
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 6});
+        policies.tie_ppm = 500000;
         world.options.tuning.crash_target = OCTO_SIM_TARGET_LEADER;
         moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 3, .text = "rare"});
         run();
@@ -220,5 +225,178 @@ Test(policies, an_upgrade_that_is_on_reaches_each_node_that_is_not_spared)
         world.roles.spared = 1u << 1;
         run();
         cr_assert(seen.count == 3 && seen.upgraded == 0x1c);
+    }
+}
+
+static void follow(struct fault fault)
+{
+    const struct run_view view = view_now();
+
+    policies_follow(&policies, &view, &fault);
+}
+
+/* Only the first fault gets a tie. */
+static void tie(uint64_t seed, enum octo_fault kind, struct fault first)
+{
+    begin(seed, 3, kind, (struct strategy){.outages = OUTAGES_NONE});
+    policies.tie_ppm = CERTAIN_PPM / 2;
+    follow(first);
+    policies.tie_ppm = 0;
+}
+
+Test(policies, each_kind_is_tied_to_each_point_of_a_partition_on_either_side)
+{
+    static const enum octo_fault kinds[] = {OCTO_FAULT_KILL,
+                                            OCTO_FAULT_POWER_LOSS,
+                                            OCTO_FAULT_TERMINATE,
+                                            OCTO_FAULT_PAUSE,
+                                            OCTO_FAULT_PARTITION_ONE_WAY,
+                                            OCTO_FAULT_PARTITION_FLAPPING,
+                                            OCTO_FAULT_PARTITION_CLIENTS,
+                                            OCTO_FAULT_DISK_FULL,
+                                            OCTO_FAULT_DISK_SLOW,
+                                            OCTO_FAULT_DISK_ROT,
+                                            OCTO_FAULT_DISK_WIPE};
+    static const octo_time_ns spans_ms[][2] = {{0, 256}, {0, 4000}, {3744, 4256}};
+    const struct fault cut = {.action = OCTO_SIM_CUT,
+                              .kind = OCTO_FAULT_PARTITION_MINORITY,
+                              .length_ns = 4 * OCTO_SECOND,
+                              .links = {0, 8, 8, 6}};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        uint32_t cases = 0;
+        for (uint64_t seed = 1; seed <= SEEDS && cases != 077; seed++) {
+            tie(seed, kinds[i], cut);
+            const struct run_view view = view_now();
+            advance(TO_NS);
+            if (seen.count == 0)
+                continue;
+            const char *const aim = seen.faults[0].aim;
+            const uint32_t point =
+                (strstr(aim, "middle") != NULL) + 2 * (strstr(aim, "end") != NULL);
+            const octo_time_ns ms = (seen.times[0] - FROM_NS) / OCTO_MS;
+            cr_assert(seen.faults[0].kind == kinds[i] &&
+                      strstr(aim, "partition-minority on n3") != NULL);
+            cr_assert(ms >= spans_ms[point][0] && ms <= spans_ms[point][1]);
+            cases |= 1u << (2 * point + (node_hit(&policies, &view, &seen.faults[0]) == 3));
+        }
+        cr_assert_eq(cases, 077, "%s", octo_fault_text(kinds[i]));
+    }
+}
+
+Test(policies, ties_to_an_action_wait_for_its_first_moment_and_its_end)
+{
+    static const char *const aims[] = {"the start of move on n3", "the middle of move on n3",
+                                       "the end of move on n3"};
+    uint32_t cases = 0;
+
+    (void)snprintf(scenario.actions[0].name, sizeof scenario.actions[0].name, "move");
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        tie(seed, OCTO_FAULT_PAUSE, (struct fault){.action = OCTO_SIM_RUN, .node = 3});
+        policies.selected_ppm = 0;
+        moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 1, .text = "other"});
+        advance(FROM_NS + OCTO_SECOND);
+        moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 3, .text = "moving"});
+        advance(FROM_NS + 2 * OCTO_SECOND);
+        ties_reach(&policies, &world, 3, TIE_END);
+        advance(FROM_NS + 3 * OCTO_SECOND - 1);
+        cr_assert_eq(seen.count, 1);
+        cr_assert_str_eq(seen.faults[0].aim, aims[(seen.times[0] - FROM_NS) / OCTO_SECOND]);
+        cases |= 1u << (seen.times[0] - FROM_NS) / OCTO_SECOND;
+    }
+    cr_assert_eq(cases, 7);
+}
+
+Test(policies, actions_and_kinds_with_a_drawn_rate_are_tied_too)
+{
+    uint32_t actions = 0, armed[2] = {0};
+
+    scenario.action_count = 1;
+    cluster.actions[0].ppm = CERTAIN_PPM;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        tie(seed, OCTO_FAULT_DISK_SYNC_ERROR,
+            (struct fault){.action = OCTO_SIM_PAUSE, .node = 1, .length_ns = OCTO_SECOND});
+        world.options.tuning.rates_ppm[OCTO_FAULT_DISK_SYNC_ERROR] = seed % 2;
+        advance(TO_NS);
+        actions += seen.count == 1 && seen.faults[0].action == OCTO_SIM_RUN;
+        armed[seed % 2] += policies.armed.kind == OCTO_FAULT_DISK_SYNC_ERROR;
+    }
+    cr_assert(actions > 0 && armed[0] > 0 && armed[1] == 0);
+}
+
+Test(policies, brief_outages_leave_time_to_recover)
+{
+    uint32_t gaps = 0;
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_BRIEF});
+        world.swarm.crash_ppm = CERTAIN_PPM;
+        run();
+        for (uint32_t i = 1; i < seen.count; i++, gaps++)
+            cr_assert_geq(seen.times[i],
+                          seen.times[i - 1] + seen.faults[i - 1].length_ns + 2 * OCTO_SECOND);
+    }
+    cr_assert_geq(gaps, SEEDS / 2);
+}
+
+static void elect(octo_node_id id)
+{
+    pairs_listen(&policies, &world, &(struct node_event){.kind = EVENT_LEADER, .node = id});
+    advance(world.now + 1);
+}
+
+Test(policies, at_an_election_the_pair_writes_on_one_side_and_reads_on_the_other)
+{
+    struct pair *const pair = &policies.pair;
+    uint32_t at_leader = 0;
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 5, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_NONE});
+        pair->on = true;
+        elect(4);
+        elect(LEADER);
+        struct pair_side *const writer = &pair->sides[pair->writer];
+        struct pair_side *const reader = &pair->sides[1 - pair->writer];
+        cr_assert_eq(1u << writer->node | 1u << reader->node, 1u << 4 | 1u << LEADER);
+        cr_assert(writer->due_ns == world.now && reader->due_ns == world.now && !writer->writes);
+        at_leader += writer->node == LEADER;
+        for (int64_t key = 1; key <= 3; key++) {
+            writer->due_ns = reader->due_ns = 0;
+            pair_ended(pair, pair->writer, world.now);
+            pair_written(pair, reader->node, 9, world.now);
+            cr_assert(writer->writes && (writer->due_ns != 0) == (key < 3) && reader->due_ns == 0);
+            pair_written(pair, writer->node, key, world.now);
+            cr_assert(pair->key == key && reader->due_ns == (key < 3 ? world.now : 0));
+        }
+    }
+    cr_assert(at_leader > SEEDS / 2 && at_leader < SEEDS);
+}
+
+Test(policies, the_pair_meets_a_heal_a_resume_an_action_and_a_restart)
+{
+    static const struct {
+        enum octo_sim_action action;
+        octo_time_ns from_ms, to_ms;
+    } occasions[] = {{OCTO_SIM_CUT, 2990, 2999},
+                     {OCTO_SIM_PAUSE, 2990, 2999},
+                     {OCTO_SIM_RUN, 0, 0},
+                     {OCTO_SIM_START, 0, 1000}};
+
+    for (size_t i = 0; i < sizeof occasions / sizeof occasions[0]; i++) {
+        uint64_t seed = 0;
+        do {
+            begin(++seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_NONE});
+            policies.pair.on = true;
+            world.hosts[3].incarnation = 2;
+            follow((struct fault){
+                .action = occasions[i].action, .node = 3, .length_ns = 3 * OCTO_SECOND});
+            if (occasions[i].action == OCTO_SIM_START)
+                pairs_listen(&policies, &world,
+                             &(struct node_event){.kind = EVENT_START, .node = 3});
+            advance(TO_NS);
+        } while (policies.pair.sides[0].node == 0 && seed < SEEDS);
+        const octo_time_ns ms = (pair_due(&policies.pair, &world, 0) - FROM_NS) / OCTO_MS;
+        cr_assert(policies.pair.sides[0].node == 3 && policies.pair.sides[1].node == LEADER);
+        cr_assert(ms >= occasions[i].from_ms && ms <= occasions[i].to_ms);
     }
 }

@@ -168,6 +168,7 @@ void action_ended(struct octo_world *world, uint32_t computer)
     if (target == 0)
         return;
     state->target = 0;
+    search_action_ended(world, target);
     linux_kill_guests(run_of(world)->model, action->effect == ACTION_RUNS_THERE ? target : computer,
                       computer);
     if (!state->succeeded)

@@ -1,32 +1,51 @@
-/* The policy of outages, and the choice of the fault that follows a moment.
+/* The policy of outages, and the choice of the fault that follows a moment or a tie.
  *
  * An outage takes one node away for a large part of the run. The windows meanwhile start no crash,
  * partition or pause, because that would restart the programs' timers. */
 #include "sim/programs/faults/policies.h"
 
 #define NEXT_OUTAGE_PPM 600000u /* for each window */
+#define BRIEF_PPM       350000u /* The other windows are left to actions. */
 #define LEADER_PPM      900000u /* The guess of the leader may be wrong. */
 #define SAME_NODE_PPM   600000u
+#define ARMED_NS        OCTO_SECOND
 #define SENT_MAX        64u
-#define RELAY_NS        (256 * OCTO_MS) /* The two halves of a relay overlap by up to this. */
-#define ANY_FAMILY      ((1u << TARGET_FAMILIES) - 1)
+#define OPERATOR_PPM    200000u /* of the ties, if the operator has something to do */
 
 /* ---- Choosing a kind ------------------------------------------------------------------------- */
+
+enum use { FOR_MOMENT, FOR_OUTAGE, FOR_TIE, USES };
 
 /* An aimed `majority-crash` hits every node. */
 static const struct {
     enum octo_fault kind;
-    uint8_t weight, outage_weight;
+    uint8_t weights[USES];
 } AIMS[] = {
-    {OCTO_FAULT_KILL, 6, 2},
-    {OCTO_FAULT_POWER_LOSS, 6, 1},
-    {OCTO_FAULT_MAJORITY_CRASH, 4, 0},
-    {OCTO_FAULT_PAUSE, 3, 2},
-    {OCTO_FAULT_PARTITION_SYMMETRIC, 2, 4},
-    {OCTO_FAULT_PARTITION_LEADER, 2, 4},
-    {OCTO_FAULT_PARTITION_MINORITY, 2, 4},
-    {OCTO_FAULT_PARTITION_ONE_WAY, 1, 1},
-    {OCTO_FAULT_PARTITION_BRIDGE, 1, 1},
+    {OCTO_FAULT_KILL, {6, 2, 4}},
+    {OCTO_FAULT_POWER_LOSS, {6, 1, 4}},
+    {OCTO_FAULT_MAJORITY_CRASH, {4, 0, 1}},
+    {OCTO_FAULT_PAUSE, {3, 2, 4}},
+    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4}},
+    {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4}},
+    {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4}},
+    {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2}},
+    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1}},
+    {OCTO_FAULT_PARTITION_FLAPPING, {0, 0, 1}},
+    {OCTO_FAULT_PARTITION_CLIENTS, {0, 0, 1}},
+    {OCTO_FAULT_TERMINATE, {0, 0, 2}},
+    {OCTO_FAULT_DISK_FULL, {0, 0, 2}},
+    {OCTO_FAULT_DISK_SLOW, {0, 0, 2}},
+    {OCTO_FAULT_DISK_ROT, {0, 0, 2}},
+    {OCTO_FAULT_DISK_UNREADABLE, {0, 0, 2}},
+    {OCTO_FAULT_DISK_WIPE, {0, 0, 4}},
+    {OCTO_FAULT_CRASH_AT_IO, {0, 0, 1}},
+    {OCTO_FAULT_DISK_WRITE_ERROR, {0, 0, 1}},
+    {OCTO_FAULT_DISK_SYNC_ERROR, {0, 0, 1}},
+    {OCTO_FAULT_MESSAGE_LOST, {0, 0, 1}},
+    {OCTO_FAULT_MESSAGE_DELAYED, {0, 0, 1}},
+    {OCTO_FAULT_MESSAGE_DUPLICATED, {0, 0, 1}},
+    {OCTO_FAULT_CONNECTION_RESET, {0, 0, 1}},
+    {OCTO_FAULT_LOOK_UP_FAILED, {0, 0, 1}},
 };
 
 const char *outage_obstacle(const struct octo_world *world, enum target_family family)
@@ -40,7 +59,7 @@ const char *outage_obstacle(const struct octo_world *world, enum target_family f
 
 /* `families` has a bit for each that is wanted. Returns OCTO_FAULT_COUNT if no kind is possible. */
 static enum octo_fault kind_pick(const struct octo_world *world, const bool *on, uint32_t families,
-                                 bool outage, uint64_t bits)
+                                 enum use use, uint64_t bits)
 {
     enum octo_fault picked = OCTO_FAULT_COUNT;
     uint32_t total = 0;
@@ -48,9 +67,10 @@ static enum octo_fault kind_pick(const struct octo_world *world, const bool *on,
     for (size_t i = 0; i < sizeof AIMS / sizeof AIMS[0]; i++) {
         const enum octo_fault kind = AIMS[i].kind;
         const enum target_family family = family_of(kind);
-        const uint32_t weight = outage ? AIMS[i].outage_weight : AIMS[i].weight;
-        if (!on[kind] || (families >> family & 1) == 0 || roles_allowed(world, family) == 0 ||
-            (outage && outage_obstacle(world, family) != NULL))
+        const uint32_t weight = AIMS[i].weights[use];
+        if (weight == 0 || !on[kind] || (families >> family & 1) == 0 ||
+            (use != FOR_TIE && roles_allowed(world, family) == 0) ||
+            (use == FOR_OUTAGE && outage_obstacle(world, family) != NULL))
             continue;
         total += weight;
         if (octo_range(octo_mix(schedule_part(bits, PART_KIND) + i), total) < weight)
@@ -64,7 +84,7 @@ bool outage_possible(const struct policies *policies, const struct octo_world *w
                      enum target_family family)
 {
     return policies->aims && world->options.node_count > 1 &&
-           kind_pick(world, world->swarm.on, 1u << family, true, 0) != OCTO_FAULT_COUNT;
+           kind_pick(world, world->swarm.on, 1u << family, FOR_OUTAGE, 0) != OCTO_FAULT_COUNT;
 }
 
 /* ---- Choosing a node ------------------------------------------------------------------------- */
@@ -89,13 +109,30 @@ static octo_node_id busiest(const struct policies *policies, uint32_t set)
     return best;
 }
 
-/* A leader sends more than the other nodes of the role that serves. Returns 0 if none is known. */
-static octo_node_id leader_guess(const struct policies *policies, const struct run_view *view)
+/* A leader sends more than the other nodes of the role that serves. */
+octo_node_id leader_guess(const struct policies *policies, const struct run_view *view)
 {
     const octo_node_id leader = host_leader(view->world);
 
     return leader != 0 ? leader
                        : busiest(policies, view->up & roles_peers(view->world, policies->server));
+}
+
+/* Of a partition, that is the node with the most links cut. */
+octo_node_id node_hit(const struct policies *policies, const struct run_view *view,
+                      const struct fault *fault)
+{
+    octo_node_id hit = leader_guess(policies, view);
+    uint32_t cuts[OCTO_SIM_NODES_MAX + 1] = {0};
+
+    for (octo_node_id from = 0; from <= OCTO_SIM_NODES_MAX; from++) {
+        for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++)
+            cuts[id] +=
+                ((uint32_t)fault->links[from] >> id & 1) + ((uint32_t)fault->links[id] >> from & 1);
+    }
+    for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++)
+        hit = cuts[id] > cuts[hit] ? id : hit;
+    return fault->node != 0 ? fault->node : hit;
 }
 
 /* The busiest follower is often the only one that could take over. */
@@ -112,11 +149,16 @@ static octo_node_id follower_pick(const struct policies *policies, const struct 
 
 /* ---- Proposing ------------------------------------------------------------------------------- */
 
+static octo_time_ns faults_span(const struct octo_world *world)
+{
+    return world->swarm.faults_to_ns - world->swarm.faults_from_ns;
+}
+
 /* A crash is often over before any timeout, so that the others take the node for the same. */
 static octo_time_ns length_draw(const struct octo_world *world, enum target_family family,
                                 uint64_t bits)
 {
-    if (outage_obstacle(world, family) != NULL ||
+    if (family == TARGET_DISK || outage_obstacle(world, family) != NULL ||
         (family == TARGET_CRASH && world->options.node_count == 1))
         return time_usual(world, family, bits);
     return family == TARGET_CRASH ? time_scaled(bits, 20 * OCTO_MS, 4 * OCTO_SECOND)
@@ -150,64 +192,105 @@ static void one_propose(const struct octo_world *world, const struct intent *aim
                                     ? propose_cut(out, world, aimed->kind, aimed->node,
                                                   schedule_part(aimed->bits, PART_SCOPE))
                                     : propose(out, aimed->kind, aimed->node, 0);
-    if (fault != NULL)
-        fault->length_ns = octo_min_u64(length, world->swarm.faults_end_ns - world->now);
+    if (fault == NULL)
+        return;
+    fault->length_ns = octo_min_u64(length, world->swarm.faults_end_ns - world->now);
+    /* With these bits, rot tries that node first. */
+    fault->bits = (aimed->bits >> 8) * world->options.node_count + aimed->node - 1;
 }
 
-/* An intent that has a kind is meant for its own node. */
+static void aimed_propose(const struct run_view *view, const struct intent *aimed,
+                          struct proposals *out)
+{
+    const enum target_family family =
+        aimed->kind == OCTO_FAULT_DISK_WIPE ? TARGET_CRASH : family_of(aimed->kind);
+    const octo_time_ns length =
+        length_draw(view->world, family, schedule_part(aimed->bits, PART_LENGTH));
+
+    if (aimed->kind == OCTO_FAULT_MAJORITY_CRASH)
+        all_propose(view, false, aimed->bits, out);
+    else
+        one_propose(view->world, aimed, aimed->outage_ns != 0 ? aimed->outage_ns : length, out);
+}
+
 void moment_wake(const struct policies *policies, const struct run_view *view,
                  const struct intent *intent, struct proposals *out)
 {
     const struct octo_world *const world = view->world;
     const uint64_t bits = intent->bits, target = schedule_part(bits, PART_TARGET);
-    const bool open = intent->kind == OCTO_FAULT_COUNT;
     const bool parted =
         policies->strategy.family == TARGET_PARTITION && world->now < policies->outage_ends_ns;
     struct intent aimed = *intent;
 
-    if (open)
-        aimed.kind = kind_pick(world, view->on,
-                               ANY_FAMILY & ~((uint32_t)parted << TARGET_PARTITION), false, bits);
-    if (aimed.kind == OCTO_FAULT_COUNT || !view->on[aimed.kind])
+    aimed.kind =
+        kind_pick(world, view->on, ~((uint32_t)parted << TARGET_PARTITION), FOR_MOMENT, bits);
+    if (aimed.kind == OCTO_FAULT_COUNT)
         return;
     const uint32_t victims = victims_of(policies, view, aimed.kind, bits);
     if (intent->peer != 0 && target % 2 == 0)
         aimed.node = intent->peer;
-    if (open &&
-        ((victims >> aimed.node & 1) == 0 || !octo_strikes(octo_mix(target), SAME_NODE_PPM)))
+    if ((victims >> aimed.node & 1) == 0 || !octo_strikes(octo_mix(target), SAME_NODE_PPM))
         aimed.node = node_pick(victims, leader_guess(policies, view), 500000,
                                schedule_part(bits, PART_MEMBER));
-    if (aimed.kind == OCTO_FAULT_MAJORITY_CRASH)
-        all_propose(view, false, bits, out);
-    else if ((victims >> aimed.node & 1) != 0)
-        one_propose(world, &aimed,
-                    length_draw(world, family_of(aimed.kind), schedule_part(bits, PART_LENGTH)),
-                    out);
-    for (uint32_t i = 0; i < out->count; i++)
-        memcpy(out->faults[i].aim, intent->aim, sizeof intent->aim);
+    aimed_propose(view, &aimed, out);
+}
+
+/* Leaves in a view only what can be done to these nodes now. */
+static void view_narrow(const struct policies *policies, struct run_view *view, uint32_t nodes,
+                        uint64_t bits)
+{
+    const octo_node_id leader = host_leader(view->world);
+
+    for (size_t i = 0; i < sizeof AIMS / sizeof AIMS[0]; i++)
+        view->on[AIMS[i].kind] &= (victims_of(policies, view, AIMS[i].kind, bits) & nodes) != 0;
+    view->on[OCTO_FAULT_PARTITION_LEADER] &= leader == 0 || (nodes >> leader & 1) != 0;
+    view->changeable &= nodes;
+    for (uint32_t i = 0; i < PROGRAMS_ACTIONS_MAX; i++)
+        view->action_targets[i] &= nodes;
+}
+
+/* The peer of a follower is mostly the leader. */
+void tie_wake(struct policies *policies, const struct run_view *view, const struct intent *tie,
+              struct proposals *out)
+{
+    const uint64_t bits = tie->bits, other = schedule_part(bits, PART_AGAIN);
+    const uint32_t own = 1u << tie->node, others = roles_in_service(view->world) & ~own;
+    const uint32_t nodes = (tie->on_peer || tie->node == 0) && others != 0 ? others : own;
+    struct run_view narrow = *view;
+    struct intent aimed = *tie;
+
+    view_narrow(policies, &narrow, nodes, bits);
+    aimed.kind = kind_pick(view->world, narrow.on, tie->crashes ? 1u << TARGET_CRASH : ~0u,
+                           tie->outage_ns != 0 ? FOR_OUTAGE : FOR_TIE, bits);
+    const bool operates = !tie->crashes && tie->outage_ns == 0 &&
+                          (aimed.kind == OCTO_FAULT_COUNT || octo_strikes(other, OPERATOR_PPM));
+    for (uint32_t i = 0; operates && i < 3 && out->count == 0; i++)
+        operator_propose(policies, &narrow, SLOT_ACTION + (uint32_t)((other + i) % 3),
+                         octo_mix(other), out);
+    if (out->count > 0 || aimed.kind == OCTO_FAULT_COUNT)
+        return;
+    aimed.node =
+        node_pick(victims_of(policies, view, aimed.kind, bits) & nodes,
+                  leader_guess(policies, view), LEADER_PPM, schedule_part(bits, PART_MEMBER));
+    if (family_of(aimed.kind) == TARGET_FAMILIES) {
+        aimed.at_ns = view->world->now + ARMED_NS;
+        policies->armed = aimed;
+        return;
+    }
+    aimed_propose(view, &aimed, out);
+    for (uint32_t i = 0; i < out->count && policies->strategy.outages == OUTAGES_BRIEF; i++)
+        out->faults[i].length_ns =
+            octo_min_u64(out->faults[i].length_ns, faults_span(view->world) / 4 + 1);
 }
 
 /* ---- Outages --------------------------------------------------------------------------------- */
-
-static octo_time_ns faults_span(const struct octo_world *world)
-{
-    return world->swarm.faults_to_ns - world->swarm.faults_from_ns;
-}
-
-/* Returns true if the next outage is the first or the second half of a relay. */
-static bool relay_is_at(const struct policies *policies, uint32_t half)
-{
-    return policies->strategy.outages == OUTAGES_RELAY && policies->outage_count % 2 == half;
-}
 
 static enum octo_fault outage_kind(const struct policies *policies, const struct run_view *view,
                                    uint64_t bits)
 {
     if (policies->strategy.victim == VICTIM_ALL)
         return view->on[OCTO_FAULT_MAJORITY_CRASH] ? OCTO_FAULT_MAJORITY_CRASH : OCTO_FAULT_COUNT;
-    return kind_pick(view->world, view->on,
-                     relay_is_at(policies, 1) ? ANY_FAMILY : 1u << policies->strategy.family, true,
-                     bits);
+    return kind_pick(view->world, view->on, 1u << policies->strategy.family, FOR_OUTAGE, bits);
 }
 
 /* A node that wakes just before the clients' timeout still gets their requests, and has missed as
@@ -217,8 +300,8 @@ static octo_time_ns outage_length(const struct policies *policies, const struct 
 {
     const octo_time_ns span = faults_span(view->world), timeout = view->timeout_ns;
 
-    if (relay_is_at(policies, 0))
-        return time_scaled(bits, span / 32 + 1, span / 4 + 1);
+    if (policies->strategy.outages == OUTAGES_BRIEF)
+        return span / 3 + 1 - octo_range(bits, span / 6);
     if (policies->strategy.outages == OUTAGES_LATE)
         return span - octo_range(bits, span / 4);
     if (kind == OCTO_FAULT_PAUSE && timeout != 0 && bits % 3 != 0)
@@ -228,19 +311,6 @@ static octo_time_ns outage_length(const struct policies *policies, const struct 
     if (policies->strategy.outages == OUTAGES_RELAY)
         return span - octo_range(bits, span / 4 * 3);
     return time_scaled(bits, span / 4 + 1, span / 2 + 2);
-}
-
-/* The second half of a relay mostly begins before the first is over. */
-static octo_time_ns outage_start(const struct policies *policies, const struct octo_world *world,
-                                 uint64_t bits)
-{
-    const octo_time_ns shift = time_scaled(schedule_part(bits, PART_OFFSET), OCTO_MS, RELAY_NS);
-    const octo_time_ns end = policies->outage_ends_ns;
-
-    if (!relay_is_at(policies, 1))
-        return world->now + 1 + schedule_offset(world, bits) / 4;
-    return octo_max_u64(bits % 3 == 0 ? end + shift : end - octo_min_u64(end, shift),
-                        world->now + 1);
 }
 
 /* `ready` may pass before the first election, and then there is no leader to take away. A late
@@ -254,25 +324,33 @@ static bool outage_is_early(const struct policies *policies, const struct run_vi
     return policies->strategy.outages == OUTAGES_LATE && passed < faults_span(view->world) / 8;
 }
 
+/* Without operations, only time can tell. */
+bool recovery_awaited(const struct policies *policies, const struct octo_world *world)
+{
+    return policies->strategy.outages == OUTAGES_BRIEF &&
+           policies->served_at < policies->harmed_until &&
+           world->now < policies->harmed_until + faults_span(world) / 8;
+}
+
 bool outages_window(struct policies *policies, const struct run_view *view)
 {
     const struct octo_world *const world = view->world;
     const struct octo_key key = {.purpose = OCTO_DECIDE_AIMED,
                                  .identity = {0, world->schedule.window}};
     struct intent *const next = &policies->intents[SLOT_OUTAGE];
-    const bool relieves = relay_is_at(policies, 1);
-    const octo_time_ns ahead = relieves ? world->swarm.window_ns + RELAY_NS : 0;
+    const bool brief = policies->strategy.outages == OUTAGES_BRIEF;
 
     if (policies->strategy.outages == OUTAGES_NONE)
         return false;
-    if (outage_is_early(policies, view))
+    if (outage_is_early(policies, view) || recovery_awaited(policies, world))
         return true;
-    if (next->at_ns == 0 && world->now + ahead >= policies->outage_ends_ns &&
+    if (next->at_ns == 0 && world->now >= policies->outage_ends_ns &&
         outage_kind(policies, view, 0) != OCTO_FAULT_COUNT &&
         policies_decide(policies, key, &next->bits) &&
-        (policies->outage_count == 0 || relieves || octo_strikes(next->bits, NEXT_OUTAGE_PPM)))
-        next->at_ns = outage_start(policies, world, next->bits);
-    return next->at_ns != 0 || world->now < policies->outage_ends_ns;
+        (brief ? octo_strikes(next->bits, BRIEF_PPM)
+               : policies->outage_count == 0 || octo_strikes(next->bits, NEXT_OUTAGE_PPM)))
+        next->at_ns = world->now + 1 + schedule_offset(world, next->bits) / 4;
+    return brief || next->at_ns != 0 || world->now < policies->outage_ends_ns;
 }
 
 /* Moves a companion to the side of the node, if the shape allows that and enough nodes stay. */
@@ -297,6 +375,9 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
 {
     const struct octo_world *const world = view->world;
     const enum outage_victim victim = policies->strategy.victim;
+    const bool relay = policies->strategy.outages == OUTAGES_RELAY;
+    const octo_time_ns span = faults_span(world);
+    const octo_time_ns lag = relay ? time_scaled(octo_mix(bits), span / 32 + 1, span / 4 + 1) : 0;
     const uint64_t whom = schedule_part(bits, PART_MEMBER);
     struct intent aimed = {.bits = bits, .kind = outage_kind(policies, view, bits)};
 
@@ -305,13 +386,13 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
     const uint32_t victims = victims_of(policies, view, aimed.kind, bits);
     const octo_time_ns length =
         outage_length(policies, view, aimed.kind, schedule_part(bits, PART_LENGTH));
-    aimed.node = victim == VICTIM_FOLLOWER || relay_is_at(policies, 0)
+    aimed.node = victim == VICTIM_FOLLOWER || relay
                      ? follower_pick(policies, view, victims, whom)
                      : node_pick(victims, leader_guess(policies, view), LEADER_PPM, whom);
     if (victim == VICTIM_ALL)
         all_propose(view, policies->outage_count == 0, bits, out);
     else
-        one_propose(world, &aimed, length, out);
+        one_propose(world, &aimed, relay ? lag : length, out);
     if (out->count == 0)
         return;
     if (victim == VICTIM_PAIR)
@@ -319,6 +400,7 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
                        nodes_pick(victims & roles_peers(world, aimed.node) & ~(1u << aimed.node),
                                   octo_mix(whom + 1)),
                        &out->faults[0]);
+    out->faults[0].relieved_ns = relay ? length : 0;
     policies->outage_count++;
-    policies->outage_ends_ns = world->now + length;
+    policies->outage_ends_ns = world->now + lag + length;
 }

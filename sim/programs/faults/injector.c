@@ -310,6 +310,7 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
     else
         fault_apply(world, fault);
     nodes_check(world);
+    search_follow(world, fault);
     return NULL;
 }
 

@@ -8,7 +8,7 @@
  * Who proposes. The policies (policies.h), the steps of the scenario (steps.c) and the timed lines
  * of a plan (lines.c) each describe a `struct fault`. None of them touches a node. Faults with a
  * rate for each message or file operation are decided where that happens; of those, a power loss
- * also comes here.
+ * also comes here. A tie can force one of them at its next opportunity.
  *
  * Who wins. Nobody: a link is cut, and a node is down or paused, for as long as any fault says so.
  * Only the steps `start` and `heal`, and the healing phase, end a fault early.
@@ -50,8 +50,9 @@ struct fault {
     octo_node_id node;    /* A partition may have none. */
     uint32_t client;      /* From 1. If it is not 0, the fault hits that client and no node. */
     octo_time_ns length_ns;
-    bool held;     /* A step ends it, so its length is only reported, and may be 0. */
-    bool majority; /* It is a part of a `majority-crash`. */
+    octo_time_ns relieved_ns; /* An outage of a peer, of this length, is tied to its end; or 0. */
+    bool held;                /* A step ends it, so its length is only reported, and may be 0. */
+    bool majority;            /* It is a part of a `majority-crash`. */
     uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* links[a]: the set that cannot receive from a */
     uint32_t number;                        /* of the action for RUN, and otherwise of the step */
     const struct octo_plan_line *sector;    /* for DAMAGE that is no step */
@@ -128,6 +129,9 @@ extern const struct world_injector programs_injector;
 /* search_tick is called every 100 ms, and search_listen for an event. */
 void search_tick(struct octo_world *world, uint64_t tick);
 void search_listen(struct octo_world *world, const struct node_event *event);
+/* search_follow is called after a fault, and search_action_ended after an action on a node. */
+void search_follow(struct octo_world *world, const struct fault *fault);
+void search_action_ended(struct octo_world *world, octo_node_id id);
 /* search_guide is `guide` of struct fs_volume. */
 struct fs_volume;
 uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);

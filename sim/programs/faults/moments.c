@@ -20,8 +20,7 @@
 #define US         1000ull
 #define WAIT_PPM   400000u /* This share of the faults waits for an operation that succeeds, */
 #define WAIT_NS    (2 * OCTO_SECOND) /* for up to this long. */
-#define ROT_PPM    750000u
-#define NAME_TRIES 16u /* A name has one of this many slots. */
+#define NAME_TRIES 16u               /* A name has one of this many slots. */
 
 /* These are part of a moment's name. */
 enum moment_kind {
@@ -29,8 +28,7 @@ enum moment_kind {
     MOMENT_FILE,
     MOMENT_CONNECTION,
     MOMENT_RESTART,
-    MOMENT_ROT,
-    MOMENT_DISK
+    MOMENT_DISK = 6
 };
 
 static bool is_digit(char c)
@@ -109,19 +107,18 @@ static uint32_t chance_of(struct policies *policies, const struct octo_world *wo
            node->burst;
 }
 
-/* The delay spans a few system calls, a sync and a few round trips; or a recovery. */
+/* After a start, the delay spans a recovery. */
 static struct intent intent_after(const struct octo_world *world, const struct node_event *event,
                                   uint64_t bits)
 {
-    const octo_time_ns round_ns = world->swarm.latency_base_ns + world->swarm.disk_latency_ns;
     const uint64_t offset = schedule_part(bits, PART_OFFSET);
-    struct intent intent = {world->now, bits, OCTO_FAULT_COUNT, event->node, event->peer, ""};
+    struct intent intent = {
+        .at_ns = world->now, .bits = bits, .node = event->node, .peer = event->peer};
 
-    if (event->kind == EVENT_START || event->kind == EVENT_ROT)
+    if (event->kind == EVENT_START)
         intent.at_ns += time_scaled(offset, OCTO_MS, 2 * OCTO_SECOND);
     else
-        intent.at_ns += time_scaled(offset, event->kind == EVENT_CONNECTION ? 100 * US : 20 * US,
-                                    8 * round_ns + OCTO_MS);
+        intent.at_ns += time_soon(world, offset, event->kind == EVENT_CONNECTION ? 100 * US : 0);
     event_describe(event, intent.aim);
     return intent;
 }
@@ -137,6 +134,8 @@ static void moment_reached(struct policies *policies, const struct octo_world *w
     const uint32_t ppm = world_faults_off(world) ? 0 : chance_of(policies, world, event, count);
     uint64_t bits;
 
+    if (count->in_run <= RARE_LINES)
+        ties_reach(policies, world, event->node, TIE_MIDDLE);
     if (ppm == 0 || !policies_decide(policies, key, &bits) || !octo_strikes(bits, ppm))
         return;
     const bool waits =
@@ -158,27 +157,12 @@ static void success_follow(struct policies *policies, const struct octo_world *w
     struct intent *const next = &policies->intents[SLOT_MOMENT];
 
     policies->server = id;
+    policies->served_at = world->now;
     if (world->now < policies->waiting.at_ns && next->at_ns == 0) {
         *next = policies->waiting;
         next->at_ns = world->now + US;
     }
     policies->waiting.at_ns = 0;
-}
-
-/* Most programs notice damage only when they start again. */
-static void rot_follow(struct policies *policies, const struct octo_world *world,
-                       const struct node_event *event)
-{
-    const struct octo_key key = {.purpose = OCTO_DECIDE_AIMED,
-                                 .actor = (uint8_t)event->node,
-                                 .identity = {MOMENT_ROT, world->now}};
-    struct intent *const next = &policies->intents[SLOT_ROT];
-    uint64_t bits;
-
-    if (next->at_ns != 0 || !policies_decide(policies, key, &bits) || !octo_strikes(bits, ROT_PPM))
-        return;
-    *next = intent_after(world, event, bits);
-    next->kind = world->swarm.on[OCTO_FAULT_KILL] ? OCTO_FAULT_KILL : OCTO_FAULT_POWER_LOSS;
 }
 
 void moments_listen(struct policies *policies, const struct octo_world *world,
@@ -198,8 +182,6 @@ void moments_listen(struct policies *policies, const struct octo_world *world,
         moment_reached(policies, world, event, MOMENT_RESTART, 0);
     else if (event->kind == EVENT_OPERATION)
         success_follow(policies, world, event->node);
-    else if (event->kind == EVENT_ROT)
-        rot_follow(policies, world, event);
 }
 
 /* A restart costs more than many operations. So a run that has had fewer power losses than are due

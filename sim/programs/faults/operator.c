@@ -2,34 +2,24 @@
  * has at most one of each. What the scenario turns on comes first. */
 #include "sim/programs/faults/policies.h"
 
-/* Few faults would hit a short action by chance, so many actions begin just before one. */
-#define NEAR_PPM      500000u
-#define NEAR_NS       (400 * OCTO_MS)
 #define LEADER_PPM    400000u
 #define ACTION_TRIES  3u      /* of an action that the scenario turns on, until it succeeds */
 #define ROLLBACK_PART 3u      /* A rollback begins at a third of its rate, so upgrades get far. */
 #define EXPOSED_PPM   750000u /* This share hits a client that holds a lock, or waits. */
 
-void operator_window(struct policies *policies, const struct run_view *view, octo_time_ns fault_at)
+void operator_window(struct policies *policies, const struct run_view *view)
 {
     const struct octo_world *const world = view->world;
     const bool drawn[] = {view->scenario->action_count > 0,
                           view->cluster->ppm[PROGRAMS_UPGRADE] != 0,
                           world->swarm.kinds_of_clients != 0};
 
-    for (uint32_t i = 0; i < SLOT_COUNT - SLOT_ACTION; i++) {
+    for (uint32_t i = 0; i <= SLOT_CLIENT - SLOT_ACTION; i++) {
         struct intent *const intent = &policies->intents[SLOT_ACTION + i];
         const struct octo_key key = {.purpose = (uint8_t)(OCTO_DECIDE_ACTION + i),
                                      .identity = {world->schedule.window}};
-        if (!drawn[i] || !policies_decide(policies, key, &intent->bits))
-            continue;
-        const uint64_t near = schedule_part(intent->bits, PART_NEAR);
-        octo_time_ns at = world->now + schedule_offset(world, intent->bits);
-        if (fault_at != 0 && SLOT_ACTION + i != SLOT_CLIENT && octo_strikes(near, NEAR_PPM))
-            at = fault_at - 1 -
-                 (octo_range(octo_mix(near), octo_min_u64(fault_at - world->now, NEAR_NS)) >>
-                  near % 4);
-        intent->at_ns = octo_max_u64(at, world->now + 1);
+        if (drawn[i] && policies_decide(policies, key, &intent->bits))
+            intent->at_ns = world->now + octo_max_u64(schedule_offset(world, intent->bits), 1);
     }
 }
 
@@ -45,7 +35,7 @@ octo_node_id operator_target(const struct octo_world *world, uint32_t nodes, uin
     return node_pick(nodes, host_leader(world), LEADER_PPM, bits);
 }
 
-void operator_act(const struct run_view *view, uint64_t bits, struct proposals *out)
+static void operator_act(const struct run_view *view, uint64_t bits, struct proposals *out)
 {
     const uint32_t count = view->scenario->action_count;
     const uint64_t first = octo_range(schedule_part(bits, PART_KIND), count);
@@ -72,8 +62,8 @@ void operator_act(const struct run_view *view, uint64_t bits, struct proposals *
 /* An upgrade that the scenario turns on hurries once a third of the faults is over, so that it can
  * reach every node, and such a rollback begins in the second half at the latest. A rollback goes on
  * until no node has the new release. */
-void operator_release(struct policies *policies, const struct run_view *view, uint64_t bits,
-                      struct proposals *out)
+static void operator_release(struct policies *policies, const struct run_view *view, uint64_t bits,
+                             struct proposals *out)
 {
     const struct octo_world *const world = view->world;
     const octo_time_ns span = world->swarm.faults_to_ns - world->swarm.faults_from_ns;
@@ -124,7 +114,7 @@ struct fault *propose_for_client(struct proposals *out, const struct run_view *v
     return fault;
 }
 
-void operator_harm_client(const struct run_view *view, uint64_t bits, struct proposals *out)
+static void operator_harm_client(const struct run_view *view, uint64_t bits, struct proposals *out)
 {
     static const enum target_family families[] = {TARGET_CRASH, TARGET_PAUSE, TARGET_PARTITION};
     const uint32_t kinds = PROGRAMS_UPGRADE;
@@ -137,4 +127,17 @@ void operator_harm_client(const struct run_view *view, uint64_t bits, struct pro
                 : octo_strikes(schedule_part(bits, PART_MEMBER + fault), view->cluster->ppm[fault]))
             (void)propose_for_client(out, view, families[fault], bits);
     }
+}
+
+void operator_propose(struct policies *policies, const struct run_view *view, uint32_t slot,
+                      uint64_t bits, struct proposals *out)
+{
+    if (!view->serves)
+        return;
+    if (slot == SLOT_ACTION && view->scenario->action_count > 0)
+        operator_act(view, bits, out);
+    else if (slot == SLOT_RELEASE && view->cluster->ppm[PROGRAMS_UPGRADE] != 0)
+        operator_release(policies, view, bits, out);
+    else if (slot == SLOT_CLIENT)
+        operator_harm_client(view, bits, out);
 }

@@ -8,6 +8,16 @@ bool policies_decide(const struct policies *policies, struct octo_key key, uint6
     return world_planned(policies->decider, &key, bits, &kind) != PLAN_NOTHING;
 }
 
+struct intent *intent_vacant(struct policies *policies, enum slot first)
+{
+    for (uint32_t i = 0; i < SLOTS_EACH; i++) {
+        struct intent *const intent = &policies->intents[first + i];
+        if (intent->at_ns == 0 && intent->awaits == TIE_START)
+            return intent;
+    }
+    return NULL;
+}
+
 static const struct {
     enum octo_sim_action action;
     enum target_family family;
@@ -53,8 +63,12 @@ uint32_t victims_of(const struct policies *policies, const struct run_view *view
     const struct octo_world *const world = view->world;
     const enum target_family family = family_of(kind);
     const enum octo_sim_target target = target_of(world, family);
-    uint32_t set = roles_allowed(world, family);
 
+    if (family == TARGET_FAMILIES) /* A rate that the scenario states is used as it is. */
+        return world->options.tuning.rates_ppm[kind] == 0
+                   ? view->awake & ~(uint32_t)world->roles.spared
+                   : 0;
+    uint32_t set = roles_allowed(world, family);
     if (target == OCTO_SIM_TARGET_TURN && family == TARGET_CRASH)
         set &=
             (roles_in_service(world) & ~view->up) == 0 ? 1u << nodes_nth(set, policies->turn) : 0;
@@ -81,6 +95,13 @@ octo_time_ns time_scaled(uint64_t bits, octo_time_ns least, octo_time_ns most)
     const octo_time_ns top = most >> octo_range(bits, doublings);
 
     return top - octo_range(octo_mix(bits), top / 2);
+}
+
+octo_time_ns time_soon(const struct octo_world *world, uint64_t bits, octo_time_ns least)
+{
+    const octo_time_ns round_ns = world->swarm.latency_base_ns + world->swarm.disk_latency_ns;
+
+    return time_scaled(bits, octo_max_u64(least, OCTO_MS / 50), 8 * round_ns + OCTO_MS);
 }
 
 octo_time_ns time_usual(const struct octo_world *world, enum target_family family, uint64_t bits)
@@ -124,7 +145,30 @@ void policies_window(struct policies *policies, const struct run_view *view)
 {
     const bool outage = view->serves && outages_window(policies, view);
 
-    operator_window(policies, view, windows_begin(policies, view, outage));
+    windows_begin(policies, view, outage);
+    operator_window(policies, view);
+    if (policies->pair.sides[0].node == 0) /* The pair connects before it is needed. */
+        pairs_await(policies, view->world->now + 1, leader_guess(policies, view), 0, CERTAIN_PPM);
+}
+
+void policies_follow(struct policies *policies, const struct run_view *view,
+                     const struct fault *fault)
+{
+    ties_follow(policies, view, fault);
+    pairs_follow(policies, view, fault);
+    if (fault->length_ns != 0)
+        policies->harmed_until =
+            octo_max_u64(policies->harmed_until, view->world->now + fault->length_ns);
+}
+
+/* Between brief outages, actions meet a cluster that works, unless the scenario asks for them. */
+static bool operator_waits(const struct policies *policies, const struct run_view *view)
+{
+    bool waits = recovery_awaited(policies, view->world);
+
+    for (uint32_t i = 0; i < view->scenario->action_count; i++)
+        waits &= view->scenario->actions[i].request.kind != OCTO_SIM_KIND_ON;
+    return waits;
 }
 
 void policies_wake(struct policies *policies, const struct run_view *view, uint32_t slot,
@@ -134,7 +178,9 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
 
     policies->intents[slot].at_ns = 0;
     out->count = 0;
-    if (world_faults_off(view->world) || (slot >= SLOT_ACTION && !view->serves))
+    if (slot >= SLOT_PAIR)
+        pairs_wake(policies, view, &intent);
+    if (slot >= SLOT_PAIR || world_faults_off(view->world))
         return;
     if (slot <= SLOT_TERMINATE)
         windows_wake(policies, view, &intent, out);
@@ -142,14 +188,14 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
         places_wake(policies, view, out);
     else if (slot == SLOT_OUTAGE)
         outage_wake(policies, view, intent.bits, out);
-    else if (slot == SLOT_MOMENT || slot == SLOT_ROT)
+    else if (slot == SLOT_MOMENT)
         moment_wake(policies, view, &intent, out);
-    else if (slot == SLOT_ACTION)
-        operator_act(view, intent.bits, out);
-    else if (slot == SLOT_RELEASE)
-        operator_release(policies, view, intent.bits, out);
-    else
-        operator_harm_client(view, intent.bits, out);
+    else if (slot >= SLOT_TIE)
+        tie_wake(policies, view, &intent, out);
+    else if (slot != SLOT_ACTION || !operator_waits(policies, view))
+        operator_propose(policies, view, slot, intent.bits, out);
+    for (uint32_t i = 0; i < out->count; i++)
+        memcpy(out->faults[i].aim, intent.aim, sizeof intent.aim);
     places_keep_free(view, out);
     policies->turn += out->count > 0 && family_of(out->faults[0].kind) == TARGET_CRASH;
 }

@@ -5,8 +5,10 @@
  * another. The node and the length are chosen when that time has come.
  *
  *     windows.c    faults at random times, and the places of the kinds that a scenario requires
- *     aims.c       outages, and the fault that follows a moment
+ *     aims.c       outages, and the fault that follows a moment or a tie
  *     moments.c    which events are such moments
+ *     ties.c       which faults and actions get another one tied to them, and when
+ *     pairs.c      aimed operations
  *     operator.c   actions, upgrades and faults of clients
  */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_POLICIES_H
@@ -18,7 +20,14 @@
 #define MOMENT_SLOTS 2048u
 #define MOMENT_EVENTS                                                                      \
     (1u << EVENT_LINE | 1u << EVENT_RENAME | 1u << EVENT_DELETE | 1u << EVENT_CONNECTION | \
-     1u << EVENT_START | 1u << EVENT_OPERATION | 1u << EVENT_ROT)
+     1u << EVENT_START | 1u << EVENT_OPERATION | 1u << EVENT_LEADER)
+#define CERTAIN_PPM 1000000u
+#define PAIR_SIDES  2u
+
+/* These are the details of AIMED decisions. */
+enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_PAIR };
+
+enum tie_point { TIE_START, TIE_MIDDLE, TIE_END };
 
 enum outage_pattern {
     OUTAGES_NONE = 0,
@@ -26,6 +35,7 @@ enum outage_pattern {
     OUTAGES_LATE,   /* The same, after a quiet beginning; an open `time` is extended. */
     OUTAGES_SERIES, /* Several follow each other. */
     OUTAGES_RELAY,  /* A follower falls behind, and the leader goes when that returns. */
+    OUTAGES_BRIEF,  /* Each begins when the cluster works again, and the windows have no faults. */
 };
 
 enum outage_victim { VICTIM_LEADER, VICTIM_PAIR, VICTIM_FOLLOWER, VICTIM_ALL };
@@ -39,25 +49,48 @@ struct strategy {
     enum outage_victim victim;
 };
 
+enum { SLOTS_EACH = 6 }; /* So many ties can wait, and so many occasions of the pair. */
+
 /* The windows have the first slots, one for each enum target_family. */
 enum slot {
     SLOT_TERMINATE = TARGET_FAMILIES,
     SLOT_PLACE,
     SLOT_OUTAGE,
     SLOT_MOMENT,
-    SLOT_ROT,
     SLOT_ACTION,
     SLOT_RELEASE,
     SLOT_CLIENT,
-    SLOT_COUNT,
+    SLOT_TIE,
+    SLOT_PAIR = SLOT_TIE + SLOTS_EACH,
+    SLOT_COUNT = SLOT_PAIR + SLOTS_EACH,
 };
 
 struct intent {
     octo_time_ns at_ns; /* 0: there is none. It is set to a time after now. */
     uint64_t bits;
     enum octo_fault kind;         /* of a window */
-    octo_node_id node, peer;      /* of a moment, */
+    octo_node_id node, peer;      /* of a moment, a tie or an occasion, */
     char aim[TRIGGER_TEXT_BYTES]; /* and its event */
+
+    bool crashes;           /* A tied fault has to be a crash. */
+    bool on_peer;           /* It hits a peer of `node`. */
+    octo_time_ns outage_ns; /* If this is not 0, it is an outage of this length. */
+    enum tie_point awaits;  /* Unless this is TIE_START, that point of an action sets `at_ns`. */
+};
+
+/* The two clients whose operations are aimed. */
+struct pair {
+    bool on;
+    octo_node_id leader; /* the latest that has been elected */
+    int64_t key;         /* of the latest write that has succeeded */
+    struct pair_side {
+        octo_node_id node;   /* 0: it has had no occasion yet */
+        octo_time_ns due_ns; /* of its next operation; 0: none. Who begins that clears this. */
+        bool writes;
+    } sides[PAIR_SIDES];
+    uint32_t writer; /* a side */
+    uint32_t writes_left, reads_left;
+    octo_time_ns gap_ns; /* before the first write; it doubles with each */
 };
 
 /* The counts are over all nodes. */
@@ -70,7 +103,7 @@ struct moment_count {
 struct policies {
     /* Decisions come from the seed or the plan of this world. Nothing else in it is changed. */
     struct octo_world *decider;
-    bool aims; /* There may be outages and moments. */
+    bool aims; /* There may be outages, moments, ties and aimed operations. */
     struct strategy strategy;
     uint32_t selected_ppm; /* This share of the moments is selected. */
     uint64_t selection;    /* random bits that say which */
@@ -91,6 +124,14 @@ struct policies {
     uint32_t outage_count;
     octo_time_ns outage_ends_ns; /* of the latest one */
 
+    octo_time_ns harmed_until; /* All faults and actions so far are over then. */
+    octo_time_ns served_at;    /* An operation has last succeeded then. */
+    uint32_t tie_ppm;          /* This share of the faults gets a tie, if no other is in force. */
+    uint32_t tie_count;
+    octo_time_ns tied_at; /* The latest tie was made then. */
+    struct intent armed;  /* This kind with a rate hits its node once, if it can before `at_ns`. */
+    struct pair pair;
+
     /* This moment's fault comes when an operation succeeds, if one does before its `at_ns`. */
     struct intent waiting;
     uint32_t fault_count;    /* after moments */
@@ -107,6 +148,7 @@ struct run_view {
     bool serves;
     octo_time_ns timeout_ns; /* of a workload; 0: there is none */
     uint32_t up, awake;      /* Those that are awake are up and not paused. */
+    uint32_t serving;        /* Operations may go to these. */
     uint32_t terminable, erasable, changeable, upgraded;
     uint32_t action_targets[PROGRAMS_ACTIONS_MAX];
     uint64_t clients, exposed; /* These can have a fault; these hold a lock, or wait. */
@@ -124,10 +166,15 @@ struct proposals {
 void policies_window(struct policies *policies, const struct run_view *view);
 void policies_wake(struct policies *policies, const struct run_view *view, uint32_t slot,
                    struct proposals *out);
+/* policies_follow is called for each fault that has been applied, whoever has proposed it. */
+void policies_follow(struct policies *policies, const struct run_view *view,
+                     const struct fault *fault);
 
 /* The policies share the rest of this section. policies_decide returns false if the plan rules a
  * decision out. */
 bool policies_decide(const struct policies *policies, struct octo_key key, uint64_t *bits);
+/* intent_vacant returns an unused slot of SLOT_TIE or SLOT_PAIR, or NULL. */
+struct intent *intent_vacant(struct policies *policies, enum slot first);
 /* family_of returns TARGET_FAMILIES for a kind that no policy proposes. target_of returns the word
  * of the scenario for a family's target, and victims_of the nodes that a kind can hit now. */
 enum target_family family_of(enum octo_fault kind);
@@ -141,6 +188,9 @@ octo_node_id node_pick(uint32_t set, octo_node_id favourite, uint32_t ppm, uint6
  * scenario or the seed gives to a family. */
 octo_time_ns time_scaled(uint64_t bits, octo_time_ns least, octo_time_ns most);
 octo_time_ns time_usual(const struct octo_world *world, enum target_family family, uint64_t bits);
+/* time_soon draws a delay of a few system calls, a sync or a few round trips, from about `least`.
+ */
+octo_time_ns time_soon(const struct octo_world *world, uint64_t bits, octo_time_ns least);
 /* propose adds a fault, and returns it. propose_cut does so for a partition that isolates `alone`,
  * unless that is 0, and returns NULL if no link can be cut. */
 struct fault *propose(struct proposals *out, enum octo_fault kind, octo_node_id id,
@@ -150,9 +200,9 @@ struct fault *propose_cut(struct proposals *out, const struct octo_world *world,
 
 /* ---- windows.c ------------------------------------------------------------------------------- */
 
-/* windows_begin returns when the window has a fault, or 0. With `outage`, it leaves out what would
- * disturb one. windows_tick is called every 100 ms while faults may occur. */
-octo_time_ns windows_begin(struct policies *policies, const struct run_view *view, bool outage);
+/* With `outage`, windows_begin leaves out what would disturb one. windows_tick is called every
+ * 100 ms while faults may occur. */
+void windows_begin(struct policies *policies, const struct run_view *view, bool outage);
 void windows_tick(struct policies *policies, const struct octo_world *world, uint64_t tick);
 void windows_wake(struct policies *policies, const struct run_view *view,
                   const struct intent *intent, struct proposals *out);
@@ -171,10 +221,19 @@ bool outage_possible(const struct policies *policies, const struct octo_world *w
 const char *outage_obstacle(const struct octo_world *world, enum target_family family);
 /* outages_window returns whether an outage lasts or is awaited. */
 bool outages_window(struct policies *policies, const struct run_view *view);
+/* recovery_awaited says whether a seed with brief outages waits until the cluster works again. */
+bool recovery_awaited(const struct policies *policies, const struct octo_world *world);
 void outage_wake(struct policies *policies, const struct run_view *view, uint64_t bits,
                  struct proposals *out);
 void moment_wake(const struct policies *policies, const struct run_view *view,
                  const struct intent *intent, struct proposals *out);
+void tie_wake(struct policies *policies, const struct run_view *view, const struct intent *tie,
+              struct proposals *out);
+/* leader_guess returns 0 if nothing points to a leader. node_hit returns the node that a fault
+ * harms most, or else that guess. */
+octo_node_id leader_guess(const struct policies *policies, const struct run_view *view);
+octo_node_id node_hit(const struct policies *policies, const struct run_view *view,
+                      const struct fault *fault);
 /* aims_sent notes that a node has sent data. */
 void aims_sent(struct policies *policies, octo_node_id id);
 
@@ -186,14 +245,39 @@ void moments_listen(struct policies *policies, const struct octo_world *world,
 uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volume, uint32_t detail,
                         const char *path, uint32_t ppm);
 
+/* ---- ties.c ---------------------------------------------------------------------------------- */
+
+void ties_follow(struct policies *policies, const struct run_view *view, const struct fault *fault);
+/* Nobody knows how long an action takes. So ties_reach is called with TIE_MIDDLE when a node shows
+ * a moment, and with TIE_END when an action on it ends. */
+void ties_reach(struct policies *policies, const struct octo_world *world, octo_node_id id,
+                enum tie_point point);
+
+/* ---- pairs.c --------------------------------------------------------------------------------- */
+
+/* pairs_await notes an occasion after now, with this chance. A node or a peer of 0 is chosen then.
+ */
+void pairs_await(struct policies *policies, octo_time_ns at_ns, octo_node_id id, octo_node_id peer,
+                 uint32_t ppm);
+void pairs_follow(struct policies *policies, const struct run_view *view,
+                  const struct fault *fault);
+void pairs_listen(struct policies *policies, const struct octo_world *world,
+                  const struct node_event *event);
+void pairs_wake(struct policies *policies, const struct run_view *view,
+                const struct intent *intent);
+/* pair_due returns when the next operation of a side may begin, or OCTO_NEVER. */
+octo_time_ns pair_due(const struct pair *pair, const struct octo_world *world, uint32_t side);
+/* pair_ended follows each operation of a side, and ignores other numbers. pair_written follows each
+ * write of any client that a node has acknowledged. */
+void pair_ended(struct pair *pair, uint32_t side, octo_time_ns now);
+void pair_written(struct pair *pair, octo_node_id id, int64_t key, octo_time_ns now);
+
 /* ---- operator.c ------------------------------------------------------------------------------ */
 
-/* `fault_at` is the result of windows_begin. */
-void operator_window(struct policies *policies, const struct run_view *view, octo_time_ns fault_at);
-void operator_act(const struct run_view *view, uint64_t bits, struct proposals *out);
-void operator_release(struct policies *policies, const struct run_view *view, uint64_t bits,
-                      struct proposals *out);
-void operator_harm_client(const struct run_view *view, uint64_t bits, struct proposals *out);
+void operator_window(struct policies *policies, const struct run_view *view);
+/* `slot` is SLOT_ACTION, SLOT_RELEASE or SLOT_CLIENT. */
+void operator_propose(struct policies *policies, const struct run_view *view, uint32_t slot,
+                      uint64_t bits, struct proposals *out);
 /* operator_target picks the target of an action from a set, or returns 0. propose_for_client
  * returns NULL if no client that the family's target allows can have a fault now. */
 octo_node_id operator_target(const struct octo_world *world, uint32_t nodes, uint64_t bits);

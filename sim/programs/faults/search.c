@@ -6,13 +6,14 @@ static void view_take(const struct octo_world *world, struct run_view *view)
 {
     const struct programs_run *const run = run_of(world);
 
-    *view = (struct run_view){.world = world,
-                              .scenario = &run->programs->cluster,
-                              .cluster = &run->cluster,
-                              .serves = run->phase == PHASE_WORK,
-                              .timeout_ns =
-                                  generates(world) ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
-                              .exposed = clients_exposed(world)};
+    *view = (struct run_view){
+        .world = world,
+        .scenario = &run->programs->cluster,
+        .cluster = &run->cluster,
+        .serves = run->phase == PHASE_WORK,
+        .serving = programs_serving(&world->options) & roles_in_service(world),
+        .timeout_ns = generates(world) ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
+        .exposed = clients_exposed(world)};
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         view->on[kind] = world->swarm.on[kind] && !fault_is_used_up(world, kind);
     view->on[OCTO_FAULT_MAJORITY_CRASH] &=
@@ -78,6 +79,8 @@ static void wake(struct octo_world *world, uint32_t slot)
     }
     if (!applied && slot < TARGET_FAMILIES)
         window_missed(world, slot);
+    if (slot >= SLOT_PAIR && view.serves)
+        driver_wake(world);
     if (majority)
         crash_majority_count(world);
 }
@@ -136,8 +139,36 @@ static void item_handle(struct octo_world *world, const struct octo_item *item)
     wake_queue(world);
 }
 
-const struct world_injector programs_injector = {item_handle, line_inject, injector_heal,
-                                                 lines_moved};
+/* Runs last for a fixed time, and may offer a kind with a rate few opportunities. So one that the
+ * scenario turns on is forced in the second half of the faults, until it has occurred often enough.
+ */
+static bool kind_is_forced(const struct octo_world *world, enum octo_fault kind, uint32_t actor)
+{
+    const struct intent *const armed = &run_of(world)->policies.armed;
+
+    if (world->now < armed->at_ns && armed->kind == kind && armed->node == actor)
+        return true;
+    return world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON &&
+           world->faults[kind] < world_required(world, kind) &&
+           2 * world->now >= world->swarm.faults_from_ns + world->swarm.faults_to_ns;
+}
+
+/* The world injects small faults by itself, and many of them. Only the first few can get a tie. */
+static void fault_counted(struct octo_world *world, enum octo_fault kind, uint32_t actor)
+{
+    struct policies *const policies = &run_of(world)->policies;
+    const uint32_t nodes = world->options.node_count;
+
+    if (policies->armed.kind == kind)
+        policies->armed.at_ns = 0;
+    if (policies->tie_ppm != 0 && family_of(kind) == TARGET_FAMILIES &&
+        kind != OCTO_FAULT_CRASH_AT_IO && actor >= 1 && actor <= nodes &&
+        world->faults[kind] <= nodes + 1 && !world_faults_off(world))
+        search_follow(world, &(struct fault){.origin = FROM_DECISION, .kind = kind, .node = actor});
+}
+
+const struct world_injector programs_injector = {item_handle, line_inject,    injector_heal,
+                                                 lines_moved, kind_is_forced, fault_counted};
 
 void search_tick(struct octo_world *world, uint64_t tick)
 {
@@ -153,6 +184,24 @@ void search_tick(struct octo_world *world, uint64_t tick)
 void search_listen(struct octo_world *world, const struct node_event *event)
 {
     moments_listen(&run_of(world)->policies, world, event);
+    pairs_listen(&run_of(world)->policies, world, event);
+    wake_queue(world);
+}
+
+void search_follow(struct octo_world *world, const struct fault *fault)
+{
+    struct run_view view;
+
+    if (!run_of(world)->policies.aims || world->over)
+        return;
+    view_take(world, &view);
+    policies_follow(&run_of(world)->policies, &view, fault);
+    wake_queue(world);
+}
+
+void search_action_ended(struct octo_world *world, octo_node_id id)
+{
+    ties_reach(&run_of(world)->policies, world, id, TIE_END);
     wake_queue(world);
 }
 
@@ -195,6 +244,8 @@ void search_observe(const struct octo_world *world, struct observations *out)
     }
     if (at_io && world->options.tuning.rates_ppm[OCTO_FAULT_CRASH_AT_IO] != 0)
         part_off(out, "aimed power losses", "there is a rate for", "crash-at-io");
+    if (families != 0 && generates(world) && programs_value(world, PROGRAMS_AVAILABILITY) != 0)
+        part_off(out, "aimed operations", "their waits would count for", "availability");
     if (families != 0 && !run_of(world)->policies.aims)
         part_off(out, "outages and moments", "no client, and", "check-node");
     for (enum target_family family = 0; family < TARGET_DISK; family++) {

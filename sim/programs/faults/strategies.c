@@ -4,6 +4,7 @@
 
 #define OVERTIME_NS  (30 * OCTO_SECOND)
 #define MORE_PPM     250000u
+#define TIE_PPM      500000u
 #define LONE_DOWN_NS (200 * OCTO_MS)
 
 /* Those that find the most come first. The last one starts alone. */
@@ -19,11 +20,19 @@ static const struct strategy STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
     {MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER},
     {MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER},
     {MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR},
-    {.moments = MOMENTS_NONE},
+    {.moments = MOMENTS_NONE, .family = TARGET_PAUSE},
     {MOMENTS_FEW, OUTAGES_LATE, TARGET_CRASH, VICTIM_LEADER},
     {MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER},
     {MOMENTS_FEW, OUTAGES_LONG, TARGET_PARTITION, VICTIM_FOLLOWER},
     {.moments = MOMENTS_MANY},
+};
+
+/* In these sets, bit n is the nth seed of a group. Since rules 3, a cluster has brief outages in
+ * place of three strategies. Ties would disturb a long outage, and be lost among many moments. */
+enum {
+    BRIEF_SEEDS = 1 << 11 | 1 << 12 | 1 << 14,
+    TIED_SEEDS = BRIEF_SEEDS | 1 << 10 | 1 << 13 | 1 << 15,
+    PAIRED_SEEDS = BRIEF_SEEDS | 1 << 5 | 1 << 7 | 1 << 9,
 };
 
 static bool can_have_outage(const struct octo_world *world, enum target_family family)
@@ -83,10 +92,27 @@ static void strategy_adapt(struct octo_world *world, struct strategy *strategy)
                                                                                : MOMENTS_MANY};
 }
 
+/* A pair needs two clients, and a run in which an occasion can come. */
+static bool pair_is_of_use(const struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+    bool disturbed =
+        world->options.tuning.step_count > 0 || run->cluster.ppm[PROGRAMS_UPGRADE] != 0;
+
+    for (uint32_t i = 0; i < PROGRAMS_ACTIONS_MAX; i++)
+        disturbed |= run->cluster.actions[i].ppm != 0;
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        disturbed |= world->swarm.on[kind] && family_of(kind) < TARGET_DISK;
+    return disturbed && generates(world) && run->clients >= PAIR_SIDES &&
+           programs_value(world, PROGRAMS_AVAILABILITY) == 0;
+}
+
 octo_time_ns strategy_draw(struct octo_world *world)
 {
     struct policies *const policies = &run_of(world)->policies;
     struct strategy *const strategy = &policies->strategy;
+    const uint64_t place = (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS;
+    const uint32_t bit = programs_rules(&world->options) >= 3 ? 2u << place : 0;
     const bool alone =
         has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs);
 
@@ -94,10 +120,16 @@ octo_time_ns strategy_draw(struct octo_world *world)
     policies->aims = programs_aim(&world->options) && !alone;
     if (!programs_aim(&world->options) || world->start.shared)
         return 0;
-    *strategy = STRATEGIES[(world->options.seed - 1) % PROGRAMS_GROUP_SEEDS];
+    *strategy = STRATEGIES[place];
+    if ((BRIEF_SEEDS & bit) != 0 && policies->aims && world->options.node_count > 1) {
+        strategy->moments = MOMENTS_NONE;
+        strategy->outages = OUTAGES_BRIEF;
+    }
     if (policies->aims && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
         kinds_ensure(world, strategy);
     strategy_adapt(world, strategy);
+    policies->tie_ppm = (TIED_SEEDS & bit) != 0 ? TIE_PPM : 0;
+    policies->pair.on = (PAIRED_SEEDS & bit) != 0 && pair_is_of_use(world);
     if (strategy->moments != MOMENTS_NONE) {
         const uint32_t part = strategy->moments == MOMENTS_MANY ? 1 : 4;
         policies->selected_ppm =

@@ -4,11 +4,10 @@
  * from the drawing of the run alone. It is used unless the kind has occurred by then. */
 #include "sim/programs/faults/policies.h"
 
-#define LEADER_PPM   500000u
-#define POWER_PPM    600000u
-#define TICK_NS      (100 * OCTO_MS)
-#define PLACE_TRIES  4u /* within the length of one place */
-#define PLACE_DETAIL 1u /* of its AIMED decision */
+#define LEADER_PPM  500000u
+#define POWER_PPM   600000u
+#define TICK_NS     (100 * OCTO_MS)
+#define PLACE_TRIES 4u /* within the length of one place */
 
 /* ---- When, and which kind -------------------------------------------------------------------- */
 
@@ -53,24 +52,23 @@ static bool window_draw(const struct policies *policies, const struct run_view *
     return intent->kind != OCTO_FAULT_COUNT;
 }
 
-/* A rate that the scenario states also holds during an outage. */
-octo_time_ns windows_begin(struct policies *policies, const struct run_view *view, bool outage)
+/* A rate that the scenario states also holds during an outage. Disks have faults then too,
+ * except in seeds whose aimed operations need the other nodes to work. */
+void windows_begin(struct policies *policies, const struct run_view *view, bool outage)
 {
     const struct octo_world *const world = view->world;
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
     const bool goes_on[] = {tuning_has(tuning, OCTO_TUNE_CRASH_RATE),
                             tuning_has(tuning, OCTO_TUNE_PARTITION_RATE),
-                            tuning->rates_ppm[OCTO_FAULT_PAUSE] != 0, true};
-    octo_time_ns fault_at = 0;
+                            tuning->rates_ppm[OCTO_FAULT_PAUSE] != 0,
+                            !policies->pair.on || tuning_has(tuning, OCTO_TUNE_DAMAGE_RATE)};
 
     for (enum target_family family = 0; family < TARGET_FAMILIES; family++) {
         struct intent *const intent = &policies->intents[family];
         if ((!outage || goes_on[family]) &&
             window_draw(policies, view, family, world->schedule.window, intent))
-            fault_at = intent->at_ns =
-                world->now + octo_max_u64(schedule_offset(world, intent->bits), 1);
+            intent->at_ns = world->now + octo_max_u64(schedule_offset(world, intent->bits), 1);
     }
-    return fault_at;
 }
 
 void windows_tick(struct policies *policies, const struct octo_world *world, uint64_t tick)
@@ -238,7 +236,7 @@ void places_await(struct policies *policies, const struct octo_world *world)
 void places_wake(struct policies *policies, const struct run_view *view, struct proposals *out)
 {
     const struct octo_key key = {
-        .purpose = OCTO_DECIDE_AIMED, .detail = PLACE_DETAIL, .identity = {view->world->now}};
+        .purpose = OCTO_DECIDE_AIMED, .detail = AIMED_PLACE, .identity = {view->world->now}};
     struct intent *const intent = &policies->intents[SLOT_PLACE];
     octo_time_ns at[OCTO_FAULT_COUNT];
 

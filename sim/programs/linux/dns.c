@@ -90,7 +90,8 @@ static void fault_decide(struct computer *computer, uint32_t address)
         return;
     key.attempt = world_attempt(world, &key);
     if (world_faults_off(world) || world->now < computer->dns_faulty_until ||
-        !world_chance(world, &key, ppm, vacuous_fault_due(world, OCTO_FAULT_LOOK_UP_FAILED), &bits))
+        !world_chance(world, &key, ppm,
+                      vacuous_fault_due(world, OCTO_FAULT_LOOK_UP_FAILED, key.actor), &bits))
         return;
     const int64_t how = world_value_in(world, VALUE_HOW, (int64_t)octo_range(octo_mix(bits), 2),
                                        LOOK_UP_FAILS, LOOK_UP_SLOW);

@@ -449,3 +449,22 @@ void generator_ended(struct generator *generator, struct octo_world *world, uint
     if (generator->unvisited != 0)
         client->due = world->now;
 }
+
+/* ---- Aimed operations ------------------------------------------------------------------------ */
+
+struct generated_op generator_aimed(struct generator *generator, struct octo_world *world,
+                                    uint32_t number, struct generator_aim aim)
+{
+    struct generator_client *const client = &generator->clients[number];
+    const enum generator_role role = client->role;
+    const uint32_t write_ppm = generator->write_ppm;
+
+    generator->write_ppm = 1000000;
+    client->role = aim.writes ? ROLE_MIXED : ROLE_READER;
+    client->node = aim.node;
+    client->follows = aim.key;
+    const struct generated_op op = generator_next(generator, world, number, false);
+    generator->write_ppm = write_ppm;
+    client->role = role;
+    return op;
+}

@@ -92,4 +92,14 @@ struct generated_op generator_next(struct generator *generator, struct octo_worl
 void generator_ended(struct generator *generator, struct octo_world *world, uint32_t number,
                      const struct generated_op *op, const struct answer *answer, bool lost);
 
+struct generator_aim {
+    octo_node_id node;
+    bool writes; /* This holds as far as the workload's functions allow. */
+    int64_t key; /* of a read; 0: any */
+};
+
+/* generator_aimed is generator_next at any time, for a client that holds nothing. */
+struct generated_op generator_aimed(struct generator *generator, struct octo_world *world,
+                                    uint32_t number, struct generator_aim aim);
+
 #endif
