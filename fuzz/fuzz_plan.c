@@ -230,7 +230,8 @@ void fuzz_seeds(const char *directory)
         "crash-at-io by=n1 life=2 what=write path=log.01 nth=1 how=after down=1s\n"
         "file-kept by=n1 life=2 what=others\nfile-lost by=n1 life=2 what=open path=a nth=1\n");
     SEED_TEXT(directory, "overlaps",
-              PROGRAMS "partition time=1s cut=n1/n2 for=2s\naction time=2s name=\"compact\"\n");
+              PROGRAMS "rate 1/2 plan=1\nwindow 5ms after n1 prints 'a #'\n"
+                       "partition time=1s cut=n1/n2 for=2s\naction time=2s name=\"compact\"\n");
     SEED_TEXT(directory, "known",
               KNOWN "# a comment\ncrash: *; faults kill, crash-*\navoid a\n"
                     "avoid\ta ; scenario x, y*; faults pause\n");

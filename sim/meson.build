@@ -326,6 +326,7 @@ min_sources = files(
   'min/variables.c',
   'min/victim.c',
   'min/waiting.c',
+  'min/window.c',
   'min/workload.c',
 )
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',

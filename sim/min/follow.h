@@ -131,4 +131,10 @@ void min_victim_guess(struct min_search *search);
 /* `clients` is their number in the given run. */
 void min_most_failing(struct min_search *search, uint64_t clients);
 
+/* ---- window.c -------------------------------------------------------------------------------- */
+
+/* min_window_find adds `window` to the rate of the best plan, if its last fault has one. The events
+ * must be those of that plan. */
+void min_window_find(const struct min_search *search);
+
 #endif

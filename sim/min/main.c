@@ -397,6 +397,7 @@ static int plan_finish(const struct program *program, struct min_search *search,
             (void)sim_rate_measure(&search->best, search->machine,
                                    search->fails_often ? RATE_TRIES / 2 : RATE_TRIES, &min_stop);
         summary->no_return = min_no_return_find(search, &times);
+        min_window_find(search);
         (void)alarm(0);
         min_progress_clear(program);
     }

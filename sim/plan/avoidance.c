@@ -3,6 +3,7 @@
 
 #include "sim/plan/file_words.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/tries.h"
 #include "sim/plan/waits.h"
 
 #define PLAIN_EVERY 8u          /* One seed in so many avoids nothing. */
@@ -49,6 +50,15 @@ static enum avoided_fault fault_of(const struct octo_plan_line *line)
     default:
         return AVOIDED_COUNT;
     }
+}
+
+const struct octo_plan_line *avoidance_last_fault(const struct octo_plan *plan)
+{
+    for (uint32_t i = plan->count; i-- > 0;) {
+        if (fault_of(&plan->lines[i]) != AVOIDED_COUNT)
+            return &plan->lines[i];
+    }
+    return NULL;
 }
 
 static bool is_crash_at_io(const struct octo_plan_line *line)
@@ -116,14 +126,19 @@ static bool loss_derive(const struct octo_plan *plan, const struct octo_plan_lin
     return !line->none && out->files[strspn(out->files, ", ")] != '\0';
 }
 
-static enum avoided_node node_of(const struct octo_plan_line *wait, const struct trigger *trigger,
-                                 octo_node_id victim)
+static void window_take(const struct octo_plan *plan, const struct octo_plan_line *fault,
+                        const struct trigger *event, struct avoidance *out)
 {
-    const uint32_t nodes = wait->key.actor != 0 ? 1u << wait->key.actor : trigger->nodes;
+    const octo_node_id victim = victim_of(fault);
 
-    if (victim == 0 || __builtin_popcount(nodes) != 1)
-        return ON_ANY_NODE;
-    return nodes == 1u << victim ? ON_THAT_NODE : ON_ANOTHER_NODE;
+    fault_take(plan, fault, out);
+    out->rule = AVOID_WINDOW;
+    out->node = victim == 0 || __builtin_popcount(event->nodes) != 1 ? ON_ANY_NODE
+                : event->nodes == 1u << victim                       ? ON_THAT_NODE
+                                                                     : ON_ANOTHER_NODE;
+    out->event = *event;
+    out->event.nodes = UINT32_MAX;
+    out->event.count = 1;
 }
 
 /* Of several waits in a row, the first has the rare event, and the others only count from it. A
@@ -141,14 +156,10 @@ static bool window_derive(const struct octo_plan *plan, uint32_t index, struct a
             (out->event.kind != EVENT_NONE &&
              (trigger.kind == EVENT_LEADER || trigger.kind == EVENT_OPERATION)))
             continue;
-        out->node = node_of(wait, &trigger, victim_of(fault));
-        out->event = trigger;
-        out->event.nodes = UINT32_MAX;
-        out->event.count = 1;
-        out->event.delay_ns += fault->at_ns - wait->at_ns;
+        trigger.nodes = wait->key.actor != 0 ? 1u << wait->key.actor : trigger.nodes;
+        trigger.delay_ns += fault->at_ns - wait->at_ns;
+        window_take(plan, fault, &trigger, out);
     }
-    out->rule = AVOID_WINDOW;
-    fault_take(plan, fault, out);
     return out->event.kind != EVENT_NONE;
 }
 
@@ -191,11 +202,17 @@ static uint32_t combination_derive(const struct octo_plan *plan, const struct oc
 static bool rule_derive(const struct octo_plan *plan, struct avoidance *out)
 {
     static const struct avoidance none;
+    const struct plan_rate *const rate = plan_rate_of(plan);
+    const struct octo_plan_line *const last = avoidance_last_fault(plan);
     uint32_t most = 0;
 
     for (uint32_t i = plan->count; i-- > 0; *out = none) {
         if (loss_derive(plan, &plan->lines[i], out))
             return true;
+    }
+    if (rate != NULL && rate->window.kind != EVENT_NONE && last != NULL) {
+        window_take(plan, last, &rate->window, out);
+        return true;
     }
     for (uint32_t i = plan->count; i-- > 0; *out = none) {
         if (is_crash_at_io(&plan->lines[i])) {
@@ -268,11 +285,10 @@ static void window_put(struct plan_text *text, const struct avoidance *avoidance
     trigger_write(&event, words, sizeof words);
     plan_put(text, "%s, ", words);
     fault_put(text, avoidance);
-    plan_put(text, "%s for a moment", nodes[avoidance->node]);
-    if (avoidance->event.delay_ns != 0) {
-        plan_put(text, " and ");
+    plan_put(text, "%s for %s", nodes[avoidance->node],
+             avoidance->event.delay_ns != 0 ? "a little over " : "a moment");
+    if (avoidance->event.delay_ns != 0)
         plan_duration_put(text, 2 * avoidance->event.delay_ns);
-    }
 }
 
 static void counts_put(struct plan_text *text, const char *before, const uint8_t *counts,

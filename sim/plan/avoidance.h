@@ -6,7 +6,8 @@
  *     rule         the plan has                  seeds do not
  *     loss         a power loss that names what  lose or damage those changes
  *                  it loses
- *     window       a fault behind a wait         inject that kind shortly after that event
+ *     window       a header `window`, or a fault inject that kind shortly after that event
+ *                  behind a wait
  *     operation    a line `crash-at-io`          cut the power at that operation on such a file
  *     combination  only faults at fixed times    inject one kind after and during the others
  *
@@ -74,6 +75,9 @@ static inline enum avoided_fault avoided_family(enum avoided_fault fault)
 /* avoidance_derive fills all of *out but its name. It returns NULL, or a static text that says why
  * the plan gives no rule. */
 const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out);
+
+/* avoidance_last_fault returns the line that a header `window` is about, or NULL. */
+const struct octo_plan_line *avoidance_last_fault(const struct octo_plan *plan);
 
 /* avoidance_text says in words what is prevented, and returns `text`. Rules that differ have
  * different texts. */

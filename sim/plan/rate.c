@@ -2,6 +2,7 @@
  *
  *     rate 19/20 succeeded=2 plan=5d41402abc4b2a76
  *     cites 1 begun on-time delivered written
+ *     window 12ms after n3 prints 'asking for a snapshot'
  *
  * The released struct octo_plan has no space for them, so they are kept with the plan's programs,
  * which its copies share. The digest says for which of those they hold. It also keeps a plan from
@@ -117,6 +118,19 @@ uint32_t plan_rate_needs(const struct plan_rate *rate)
 
 /* ---- Text ------------------------------------------------------------------------------------ */
 
+/* trigger_write would give the delay in nanoseconds. */
+static void window_write(struct trigger window, FILE *file)
+{
+    char words[PLAN_PATTERN_BYTES], delay[32];
+
+    plan_duration_put(&(struct plan_text){delay, sizeof delay, 0}, window.delay_ns);
+    trigger_write(&window, words, sizeof words);
+    if (window.delay_ns != 0)
+        fprintf(file, "window %s%s\n", delay, strchr(words, ' '));
+    else
+        fprintf(file, "window %s\n", words);
+}
+
 void plan_rate_write(const struct octo_plan *plan, FILE *file)
 {
     const struct plan_rate *const rate = plan_rate_of(plan);
@@ -137,6 +151,8 @@ void plan_rate_write(const struct octo_plan *plan, FILE *file)
         }
         fputc('\n', file);
     }
+    if (rate->window.kind != EVENT_NONE)
+        window_write(rate->window, file);
 }
 
 /* Reads the next word, up to one of `stops`. */
@@ -192,12 +208,28 @@ static bool cited_read(char *rest, struct plan_rate *rate)
     return true;
 }
 
+static bool window_read(const char *text, const struct octo_plan *plan,
+                        char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct plan_rate *const rate = rate_kept(plan);
+    const char *rest = text;
+    struct trigger window;
+
+    if (trigger_parse(&plan->options, &rest, &window) != NULL || *rest != '\0')
+        return plan_refuse(error, text, "window wants a trigger");
+    if (rate != NULL) /* Without the digest, it may be that of other lines. */
+        rate->window = window;
+    return true;
+}
+
 int plan_rate_header(const char *text, const struct octo_plan *plan,
                      char error[OCTO_PLAN_ERROR_BYTES])
 {
     const bool is_rate = strncmp(text, "rate ", 5) == 0;
     char words[HEADER_BYTES];
 
+    if (strncmp(text, "window ", 7) == 0)
+        return window_read(text + 7, plan, error) ? 1 : -1;
     if (!is_rate && strncmp(text, "cites ", 6) != 0)
         return 0;
     const char *const value = strchr(text, ' ') + 1;

@@ -114,11 +114,14 @@ static bool is_late_header(const char *text)
     return plan_header_parse(text, &other, &no_return, reason) != 0;
 }
 
-/* Removes the comment and trailing blanks. `expect` and the lines of a scenario have no
+/* Removes the comment and trailing blanks. `expect`, `window` and the lines of a scenario have no
  * comments. */
 static void line_trim(char *text)
 {
-    char *comment = text[0] == '|' || plan_is_header(text, "expect") ? NULL : strchr(text, '#');
+    char *comment =
+        text[0] == '|' || plan_is_header(text, "expect") || plan_is_header(text, "window")
+            ? NULL
+            : strchr(text, '#');
     if (comment != NULL && strstr(text, "=\"") != NULL)
         comment = text + plan_span(text, "#"); /* a value in quotes may contain '#' */
     if (comment != NULL)

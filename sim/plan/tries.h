@@ -5,6 +5,7 @@
 #define OCTO_SIM_PLAN_TRIES_H
 
 #include "sim/plan.h"
+#include "sim/scenario/trigger.h"
 
 /* ---- tries.c ---- */
 
@@ -56,6 +57,9 @@ struct plan_rate {
     uint32_t succeeded; /* Each try that failed had at least so many successful operations. */
     uint64_t assertion; /* the hash of the name of an SDK's assertion that was false, or 0 */
     uint64_t digest;    /* of the plan that was measured */
+    /* The last timed fault is harmless before this event, and still harms after its delay. It may
+     * have no kind. */
+    struct trigger window;
     uint32_t cited_count;
     struct plan_cited {
         uint32_t operation; /* an index among the `op` lines */
@@ -75,8 +79,9 @@ bool plan_rate_set(const struct octo_plan *plan, const struct plan_rate *rate) O
  * than 1 in 1,000. At least one try must have failed. */
 uint32_t plan_rate_needs(const struct plan_rate *rate);
 
-/* These are for the headers `rate` and `cites`. plan_rate_header takes a plan of programs. It
- * returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an error. */
+/* These are for the headers `rate`, `cites` and `window`. plan_rate_header takes a plan of
+ * programs. It returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an
+ * error. */
 void plan_rate_write(const struct octo_plan *plan, FILE *file);
 int plan_rate_header(const char *text, const struct octo_plan *plan,
                      char error[OCTO_PLAN_ERROR_BYTES]);

@@ -84,6 +84,17 @@ class Rules(Avoiding):
                    "crash by=n1 time=410ms fault=kill down=10ms", expect="torn")
         self.prevents()
 
+    def test_the_minimizer_finds_where_a_window_opens(self):
+        self.system("[ -e busy ] && echo fatal: torn && exit 1; [ -e old ] || { : >old; sleep .2; echo idle; sleep .1; "
+                    f": >busy; sleep .2; echo half; sleep .001; echo nearly; sleep .05; rm busy; }}; {IDLE}",
+                    "faults:\n  kill: on\n")
+        self.avoid('wait by=n1 time=500ms trigger="when n1 prints nearly"', "crash by=n1 time=500ms fault=kill down=10ms",
+                   expect="torn")
+        text = self.tool("octo-min", "a.plan", "-q", "--for", 0, status=0).stdout
+        self.assertRegex(text, r"\nwindow \d+ms after n1 creates 'busy'\n")
+        (self.folder / "a.plan").write_text(text)
+        self.prevents()
+
     def test_a_window_within_an_instant_and_an_operation(self):
         self.system("[ -e log -a ! -s log ] && echo fatal: empty && exit 1; while sleep .3; do echo >>log; rm log; done",
                     "faults:\n  crash-at-io: 3%\n  disk-sector-lost: off\n  disk-size-wrong: off\n")

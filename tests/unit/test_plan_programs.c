@@ -92,7 +92,7 @@ Test(plan_programs, the_narrowest_rule_is_chosen)
         {FAILS "wait time=1.9s trigger=\"when any node leads\"\n"
                "wait by=n1 time=1.99s trigger=\"when any node prints 'copy'\"\n"
                "wait time=2s trigger=\"when n1 writes db\"\n" KILL,
-         "when any node prints 'copy', no crash on that node for a moment and 20ms"},
+         "when any node prints 'copy', no crash on that node for a little over 20ms"},
         {FAILS "wait time=2s trigger=\"before n2 renames a for the 2nd time\"\n"
                "crash by=n1 time=2s fault=power-loss down=1s\n",
          "before any node renames 'a', no power loss on another node for a moment"},
