@@ -350,6 +350,7 @@ static int search_with_copies(struct program *program, struct min_search *search
         min_progress_clear(program);
         min_complain("note: the shortest plan fails only with copies of clients, so the search "
                      "begins again; it is faster with 'client-copies: off'");
+        real_starts.makes_no_retry = true;
         min_exchange(search, &given);
         min_pool_destroy(given.pool);
         if (program->arguments->for_ns == OCTO_NEVER)

@@ -16,6 +16,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+/* A client may use its random bytes for pauses or for the order of its threads. The run with real
+ * starts then drifts away, and may miss a real failure, so there are more of them. */
+#define RETRIES 3u
+
 /* A child process writes this. */
 struct answer_of_child {
     bool given;
@@ -44,6 +48,11 @@ void client_started(struct octo_world *world, bool copied, const char *why)
     real_starts.has_copied |= copied;
 }
 
+static const char *why_of(const struct octo_verdict *verdict)
+{
+    return verdict->property != OCTO_PROPERTY_NONE ? verdict->why : verdict->undecided_why;
+}
+
 /* ---- In a child ------------------------------------------------------------------------------ */
 
 static struct octo_world *world_repeat(const struct octo_world *original,
@@ -65,8 +74,10 @@ static struct octo_world *world_repeat(const struct octo_world *original,
     return world;
 }
 
-static _Noreturn void real_run(const struct octo_world *original, struct answer_of_child *answer)
+static _Noreturn void real_run(const struct octo_world *original, uint32_t retry,
+                               struct answer_of_child *answer)
 {
+    real_starts.retry = retry;
     run_of(original)->programs->starts_really = true;
     const struct programs_run *const run = run_of(world_repeat(original, NULL));
     answer->verdict = run->verdict;
@@ -87,7 +98,7 @@ static _Noreturn void plan_save(const struct octo_world *original, const char *p
     octo_plan_record_end(&plan, world);
     octo_sim_signature(&latest.answer.verdict, plan.expect);
     (void)snprintf(comment, sizeof comment, "Octo\n# Only with copies of clients: %s",
-                   run_of(world)->verdict.why);
+                   why_of(&run_of(world)->verdict));
     (void)snprintf(temporary, sizeof temporary, "%s.%d.new", path, getpid());
     FILE *const file =
         scenario != NULL && octo_plan_named(&plan, scenario) ? fopen(temporary, "wx") : NULL;
@@ -99,6 +110,15 @@ static _Noreturn void plan_save(const struct octo_world *original, const char *p
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
 
+/* A repeated ID may also get an answer that makes no sense, which leaves a run undecided. */
+static void signature_of(const struct octo_verdict *verdict, char signature[OCTO_SIGNATURE_BYTES])
+{
+    if (verdict->property == OCTO_PROPERTY_NONE && verdict->undecided)
+        (void)snprintf(signature, OCTO_SIGNATURE_BYTES, "undecided");
+    else
+        octo_sim_signature(verdict, signature);
+}
+
 static void child_await(pid_t child)
 {
     const uint64_t before_ns = cost_total_ns();
@@ -109,26 +129,34 @@ static void child_await(pid_t child)
         cost_account->confirmed_ns += cost_total_ns() - before_ns;
 }
 
-static void answer_get(const struct octo_world *world)
+/* The answer is that of the first run, which `client-copies: off` repeats, unless a retry shows the
+ * same failure as the copies. */
+static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    const uint32_t retries = real_starts.makes_no_retry ? 0 : RETRIES;
+    char real[OCTO_SIGNATURE_BYTES] = "";
 
     latest.hash = world->hash;
-    latest.answer.given = false;
-    if (shared != MAP_FAILED) {
-        const pid_t child = sim_child_fork();
-        if (child == 0)
-            real_run(world, shared);
-        child_await(child);
-        latest.answer = *shared;
-        (void)munmap(shared, sizeof *shared);
-    }
-    if (latest.answer.given)
-        return;
     latest.answer = (struct answer_of_child){.given = false};
     verdict_undecided(&latest.answer.verdict,
                       "the host lacks processes or memory to confirm a failure with real starts");
+    if (shared == MAP_FAILED)
+        return;
+    for (uint32_t retry = 0; retry <= retries && strcmp(real, signature) != 0; retry++) {
+        shared->given = false;
+        const pid_t child = sim_child_fork();
+        if (child == 0)
+            real_run(world, retry, shared);
+        child_await(child);
+        if (!shared->given)
+            break;
+        signature_of(&shared->verdict, real);
+        if (retry == 0 || strcmp(real, signature) == 0)
+            latest.answer = *shared;
+    }
+    (void)munmap(shared, sizeof *shared);
 }
 
 /* Writes the name of the plan, which is in the current directory, or why there is none. */
@@ -164,25 +192,23 @@ void failure_confirm(const struct octo_world *world)
     const struct octo_verdict copied = run->verdict;
     char signature[OCTO_SIGNATURE_BYTES], real[OCTO_SIGNATURE_BYTES];
 
-    /* The last two blame the simulator and the scenario, and not the program. */
-    if (!run->unconfirmed || copied.property == OCTO_PROPERTY_NONE ||
-        copied.property == OCTO_PROPERTY_ASSERT || copied.property == OCTO_PROPERTY_NON_VACUOUS)
+    if (!run->unconfirmed || (copied.property == OCTO_PROPERTY_NONE && !copied.undecided))
         return;
     run->unconfirmed = false;
-    octo_sim_signature(&copied, signature);
+    signature_of(&copied, signature);
     if (is_confirmed(world, signature))
         return;
     const bool is_new = !latest.answer.given || latest.hash != world->hash;
     if (is_new)
-        answer_get(world);
-    octo_sim_signature(&latest.answer.verdict, real);
+        answer_get(world, signature);
+    signature_of(&latest.answer.verdict, real);
     if (strcmp(real, signature) == 0)
         return;
     plan_keep(world, real_starts.vanished);
     observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
     run->verdict = latest.answer.verdict;
     if (run->verdict.property != OCTO_PROPERTY_NONE)
-        run->verdict.event = copied.event;
+        run->verdict.event = world->events;
     memcpy(run->evidence, latest.answer.evidence, sizeof run->evidence);
     /* It may be a real failure that needs certain random bytes, so even a quiet command says so. */
     if (is_new && !real_starts.is_silent)
@@ -191,5 +217,7 @@ void failure_confirm(const struct octo_world *world)
                 "random IDs "
                 "of the first start, and 'client-copies: off' turns them off\n",
                 program_invocation_short_name, real_starts.vanished,
-                octo_property_text(copied.property), copied.why);
+                copied.property != OCTO_PROPERTY_NONE ? octo_property_text(copied.property)
+                                                      : signature,
+                why_of(&copied));
 }

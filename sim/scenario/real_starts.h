@@ -22,7 +22,10 @@ struct real_starts {
     const void *context;
     bool
         is_silent; /* A failure that vanishes leaves neither a plan nor a line on standard error. */
+    bool makes_no_retry;
     /* The engine sets these, for the runs of this process. */
+    uint32_t
+        retry; /* Real starts take other random bytes for each value, and end a little later. */
     bool has_copied;
     char vanished[OBSERVATION_NAME_BYTES]; /* the plan of the latest failure that did, or "" */
 };

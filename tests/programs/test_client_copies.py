@@ -32,6 +32,7 @@ UNIQUE, REPEATED = "${value%%,*}", "$id-$number"
 THREADS = r"""
 import _socket, _thread, mmap, posix as os, select, sys, time
 _socket.socket().close()
+near, far = _socket.socketpair()
 source = os.open(__file__, os.O_RDONLY)
 os.read(source, 1)
 reader, writer = os.pipe()
@@ -49,6 +50,8 @@ for wait in (lock.acquire, poller.poll, lambda: time.sleep(0.02)):
 time.sleep(0.005)
 sys.stdin.readline()
 early = len(done)
+near.send(b"c")
+assert far.recv(9) == b"c"
 lock.release()
 os.eventfd_write(event, 1)
 time.sleep(0.06)
@@ -60,7 +63,7 @@ print('{"type":"ok","value":[]}')
 class CopiesCase(Case):
     def client(self, start=RANDOM, key=UNIQUE, drops="false", invoke="sh $OCTO_FILES/client.sh; exit", **keys):
         (self.folder / "client.sh").write_text(CLIENT.format(start=start, key=key, drops=drops))
-        self.scenario(workload="set", clients=1, invoke=invoke, time="500ms", recovery="300ms", **keys)
+        self.scenario(workload="set", clients=1, invoke=invoke, time="250ms", recovery="300ms", **keys)
 
     def printed(self, word):
         return re.findall(rf"\b{word} (.*)", self.output())
@@ -166,6 +169,10 @@ class Verdicts(CopiesCase):
         for start in ("id=$$", "id=$(date +%N)"):
             self.client(start=start, key=REPEATED)
             self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1)
+
+    def test_a_repeated_id_leaves_no_run_undecided(self):
+        self.client(drops="""! { [ ! -e $id-$number ] || echo '{"type":"again"}'; : >$id-$number; }""")
+        self.assertIn("copies of clients: undecided", self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1))
 
     def test_a_real_failure_stays_and_its_fix_is_not_blamed(self):
         self.client(key=REPEATED, drops='[ $number = 3 ]')

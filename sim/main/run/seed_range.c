@@ -174,10 +174,7 @@ static void confirm(struct many *many)
         return;
     sim_replay_text(many->program, &outcome->options, command);
     octo_sim_signature(&outcome->result.verdict, signature);
-    outcome->repeats =
-        had_copies(outcome) && outcome->result.verdict.property != OCTO_PROPERTY_NON_VACUOUS
-            ? SIM_REPEATS_ALIKE
-            : sim_confirm(command, signature, 0);
+    outcome->repeats = had_copies(outcome) ? SIM_REPEATS_ALIKE : sim_confirm(command, signature, 0);
 }
 
 /* Reports a single run: every run with --json, and otherwise only runs that did not pass. */

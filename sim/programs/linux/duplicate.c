@@ -19,9 +19,11 @@ static bool is_plain(const struct file *file)
 
 static const char *file_obstacle(const struct file *file)
 {
+    if (file != NULL && file->kind->type == S_IFSOCK)
+        return socket_is_idle_pair(file) ? NULL : "it has a socket";
     if (file == NULL || is_plain(file) || (file->kind->duplicate != NULL && file->inode == NULL))
         return NULL;
-    return file->kind->type == S_IFSOCK ? "it has a socket" : "it has a special file open";
+    return "it has a special file open";
 }
 
 static const char *process_obstacle(const struct process *process)

@@ -1,10 +1,22 @@
 /* The calls that make and connect sockets, and what all protocols share. */
 #include "sim/programs/linux/sockets.h"
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/starts.h"
 
 #include <netinet/tcp.h>
 
 #define TYPE_FLAGS (SOCK_CLOEXEC | SOCK_NONBLOCK)
+
+static struct endpoint *endpoint_link(struct endpoint *socket)
+{
+    struct computer *const computer = socket->file.computer;
+
+    socket->link = &computer->sockets;
+    socket->next = computer->sockets;
+    if (socket->next != NULL)
+        socket->next->link = &socket->next;
+    return computer->sockets = socket;
+}
 
 static struct endpoint *endpoint_create(struct computer *computer, int domain, int type, int flags)
 {
@@ -25,11 +37,7 @@ static struct endpoint *endpoint_create(struct computer *computer, int domain, i
     socket->send_bytes = socket->receive_bytes =
         socket->protocol == &tcp_protocol ? TCP_BUFFER_BYTES : OTHER_BUFFER_BYTES;
     options_init(socket);
-    socket->link = &computer->sockets;
-    socket->next = computer->sockets;
-    if (socket->next != NULL)
-        socket->next->link = &socket->next;
-    return computer->sockets = socket;
+    return endpoint_link(socket);
 }
 
 struct endpoint *endpoint_of(struct thread *thread, int descriptor, int *error)
@@ -219,13 +227,33 @@ static void endpoint_release(struct file *file)
     byte_queue_clear(file->computer->model, &socket->received);
 }
 
+/* Event loops and a JVM keep such a pair for their own use. */
+bool socket_is_idle_pair(const struct file *file)
+{
+    const struct endpoint *const socket = (const struct endpoint *)file;
+
+    return socket->domain == AF_UNIX && socket->state == SOCKET_CONNECTED && !socket->named &&
+           socket->received.first == NULL;
+}
+
+static struct file *pair_duplicate(struct duplicates *all, const struct file *file)
+{
+    struct endpoint *const copy = endpoint_link(duplicate_create(all, file, sizeof *copy));
+
+    octo_assert(socket_is_idle_pair(file));
+    if (copy->peer != NULL)
+        copy->peer = (struct endpoint *)duplicate_of(all, &copy->peer->file);
+    return &copy->file;
+}
+
 const struct file_kind endpoint_kind = {.name = "socket",
                                         .type = S_IFSOCK,
                                         .read = endpoint_read,
                                         .write = endpoint_write,
                                         .ready = endpoint_ready,
                                         .unread = endpoint_unread,
-                                        .release = endpoint_release};
+                                        .release = endpoint_release,
+                                        .duplicate = pair_duplicate};
 
 /* ---- Making sockets -------------------------------------------------------------------------- */
 

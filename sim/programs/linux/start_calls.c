@@ -49,7 +49,8 @@ bool call_reads_input(const struct thread *thread)
 static bool write_is_private(const struct file *file)
 {
     return file == NULL || file->errors || file->kind == &null_kind || file->kind == &proc_kind ||
-           (file->kind->duplicate != NULL && file->inode == NULL && !pipe_is_input(file));
+           (file->kind->duplicate != NULL && file->kind->type != S_IFSOCK && file->inode == NULL &&
+            !pipe_is_input(file));
 }
 
 bool call_is_point(const struct thread *thread)

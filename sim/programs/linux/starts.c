@@ -1,5 +1,6 @@
 #include "sim/programs/linux/starts.h"
 #include "sim/programs/tracer/copies.h"
+#include "sim/scenario/real_starts.h"
 
 #include <sys/syscall.h>
 
@@ -15,6 +16,7 @@
 /* The keys of draws count on from these after a start, however many it has used. */
 #define STEPS_AFTER    1000u
 #define DRAWS_AFTER    (1ull << 32)
+#define RETRY_NS       (3 * US)
 #define WHY_BYTES      56u
 
 /* The start has seen this of the computer's own files, which later processes may change. */
@@ -158,8 +160,8 @@ static void threads_hold(struct computer *computer)
     const octo_time_ns taken = start->saved.now - start->saved.began;
 
     computer->starting = false;
-    computer->held_until =
-        start->present.began + taken + MARGIN_NS + octo_min_u64(taken / 8, MARGIN_MOST_NS);
+    computer->held_until = start->present.began + taken + MARGIN_NS +
+                           octo_min_u64(taken / 8, MARGIN_MOST_NS) + real_starts.retry * RETRY_NS;
     computer->draws = DRAWS_AFTER;
     computer->clock->free_readings = 0;
     computer->next_port = start->first_port;
@@ -246,6 +248,8 @@ bool start_begin(struct computer *computer)
     template_check(computer);
     start->present = (struct progress){.began = model->world->now, .first_id = computer->next_id};
     start->first_port = computer->next_port;
+    if (start->state == TEMPLATE_READY)
+        computer->draws = 2 * DRAWS_AFTER * real_starts.retry;
     computer->starting = start->state != TEMPLATE_REFUSED;
     const bool fits = threads_have_space(model, start->template.thread_count);
     const bool copies = is_on && fits && start->state == TEMPLATE_READY;

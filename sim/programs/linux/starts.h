@@ -62,11 +62,13 @@ void processes_discard(struct computer *computer);
 void *duplicate_create(struct duplicates *all, const struct file *file, size_t size);
 struct file *duplicate_of(struct duplicates *all, const struct file *file);
 
-/* ---- pipes.c, processes.c -------------------------------------------------------------------- */
+/* ---- pipes.c, processes.c, sockets.c --------------------------------------------------------- */
 
 /* pipe_input makes computer->input, and returns the other end. */
 struct file *pipe_input(struct computer *computer);
 bool pipe_is_input(const struct file *file);
+/* Only such a socket has a duplicate. */
+bool socket_is_idle_pair(const struct file *file);
 /* thread_enlist makes a thread known to the scheduler, if threads_have_space for it. */
 bool threads_have_space(const struct linux_model *model, uint32_t count);
 void thread_enlist(struct thread *thread);
