@@ -81,7 +81,9 @@ struct coverage_rows {
 
 struct coverage_summary {
     struct coverage_count functions, lines;
-    struct coverage_rows modules, omitted, parts;
+    struct coverage_rows modules, omitted;
+    struct coverage_rows parts,
+        other_parts;                /* The latter are generated, or outside of a project. */
     uint64_t first_seed, last_seed; /* that reached anything new */
     struct coverage_gain {
         uint64_t functions, lines;

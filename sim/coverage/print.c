@@ -25,12 +25,13 @@ static void modules_print(FILE *out, const struct coverage_summary *summary)
         fprintf(out, "  %u more are not covered\n", summary->omitted.dropped);
 }
 
-static void parts_print(FILE *out, const struct coverage_rows *parts)
+static void parts_print(FILE *out, const char *where, const struct coverage_rows *parts)
 {
     if (parts->count > 0)
-        fputs("largest parts that no seed reached\n"
-              "     bytes     functions  part: its largest unreached function\n",
-              out);
+        fprintf(out,
+                "largest parts that no seed reached%s\n"
+                "     bytes     functions  part: its largest unreached function\n",
+                where);
     for (uint32_t i = 0; i < parts->count; i++) {
         const struct coverage_row *const row = &parts->items[i];
         fprintf(out, "  %8" PRIu64 "  %4" PRIu64 " of %4" PRIu64 "  %s: %s\n", row->weight,
@@ -79,7 +80,8 @@ void coverage_print(FILE *out, const struct coverage_summary *summary)
     else
         fputs("; the nodes ran no C, C++, Go or Rust, or --coverage-only matches none\n", out);
     modules_print(out, summary);
-    parts_print(out, &summary->parts);
+    parts_print(out, "", &summary->parts);
+    parts_print(out, ", in dependencies and generated code", &summary->other_parts);
     if (summary->runs < 2 || summary->first_seed == COVERAGE_NEVER)
         return;
     growth_print(out, summary);
@@ -96,6 +98,22 @@ static void functions_put(struct octo_json *object, const struct coverage_count 
     octo_json_number(object, "functions_reached", functions->reached);
 }
 
+static void parts_put(struct octo_json *object, const char *name, const struct coverage_rows *rows)
+{
+    struct octo_json parts = octo_json_open_list(object, name);
+
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const struct coverage_row *const row = &rows->items[i];
+        struct octo_json part = octo_json_open(&parts, NULL);
+        octo_json_text(&part, "part", row->name);
+        octo_json_number(&part, "bytes", row->weight);
+        functions_put(&part, &row->functions);
+        octo_json_text(&part, "largest", row->remark);
+        octo_json_close(&part);
+    }
+    octo_json_close(&parts);
+}
+
 void coverage_json(struct octo_json *object, const struct coverage_summary *summary)
 {
     struct octo_json all = octo_json_open(object, "coverage");
@@ -109,16 +127,7 @@ void coverage_json(struct octo_json *object, const struct coverage_summary *summ
     for (uint32_t i = 0; i < summary->omitted.count; i++)
         octo_json_text(&omitted, summary->omitted.items[i].name, summary->omitted.items[i].remark);
     octo_json_close(&omitted);
-    struct octo_json parts = octo_json_open_list(&all, "unreached");
-    for (uint32_t i = 0; i < summary->parts.count; i++) {
-        const struct coverage_row *const row = &summary->parts.items[i];
-        struct octo_json part = octo_json_open(&parts, NULL);
-        octo_json_text(&part, "part", row->name);
-        octo_json_number(&part, "bytes", row->weight);
-        functions_put(&part, &row->functions);
-        octo_json_text(&part, "largest", row->remark);
-        octo_json_close(&part);
-    }
-    octo_json_close(&parts);
+    parts_put(&all, "unreached", &summary->parts);
+    parts_put(&all, "unreached_elsewhere", &summary->other_parts);
     octo_json_close(&all);
 }

@@ -15,6 +15,7 @@ struct entry {
     const char *file, *symbol;
     const struct coverage_point *point;
     uint32_t line;
+    bool is_foreign; /* to the project of its program */
     uint64_t seed;
 };
 
@@ -79,12 +80,34 @@ static bool matches(const char *pattern, const char *path)
     return pattern == NULL || fnmatch(pattern, path, FNM_EXTMATCH) == 0;
 }
 
+/* The project of a program is the folder of `main`, or the one above cmd/ or src/. This returns the
+ * size of its path, which is 0 if there is none. */
+static size_t project_find(const struct coverage_module *module, const char **path)
+{
+    for (uint32_t i = 0; i < module->count; i++) {
+        const char *const symbol = module->text + module->points[i].symbol;
+        if (module->points[i].source == 0 || strstr(symbol, "main") == NULL ||
+            !matches("@(main|main.main|_ZN*4main17h*|_RNvC*4main)", symbol))
+            continue;
+        *path = module->text + module->points[i].source;
+        const size_t folder = (size_t)(after_folders(*path) - *path);
+        for (size_t at = folder, depth = 0; at-- > 0 && depth < 3; depth += (*path)[at] == '/') {
+            if (strncmp(*path + at, "/cmd/", 5) == 0 || strncmp(*path + at, "/src/", 5) == 0)
+                return at + 1;
+        }
+        return folder;
+    }
+    return 0;
+}
+
 static void module_list(const struct coverage_module *module, const char *only, struct entries *all,
                         struct coverage_summary *summary)
 {
     const bool whole = matches(only, module->path);
     struct coverage_row row = {.weight = 0};
     bool wanted = whole;
+    const char *project = "";
+    const size_t project_size = project_find(module, &project);
 
     for (uint32_t i = 0, source = 0, number = 0; i < module->count; i++) {
         const struct coverage_point *const point = &module->points[i];
@@ -96,8 +119,12 @@ static void module_list(const struct coverage_module *module, const char *only, 
             continue;
         const uint64_t seed = module->seeds[i];
         all->items = array_grown(all->items, all->count, sizeof *all->items);
-        all->items[all->count++] = (struct entry){file, module->text + point->symbol, point,
-                                                  source != 0 ? point->line : ++number, seed};
+        all->items[all->count++] = (struct entry){file,
+                                                  module->text + point->symbol,
+                                                  point,
+                                                  source != 0 ? point->line : ++number,
+                                                  strncmp(file, project, project_size) != 0,
+                                                  seed};
         summary->first_seed = octo_min_u64(summary->first_seed, seed);
         if (point->bytes != 0)
             count_add(&row.functions, seed);
@@ -321,7 +348,11 @@ static void file_add(struct entries file, FILE *lcov, struct coverage_summary *s
         if (functions.items[i].seed != COVERAGE_NEVER)
             gain_of(summary, functions.items[i].seed)->functions++;
     }
-    parts_add(functions, &summary->parts);
+    bool is_foreign = true;
+    for (size_t i = 0; i < file.count; i++)
+        is_foreign &= file.items[i].is_foreign;
+    is_foreign |= matches("*@(.pb.|/vendor/|/deps/|/third_party/)*", file.items->file);
+    parts_add(functions, is_foreign ? &summary->other_parts : &summary->parts);
     if (lcov != NULL)
         functions_write(file.items, functions, lcov);
     free(functions.items);

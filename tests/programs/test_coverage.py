@@ -92,8 +92,10 @@ class Short(Coverage):
     def test_a_static_program_keeps_its_patches_and_its_own_illegal_instruction(self):
         self.command("gcc", "-g", "-static", "-o", "journal", SOURCES / "journal.c", SOURCES / "library.c")
         self.runs("WAY=illegal exec $OCTO_FILES/journal")
-        runs, _ = self.assert_unchanged("1..1", env={"OCTO_CPUID": "patch"})
+        runs, summary = self.assert_unchanged("1..1", env={"OCTO_CPUID": "patch"})
         self.assertIn("SIGILL", runs[0]["why"])
+        self.assertEqual([part["part"] for part in summary["unreached"]], [f"{SOURCES}/journal.c", f"{SOURCES}/library.c"])
+        self.assertRegex(summary["unreached_elsewhere"][0]["part"], r"\* in journal")  # the C library
 
     def test_preemptions_spins_and_hot_counters_are_unchanged(self):
         self.command("gcc", "-g", "-O1", "-D_GNU_SOURCE", "-pthread", "-o", "races", HERE / "threads/races.c")
