@@ -152,6 +152,23 @@ static void late(void)
     printf("signature %x\n", call(open + STUB_ASK));
 }
 
+/* A JVM flushes the code that it has generated in this way, and asks afterwards. */
+static void flushing(void)
+{
+    /* 1: clflush (%rdi); add $64, %rdi; dec %esi; jnz 1b; mov %rdi, %rax; ret */
+    static const unsigned char loop[] = {0x0f, 0xae, 0x3f, 0x48, 0x83, 0xc7, 0x40, 0xff,
+                                         0xce, 0x75, 0xf5, 0x48, 0x89, 0xf8, 0xc3};
+    static char lines[3000 * 64];
+    unsigned char *const open = stubs_map(PROT_READ | PROT_WRITE | PROT_EXEC);
+    const void *const start = memcpy(open + 2048, loop, sizeof loop);
+    char *(*flush)(char *, int);
+
+    memcpy(&flush, &start, sizeof flush);
+    printf("%td\n", (flush(lines, 1900) - lines) / 64);
+    printf("%x\n", call(open + STUB_ASK));
+    printf("%td\n", (flush(lines, 3000) - lines) / 64); /* The watch ends within this one. */
+}
+
 static void on_wide(int signal)
 {
     (void)signal;
@@ -182,6 +199,8 @@ int main(int count, char **words, char **environment)
         generated();
     else if (strcmp(what, "late") == 0)
         late();
+    else if (strcmp(what, "flushing") == 0)
+        flushing();
     else if (strcmp(what, "wide") == 0)
         wide();
     else if (strcmp(what, "zeros") == 0)

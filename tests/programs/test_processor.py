@@ -72,6 +72,9 @@ class Processor(Case):
                          ["flag 0", f"signatures {SIGNATURE} {SIGNATURE}", "unchanged 1", f"child {SIGNATURE}",
                           "not executable 11"])
 
+    def test_a_question_after_long_flushes(self):
+        self.assertEqual(self.both("$OCTO_FILES/processor flushing").split(), ["1900", SIGNATURE, "3000"])
+
     def test_the_report_says_what_leaks(self):
         self.scenario(check="$OCTO_FILES/processor late", time="100ms")
         self.assertEqual(self.run_seed("--trace", "run.trace", env=PATCH)["verdict"], "ok")

@@ -112,6 +112,27 @@ bool watch_step(struct tracee *tracee)
     return watches->count > 0 ? watched_step(tracee) : tracee_step(tracee);
 }
 
+/* A JVM spends most of its budget in this loop, which flushes new code from the caches. A smaller
+ * budget would miss its last cpuid. The flushes change nothing, so this skips turns as far as
+ * `steps_left` pays for them, except the last. It returns their steps. */
+static uint32_t flushes_skip(struct tracee *tracee, uint32_t steps_left)
+{
+    /* 1: clflush (%rdi); add $64, %rdi; dec %esi; jnz 1b */
+    static const uint8_t loop[] = {0x0f, 0xae, 0x3f, 0x48, 0x83, 0xc7,
+                                   0x40, 0xff, 0xce, 0x75, 0xf5};
+    const uint32_t turn_steps = 4, turns = (uint32_t)tracee->registers.rsi;
+    uint8_t code[sizeof loop];
+
+    if (turns < 2 || !tracer_read(tracee, tracee->registers.rip, code, sizeof code) ||
+        memcmp(code, loop, sizeof loop) != 0)
+        return 0;
+    const uint32_t skipped = (uint32_t)octo_min_u64(turns - 1, steps_left / turn_steps);
+    tracee->registers.rdi += (uint64_t)skipped * TRACER_LINE_BYTES;
+    tracee->registers.rsi = turns - skipped;
+    tracee->changed = true;
+    return skipped * turn_steps;
+}
+
 bool watch_enter(struct tracee *tracee, const siginfo_t *fault)
 {
     struct watches *const watches = &tracee->process->watches;
@@ -129,6 +150,7 @@ bool watch_enter(struct tracee *tracee, const siginfo_t *fault)
             watches_arm(tracee);
             return true;
         }
+        *steps += flushes_skip(tracee, TRACER_WATCHED_STEPS - 1 - *steps);
         if (!watched_step(tracee))
             return true;
     }
