@@ -60,10 +60,11 @@ class Short(Loops):
         self.assertEqual(run["verdict"], "undecided")
         self.assertRegex(run["why"], "without a system call .* the limit is 2 s")
 
-    def test_a_counting_loop_ends(self):
-        self.scenario(check=f"{LOOPS} counting", time="100ms")
+    def test_a_counting_loop_ends_and_is_discovered_once_for_all_processes(self):
+        """A run can make only 16 discoveries."""
+        self.scenario(check=f"for i in $(seq 17); do {LOOPS} counting; done", time="100ms", recovery="60s")
         turns = [int(line.split()[-1]) for line in self.output().splitlines()]
-        self.assertEqual(len(turns), 3)
+        self.assertEqual(len(turns), 3 * 17)
         self.assertLess(max(turns), 1000)  # Real time would give billions.
 
 
@@ -77,6 +78,10 @@ class Long(Loops):
             with self.subTest(way):
                 self.ends(f"{LOOPS} {way}", limit={})
 
+    def test_other_work_in_the_code_of_a_known_loop_is_no_wait(self):
+        self.scenario(check=f"{LOOPS} ambiguous; TURNS=1000000 {LOOPS} ambiguous", time="100ms")
+        self.assertEqual(self.output().count(": 1000000\n"), 3)
+
     def test_a_wide_stride_is_no_wait(self):
         self.computes_with_steady_flags("striding")
 
@@ -88,8 +93,8 @@ class Long(Loops):
         self.assertIn(alone["hash"], [json.loads(line).get("hash") for line in lines.splitlines()])
 
     def test_checkpoints_change_nothing(self):
-        """The first loop is found before the checkpoint, and the second after it."""
-        self.scenario(setup=f"{LOOPS} counting", node=f"sleep 0.5; {LOOPS} counting; exec sleep 99",
+        """One loop is found before the checkpoint and recognized after it. Then another is found."""
+        self.scenario(setup=f"{LOOPS} counting", node=f"sleep 0.5; {LOOPS} counting; {LOOPS} ambiguous; exec sleep 99",
                       ready="dd if=/dev/zero of=/dev/null bs=1 count=300", check="true")
         ranges = [self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--json", *flags, status=0).stdout
                   for flags in ([], ["--no-checkpoints"])]

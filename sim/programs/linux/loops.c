@@ -5,26 +5,38 @@
  *
  * A computation that is only long would never end at that pace. So it runs on, up to a far higher
  * limit (tracer_run). Beyond that it counts as a loop too, and a run in which it has not ended is
- * undecided. */
+ * undecided.
+ *
+ * A discovery costs seconds, and a repetition of the run. So a loop that only waits is *shared*:
+ * all processes with its code get the breakpoint, and a thread that keeps passing it is examined at
+ * once. If that thread does other work, as in an interpreter, the loop is shared no longer. */
 #include "sim/programs/linux/threads.h"
+#include "sim/programs/tracer/storage.h"
+#include "sim/scenario/programs.h"
 
-#define LOOPS_MAX    16u /* Each costs seconds. */
-#define TURNS        16u /* of a loop in one stretch */
+#define LOOPS_MAX       16u /* Each costs seconds. */
+#define TURNS           16u /* of a loop in one stretch */
 /* A stretch may pass the address of a loop so often for other work. Then it runs unwatched. */
-#define MISSES       64u
-#define MISSES_FIRST 100000u /* in the stretch that has shown the loop */
+#define MISSES          64u
+#define MISSES_FIRST    100000u /* in the stretch that has shown the loop */
+#define RECOGNIZED_KEPT 64u
+#define CODE_BYTES      256u /* by which the code of a loop is known in another process */
 
 struct known_loop {
     struct loop loop;
     uint64_t space; /* its ID */
     uint64_t event; /* The stretch after this event of the world has shown it. */
+    uint64_t code;  /* as code_hash gives it; 0: it has never been shared */
 };
 
 struct loops {
     struct known_loop items[LOOPS_MAX];
     uint32_t count, known; /* A run that repeats another has the loops before it knows them. */
     bool repeats;
-    uint32_t turns, misses_left; /* in the present stretch */
+    uint32_t turns, misses_left;                   /* in the present stretch */
+    uint32_t withdrawn;                            /* These items, as bits, are shared no longer. */
+    struct known_loop recognized[RECOGNIZED_KEPT]; /* a ring of shared loops with other registers */
+    uint32_t recognized_count;
 };
 
 static struct loops *loops_of(struct linux_model *model)
@@ -37,8 +49,59 @@ static struct loops *loops_of(struct linux_model *model)
 void linux_repeats(struct linux_model *model, const struct linux_model *original)
 {
     *loops_of(model) = *original->loops;
-    model->loops->known = 0;
+    model->loops->known = model->loops->withdrawn = model->loops->recognized_count = 0;
     model->loops->repeats = true;
+}
+
+/* ---- Shared loops ---------------------------------------------------------------------------- */
+
+/* Returns 0 unless the address is in the code of a file. Unlike memory, that has no breakpoints. */
+static uint64_t code_hash(const struct address_space *space, uint64_t address)
+{
+    const struct map *const map = maps_find(space, address);
+    uint8_t code[CODE_BYTES] = {0};
+
+    if (map == NULL || map->inode == NULL || map->shared ||
+        (map->protection & (PROT_EXEC | PROT_WRITE)) != PROT_EXEC)
+        return 0;
+    const uint64_t offset = map->offset + (address - map->start);
+    return storage_read(map->inode->handle, offset, code, sizeof code) > 0
+               ? octo_hash(code, sizeof code, offset)
+               : 0;
+}
+
+static bool is_shared(const struct loops *loops, uint32_t number)
+{
+    return loops->items[number].code != 0 && (loops->withdrawn >> number & 1) == 0;
+}
+
+static void shared_arm(const struct thread *thread, const struct known_loop *known)
+{
+    struct address_space *const space = thread->process->space;
+    const struct breakpoint *const armed = breakpoint_find(space, known->loop.address);
+
+    if ((armed == NULL || (armed->owners & FOR_LOOP) == 0) && loop_may_wait(thread) &&
+        code_hash(space, known->loop.address) == known->code)
+        breakpoint_arm(thread, breakpoint_add(space, known->loop.address), FOR_LOOP);
+}
+
+/* Returns false unless the thread is at a shared loop. Otherwise it has moved, and its stretch
+ * ends: a rewind would not undo what this has learnt. */
+static bool shared_examine(struct thread *thread, struct loops *loops)
+{
+    for (uint32_t i = 0; i < loops->known; i++) {
+        struct known_loop found = {.space = thread->process->space->id};
+        if (!is_shared(loops, i) || loops->items[i].loop.address != tracer_address(thread->tracee))
+            continue;
+        sites_forget(thread);
+        if (tracer_loop_recognize(thread->tracee, &loops->items[i].loop, &found.loop))
+            loops->recognized[loops->recognized_count++ % RECOGNIZED_KEPT] = found;
+        else
+            loops->withdrawn |= 1u << i;
+        thread->call.address = tracer_address(thread->tracee);
+        return true;
+    }
+    return false;
 }
 
 /* ---- Stretches ------------------------------------------------------------------------------- */
@@ -54,6 +117,8 @@ static void loops_arm(const struct thread *thread, const struct loops *loops)
         const struct loop *const loop = &known->loop;
         const struct map *const map = maps_find(space, loop->address);
         uint8_t code[sizeof loop->code];
+        if (is_shared(loops, (uint32_t)(known - loops->items)))
+            shared_arm(thread, known);
         if (known->space != space->id || map == NULL)
             continue;
         if (map->inode != NULL && !map->shared)
@@ -65,7 +130,7 @@ static void loops_arm(const struct thread *thread, const struct loops *loops)
     }
 }
 
-void loops_end(struct thread *thread)
+static void loops_disarm(const struct thread *thread, bool shared_too)
 {
     const struct loops *const loops = model_of(thread)->loops;
 
@@ -73,9 +138,14 @@ void loops_end(struct thread *thread)
     for (uint32_t i = 0; loops != NULL && i < loops->known; i++) {
         struct breakpoint *const breakpoint =
             breakpoint_find(thread->process->space, loops->items[i].loop.address);
-        if (breakpoint != NULL)
+        if (breakpoint != NULL && (shared_too || !is_shared(loops, i)))
             breakpoint_disarm(thread, breakpoint, FOR_LOOP);
     }
+}
+
+void loops_end(struct thread *thread)
+{
+    loops_disarm(thread, false);
 }
 
 /* A run that repeats another goes on only if that has found one more loop. */
@@ -114,21 +184,33 @@ bool loop_may_wait(const struct thread *thread)
     return process->threads->next != NULL || process->space->storing_count > 0;
 }
 
+static const struct loop *loop_among(const struct thread *thread, const struct known_loop *items,
+                                     uint64_t count)
+{
+    for (const struct known_loop *known = items; known < items + count; known++) {
+        if (known->space == thread->process->space->id &&
+            tracer_in_loop(thread->tracee, &known->loop))
+            return &known->loop;
+    }
+    return NULL;
+}
+
 bool loop_reached(struct thread *thread)
 {
     struct loops *const loops = model_of(thread)->loops;
+    const struct loop *loop = loop_among(thread, loops->items, loops->known);
 
-    for (const struct known_loop *known = loops->items; known < loops->items + loops->known;
-         known++) {
-        if (known->space == thread->process->space->id &&
-            tracer_in_loop(thread->tracee, &known->loop)) {
-            thread->loop = ++loops->turns > TURNS ? &known->loop : NULL;
-            return thread->loop != NULL;
-        }
+    if (loop == NULL)
+        loop = loop_among(thread, loops->recognized,
+                          octo_min_u64(loops->recognized_count, RECOGNIZED_KEPT));
+    if (loop != NULL) {
+        thread->loop = ++loops->turns > TURNS ? loop : NULL;
+        return thread->loop != NULL;
     }
-    if (--loops->misses_left == 0)
-        loops_end(thread);
-    return false;
+    if (--loops->misses_left != 0)
+        return false;
+    loops_disarm(thread, true);
+    return shared_examine(thread, loops);
 }
 
 static void repeat(void *context)
@@ -150,7 +232,9 @@ bool loop_learn(struct thread *thread)
     loops_end(thread);
     sites_forget(thread);
     struct known_loop *const found = &loops->items[loops->count++];
-    *found = (struct known_loop){thread->call.loop, thread->process->space->id, event};
+    *found = (struct known_loop){thread->call.loop, thread->process->space->id, event, 0};
+    if (found->loop.only_waits && programs_rules(&model->world->options) >= 3)
+        found->code = code_hash(thread->process->space, found->loop.address);
     if (!tracer_rewind(thread->tracee,
                        &(struct rewind){model->world->hash, repeat, model, found, sizeof *found}))
         return false;

@@ -71,7 +71,8 @@ static uint32_t period_of(const struct sample *sample)
 }
 
 /* False: the thread is about to stop. */
-static bool sample_extend(struct tracee *tracee, struct sample *sample, uint32_t count)
+static bool sample_extend(struct tracee *tracee, struct sample *sample, uint32_t count,
+                          bool (*advance)(struct tracee *))
 {
     while (sample->count < count) {
         struct loop_step *const step = &sample->steps[sample->count++];
@@ -84,7 +85,7 @@ static bool sample_extend(struct tracee *tracee, struct sample *sample, uint32_t
                                .stack = tracee->registers.rsp,
                                .condition = branches ? tracee->registers.eflags & STATUS_FLAGS : 0};
         registers_take(tracee, step->registers);
-        if (!tracee_step(tracee))
+        if (!advance(tracee))
             return false;
     }
     sample->period = period_of(sample);
@@ -101,8 +102,9 @@ uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples)
     const uint32_t turn = all->periodic != NULL ? all->periodic->period : 0;
 
     sample->count = 0;
-    if (!sample_extend(tracee, sample, (uint32_t)octo_max_u64(SHORT_STEPS, turn)) ||
-        (sample->period == 0 && turn == 0 && !sample_extend(tracee, sample, LONG_STEPS)))
+    if (!sample_extend(tracee, sample, (uint32_t)octo_max_u64(SHORT_STEPS, turn), tracee_step) ||
+        (sample->period == 0 && turn == 0 &&
+         !sample_extend(tracee, sample, LONG_STEPS, tracee_step)))
         return all->count;
     if (sample->period != 0 && turn == 0)
         all->periodic = sample;
@@ -225,7 +227,7 @@ void loop_describe(const struct tracee *tracee, const struct loop_samples *sampl
 {
     const struct sample *const sample = samples->periodic;
 
-    octo_assert(samples->count == LOOP_SAMPLES);
+    octo_assert(samples->count == LOOP_SAMPLES || sample != NULL);
     *loop =
         (struct loop){.address = sample != NULL ? address_of_period(sample->steps, sample->period)
                                                 : address_of_samples(samples),
@@ -233,6 +235,8 @@ void loop_describe(const struct tracee *tracee, const struct loop_samples *sampl
     for (uint32_t i = 0; sample != NULL && i + sample->period < sample->count; i++)
         loop->only_waits &=
             sample->steps[i].condition == sample->steps[i + sample->period].condition;
+    for (; sample != NULL && loop->period < sample->period; loop->period++)
+        loop->path += octo_mix(sample->steps[loop->period].address);
     registers_describe(samples, loop);
     if (!tracer_read(tracee, loop->address, loop->code, sizeof loop->code))
         loop->address = 0;
@@ -268,4 +272,25 @@ bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples)
             return false;
     }
     return memcmp(&before.floats, &after.floats, sizeof before.floats) == 0;
+}
+
+/* This sample begins at a breakpoint, not at a moment of real time, so one is enough. */
+bool tracer_loop_recognize(struct tracee *tracee, const struct loop *known, struct loop *loop)
+{
+    struct loop_samples *const samples = calloc(1, sizeof *samples);
+
+    octo_assert(samples != NULL);
+    octo_assert(known->only_waits);
+    struct sample *const sample = &samples->items[0];
+    const uint32_t turns = (uint32_t)octo_max_u64(REPEATS_LEAST, SHORT_STEPS / known->period);
+    bool same = sample_extend(tracee, sample, turns * known->period, tracer_step) &&
+                sample->period == known->period;
+    if (same) {
+        samples->periodic = sample;
+        loop_describe(tracee, samples, loop);
+        same = loop->only_waits && loop->address == known->address && loop->path == known->path &&
+               loop_only_counts(tracee, samples);
+    }
+    free(samples);
+    return same;
 }

@@ -78,6 +78,8 @@ struct loop {
     uint64_t registers[LOOP_REGISTERS];
     uint32_t varying; /* These of the registers, as bits, differ between turns. */
     bool only_waits;  /* None of its jumps tests anything that it changes. */
+    uint32_t period;  /* the instructions of one turn, if it only waits */
+    uint64_t path;    /* a hash of their addresses */
 };
 
 struct stop {
@@ -136,6 +138,9 @@ bool tracer_step(struct tracee *tracee);
 bool tracer_stores(const struct tracee *tracee);
 /* tracer_in_loop says whether a thread is at the address of a loop, with its registers. */
 bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop);
+/* tracer_loop_recognize steps a thread from the address of a loop that only waits. If the thread
+ * waits in the same way, with any registers, this describes that loop and returns true. */
+bool tracer_loop_recognize(struct tracee *tracee, const struct loop *known, struct loop *loop);
 
 /* tracer_rewind undoes what a thread has computed since its last stop. It calls `repeat` in a copy
  * of this process, which must make the same run up to that stop, and call tracer_hand_over there.

@@ -175,6 +175,17 @@ static unsigned long striding(int round)
     return sum;
 }
 
+/* Without TURNS this waits. With it, the same instructions count down and end by themselves. */
+static unsigned long ambiguous(int round)
+{
+    const char *const turns = getenv("TURNS");
+    volatile long left = turns != NULL ? atol(turns) : 1, stride = turns != NULL, made = 0;
+
+    for (; round_ended < round && left > 0; left -= stride)
+        made++;
+    return (unsigned long)made;
+}
+
 int main(int count, char **words)
 {
     static const struct {
@@ -184,7 +195,7 @@ int main(int count, char **words)
                 {"spinning", spinning},   {"reading", reading},         {"stamping", stamping},
                 {"yielding", yielding},   {"calibrating", calibrating}, {"measuring", measuring},
                 {"computing", computing}, {"overworking", overworking}, {"floating", floating},
-                {"striding", striding}};
+                {"striding", striding},   {"ambiguous", ambiguous}};
     pthread_t other;
 
     for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {
