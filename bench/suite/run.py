@@ -12,6 +12,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tomllib
 from typing import Any
@@ -33,9 +34,9 @@ def cases_read() -> dict[str, Case]:
 
 
 def files_of(case: Case) -> dict[str, str]:
-    """Returns the files of a folder with the case's edits, and without any second scenario."""
+    """Returns the text files of a folder with the case's edits, and without any second scenario."""
     files = {path.name: path.read_text() for path in sorted((EXAMPLES / case["folder"]).iterdir())
-             if path.is_file() and (path.suffix != ".yaml" or path.stem == case["folder"])}
+             if path.is_file() and path.suffix != ".gz" and (path.suffix != ".yaml" or path.stem == case["folder"])}
     if "client" in case:
         files["client.py"] = (HERE / case["client"]).read_text()
     for old, new in case.get("edits", []):
@@ -100,7 +101,8 @@ class Search:
     def run(self, limit: float, first: int) -> None:
         if self.seconds() >= limit or self.is_found():
             return
-        self.folder.mkdir(parents=True, exist_ok=True)
+        shutil.copytree(EXAMPLES / self.case["folder"], self.folder, dirs_exist_ok=True,
+                        ignore=shutil.ignore_patterns("installed", "*.yaml"))
         for name, text in self.files.items():
             (self.folder / name).write_text(text)
         subprocess.run([EXAMPLES / "install", self.folder], check=True)

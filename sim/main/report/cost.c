@@ -38,7 +38,7 @@ static const struct remedy {
     {COST_COMMANDS, MEASURE_TIME, "check?(-node)", "*", "checks",
      "read the data with one process, and keep less of it"},
     {COST_THREADS, MEASURE_TIME, "*", "C# Compiler*", "compiling Java",
-     "give java -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=20"},
+     "give java -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5"},
     {COST_SITES, MEASURE_STOPS, "*", "@(*nanosleep|sched_yield|loop)", "sleeps and waiting loops",
      "lengthen the intervals at which the program polls"},
     {COST_SITES, MEASURE_STOPS, "*", "@(rdtsc|clock_gettime|getrusage|times)", "readings of clocks",
