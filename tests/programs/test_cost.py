@@ -56,6 +56,13 @@ class Cost(Case):
             cost = self.cost("--scenario", "test.yaml", "--seeds", "1..3", *words)
             self.assertEqual([cost[name]["starts"] for name in ("setup-once", "node", "check")], [1, nodes, 3])
 
+    def test_a_client_starts_until_it_reads_an_operation(self):
+        answer = json.dumps({"type": "fail"})
+        self.scenario(workload="set", clients=1, invoke=f"{COMPUTE}; while read op; do echo '{answer}'; done")
+        text = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--until", "500ms", "--cost").stdout
+        self.assertIn("real: the first on its computer", text)
+        self.assertIn("of the time goes to starting clients", text)
+
     def test_confirming_a_failure_has_its_own_row(self):
         self.scenario(check=f"{COMPUTE}; false")
         cost = self.cost("--scenario", "test.yaml", "--seeds", "1..1", status=1)

@@ -1,4 +1,5 @@
 #include "sim/main/report/observations.h"
+#include "sim/results/cost.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -112,7 +113,7 @@ void sim_assertions_print(FILE *out, const struct observations *all, int indent)
 void sim_observations_tables(FILE *out, const struct observations *all, int indent)
 {
     for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++) {
-        if (kind != OBSERVED_CLIENT_START) /* --cost shows that. */
+        if (kind != OBSERVED_CLIENT_START || cost_account != NULL)
             sim_observations_table(out, all, kind, indent);
     }
     sim_assertions_print(out, all, indent);
