@@ -85,7 +85,13 @@ static volatile int total;
 
 static void *add(void *unused)
 {
-    for (int i = 0; i < 50; i++) {
+    for (int i = 0; i < 1500; i++) {
+        if (i % 50 == 0)
+            usleep(100);
+        if (i < 1100) { /* A young thread has no free readings. */
+            (void)plain();
+            continue;
+        }
         const int before = total;
         (void)plain();
         total = before + 1;
@@ -97,10 +103,9 @@ static void race(void)
 {
     pthread_t other;
 
-    heat(plain);
     EXPECT(pthread_create(&other, NULL, add, NULL) == 0);
     (void)add(NULL);
-    EXPECT(pthread_join(other, NULL) == 0 && total == 100);
+    EXPECT(pthread_join(other, NULL) == 0 && total == 800);
 }
 
 /* The atomic instruction gets breakpoints, and its bytes are a part of the jump. */
@@ -164,7 +169,7 @@ int main(int count, char **words)
         atomics();
     } else {
         for (;; usleep(20000)) {
-            for (int i = 0; i < 300; i++)
+            for (int i = 0; i < 600; i++)
                 total ^= (int)plain();
         }
     }

@@ -24,7 +24,7 @@ class Counter(Case):
     def test_few_of_16000_readings_are_stops(self):
         for program in COUNTER, f"{COUNTER}-fixed":
             with self.subTest(program):
-                self.assertLess(self.passes(f"{program} shapes")["events"], 2000)
+                self.assertLess(self.passes(f"{program} shapes")["events"], 2500)
 
     def test_a_released_plan_has_all_its_stops(self):
         self.passes(f"{COUNTER} atomics")
@@ -37,7 +37,7 @@ class Counter(Case):
 
     def test_the_next_instruction_may_have_a_breakpoint(self):
         for seed in range(1, 4):
-            self.assertLess(self.passes(f"{COUNTER} atomics", seed)["events"], 2000)
+            self.assertLess(self.passes(f"{COUNTER} atomics", seed)["events"], 2500)
 
     def test_a_program_may_change_its_maps_and_its_code(self):
         self.passes(f"{COUNTER} changes")

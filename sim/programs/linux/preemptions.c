@@ -21,6 +21,7 @@
 #define TEST_COOLING   8u /* A program that is tested alone bears so many times as much at sites. */
 #define CALM_SEEDS     12u             /* One seed in so many preempts nothing. */
 #define DELAYS_FREE_NS (200 * OCTO_MS) /* A process may lose this, and an eighth of its time. */
+#define CERTAIN_PPM    1000000u
 #define CALLER_WORDS   8u
 
 /* These are the words of `how=`. */
@@ -265,7 +266,11 @@ bool preemption_at_start(struct thread *thread)
     const bool is_young = thread->steps < YOUNG_STOPS && !thread->process->space->threads.is_go;
     const uint32_t ppm = is_young ? chance_ppm(model, 1, heat[POINT_START] / 8)
                                   : chance_ppm(model, 2 + thread->steps / 2, heat[POINT_START]);
-    if (!world_chance(model->world, &key, ppm, false, &bits))
+    /* A reading of the counter also takes the chances of those that will be no stops. */
+    const uint64_t chances =
+        1 + (thread->call.kind == STOP_COUNTER ? thread->computer->clock->free_readings : 0);
+    if (!world_chance(model->world, &key, (uint32_t)octo_min_u64(ppm * chances, CERTAIN_PPM), false,
+                      &bits))
         return false;
     preempt_by_key(thread, POINT_START, &key, bits);
     return true;

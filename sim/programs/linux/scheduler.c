@@ -12,22 +12,24 @@
 #include <inttypes.h>
 #include <sys/syscall.h>
 
-#define WAKE_NS       (40 * US)  /* A thread that is woken runs within this time. */
-#define CALL_CPU_NS   US         /* Each stop counts as this much CPU time. */
-#define PREEMPTION_NS (300 * US) /* at most */
-#define STREAK_STEPS  100u       /* A thread is preempted after so many stops in a row. */
-#define STREAK_NS     (100 * US)
-#define STREAK_WRITES 1000u      /* The same holds for so many writes to the terminal. */
-#define SPIN_NS       (500 * US) /* A thread that waits in a loop sleeps this much longer each time. */
-#define SPIN_MOST_NS  (20 * OCTO_MS)
-#define POLLS_FREE    1000u /* After so many idle polls, each takes POLL_NS more than the last. */
-#define POLL_NS       25u
-#define POLL_MOST_NS  OCTO_MS
-#define YIELD_POLLS   100u /* A yield counts as so many. */
-#define READINGS      2000 /* of the clock, after which a thread yields */
-#define READINGS_IDLE 250  /* once it only polls */
-#define EVENTS_MAX    20000000u
-#define FREE_READINGS 128u /* of the time-stamp counter between two stops, at most */
+#define WAKE_NS          (40 * US)  /* A thread that is woken runs within this time. */
+#define CALL_CPU_NS      US         /* Each stop counts as this much CPU time. */
+#define PREEMPTION_NS    (300 * US) /* at most */
+#define STREAK_STEPS     100u       /* A thread is preempted after so many stops in a row. */
+#define STREAK_NS        (100 * US)
+#define STREAK_WRITES    1000u /* The same holds for so many writes to the terminal. */
+#define SPIN_NS          (500 * US) /* A thread that waits in a loop sleeps this much longer each time. */
+#define SPIN_MOST_NS     (20 * OCTO_MS)
+#define POLLS_FREE       1000u /* After so many idle polls, each takes POLL_NS more than the last. */
+#define POLL_NS          25u
+#define POLL_MOST_NS     OCTO_MS
+#define YIELD_POLLS      100u /* A yield counts as so many. */
+#define READINGS         2000 /* of the clock, after which a thread yields */
+#define READINGS_IDLE    250  /* once it only polls */
+#define EVENTS_MAX       20000000u
+#define YOUNG_STEPS      100u
+#define YOUNG_TEST_STEPS 1000u /* in a program that is tested alone */
+#define FREE_READINGS    128u  /* of the time-stamp counter between two stops, at most */
 
 /* A thread has one valid item. If it wants to run later than that, the item is queued again when it
  * comes, which spares the queue most of the timeouts that never expire. */
@@ -159,6 +161,13 @@ static void thread_spin(struct thread *thread)
     thread_sleep(thread, ns);
 }
 
+/* A young thread has most preemptions, so each of its readings of the counter is a stop. */
+static bool is_young(const struct thread *thread)
+{
+    return thread->steps <
+           (model_of(thread)->settings.tests_threads ? YOUNG_TEST_STEPS : YOUNG_STEPS);
+}
+
 /* Some readings of a hot site remain stops. There the thread can be preempted, and time passes for
  * a loop that waits for the counter. */
 static void counter_read(struct thread *thread)
@@ -168,14 +177,14 @@ static void counter_read(struct thread *thread)
     const struct map *const map = maps_find(space, address);
 
     stop_record(thread, "reads the time-stamp counter");
-    if (programs_rules(&model_of(thread)->world->options) >= 3 && space->users == 1 &&
-        map != NULL && map->inode != NULL && !map->shared &&
-        map->protection == (PROT_READ | PROT_EXEC)) {
-        tracer_counter_count(thread->tracee, map->inode->handle,
-                             map->offset + (address - map->start));
-        thread->computer->clock->free_readings =
-            octo_range(step_draw(thread, DRAW_PREEMPTION), FREE_READINGS + 1);
-    }
+    const bool hot = programs_rules(&model_of(thread)->world->options) >= 3 && space->users == 1 &&
+                     map != NULL && map->inode != NULL && !map->shared &&
+                     map->protection == (PROT_READ | PROT_EXEC) &&
+                     tracer_counter_count(thread->tracee, map->inode->handle,
+                                          map->offset + (address - map->start));
+    thread->computer->clock->free_readings = octo_range(
+        model_draw(thread->computer, DRAW_PREEMPTION, (uint64_t)thread->id, thread->steps),
+        1 + (hot && !is_young(thread) ? FREE_READINGS : 0));
     tracer_counter(thread->tracee);
     thread_pace(thread, 1);
 }
@@ -388,6 +397,8 @@ static void thread_turn(struct thread *thread)
     thread->computer->clock->budget =
         thread->idle_polls * POLL_NS < POLL_MOST_NS ? READINGS : READINGS_IDLE;
     thread->computer->clock->until_slow = TRACER_SLOW_PERIOD;
+    if (is_young(thread))
+        thread->computer->clock->free_readings = 0;
     model->interrupted = false;
     for (uint32_t steps = 0, writes = 0; steps < STREAK_STEPS && !model->interrupted;) {
         if (thread->process->stopped)

@@ -19,7 +19,7 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
-#define HOT_STOPS    256u
+#define HOT_STOPS    64u
 #define JUMP_BYTES   5u
 #define OPCODE_JUMP  0xe9u
 #define IDLE_PREFIX  0x2eu
@@ -281,7 +281,7 @@ static size_t next_patch(const uint8_t *code, size_t at, size_t size)
 }
 
 /* The code comes from the file, because breakpoints must have no influence. */
-void tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset)
+bool tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset)
 {
     struct counters *const counters = &tracee->process->counters;
     struct counter_site site = {.address = tracee->registers.rip, .length = tracee->length};
@@ -289,17 +289,20 @@ void tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset)
     struct instruction instruction;
 
     octo_assert(tracee->length != 0);
-    if (counters->count == COUNTER_SITES || counter_site_of(tracee) != NULL ||
+    if (counter_site_of(tracee) != NULL)
+        return true;
+    if (counters->count == COUNTER_SITES ||
         ++counters->stops[site.address % COUNTER_SLOTS] % HOT_STOPS != 0)
-        return;
+        return false;
     if (storage_read(handle, offset, code, sizeof code) < 0 ||
         !instruction_decode(code, sizeof code, &instruction) || instruction.prefixes != 0 ||
         instruction.length != site.length ||
         instruction.query != (tracee->asks_core ? QUERY_RDTSCP : QUERY_RDTSC))
-        return;
+        return false;
     memcpy(site.original, code, sizeof site.original);
     if (site_place(tracee, &site,
                    octo_min_u64(next_patch(code, site.length, sizeof code),
                                 PAGE_BYTES - site.address % PAGE_BYTES)))
         counters->sites[counters->count++] = site; /* Its next trap writes the jump. */
+    return counter_site_of(tracee) != NULL;
 }

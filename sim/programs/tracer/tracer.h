@@ -104,10 +104,10 @@ const char *tracer_refusal(const struct tracer *tracer);
 void tracer_return(struct tracee *tracee, int64_t result);
 void tracer_repeat(struct tracee *tracee, uint64_t number);
 /* After STOP_COUNTER, tracer_counter reads the clock for the thread. Before that,
- * tracer_counter_count may count the stop, so that its site can become hot. The code must be at
+ * tracer_counter_count may count the stop, and says whether its site is hot. The code must be at
  * this offset of a file of storage.h, in a read-only private map that no other process shares. */
 void tracer_counter(struct tracee *tracee);
-void tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset);
+bool tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset);
 
 /* These return false if any part of the range is not mapped suitably. */
 bool tracer_read(const struct tracee *tracee, uint64_t address, void *bytes, size_t size);
