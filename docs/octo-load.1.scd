@@ -193,4 +193,4 @@ $ octo-check history
 
 # SEE ALSO
 
-*octod*(1), *octoctl*(1), *octo-check*(1). @manual@/docs/kernel/clients.md explains the error codes.
+*octod*(1), *octoctl*(1), *octo-check*(1). @manual@/docs/kernel/commands.md explains the error codes.

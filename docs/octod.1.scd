@@ -96,7 +96,7 @@ follows as the next argument or after *=*.
 *--metrics-listen* _HOST:PORT_
 	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
 	that is only a port listens on loopback. The endpoints are disabled by default.
-	@manual@/docs/kernel/running.md describes the metrics and provides alerting rules.
+	@manual@/docs/kernel/monitoring.md describes the metrics and provides alerting rules.
 
 *--key-file* _FILE_
 	This node's private key. The default is _key_ in the data directory.
@@ -297,10 +297,10 @@ $ octoctl init --config /etc/octo/octod.yaml
 $ octod --config /etc/octo/octod.yaml
 ```
 
-@manual@/docs/kernel/running.md covers systemd, backups, upgrades and alerts.
+@manual@/docs/kernel/running.md covers systemd, and leads to backups, upgrades and alerts.
 
 # SEE ALSO
 
 *octoctl*(1), *octo-load*(1), *octo-wal*(1), *redis-cli*(1).
-@manual@/docs/kernel/clients.md lists the supported commands.
+@manual@/docs/kernel/commands.md lists the supported commands.
 @manual@/docs/kernel/library.md describes *SESSION*, *ONCE* and *AWAIT*.

@@ -9,7 +9,7 @@
 #include "oracle/oracle_state.h"
 
 #define PPM      1000000u
-/* Log time may gain at most one part in this many (docs/kernel/clients.md, "Expiry"). */
+/* Log time may gain at most one part in this many (docs/kernel/commands.md, "Expiry"). */
 #define CATCH_UP 1000u
 
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm)

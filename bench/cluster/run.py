@@ -119,7 +119,7 @@ def measurements(arguments: argparse.Namespace, running: list[systems.System], t
     """Measures the systems in turns, and yields the lines of the report."""
     names = [system.name for system in running]
     if not arguments.json:
-        yield f"\n### {table.title}\n"
+        yield f"\n#### {table.title}\n"
         yield "| clients | " + " | ".join(f"{name}/s | p50 ms | p99 ms | CPU us" for name in names) + " | octod:etcd |"
         yield "|" + "---:|" * (4 * len(names) + 2)
     for clients in map(int, arguments.clients.split(",")):

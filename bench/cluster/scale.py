@@ -103,7 +103,7 @@ def fill(cluster: Cluster, keys: int, value_bytes: int) -> dict[str, float]:
 
 
 def measure(cluster: Cluster, mib: int, value_bytes: int, seconds: float) -> dict[str, float]:
-    cells = 1 + (KEY_BYTES + value_bytes + 29) // 60  # See docs/kernel/clients.md.
+    cells = 1 + (KEY_BYTES + value_bytes + 29) // 60  # See docs/kernel/commands.md.
     keys = max(1, (mib - 2) * MIB // (64 * cells))
     cluster.create()
     for node in cluster.nodes:

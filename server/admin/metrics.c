@@ -1,4 +1,4 @@
-/* The metrics for Prometheus. docs/kernel/running.md explains them. */
+/* The metrics for Prometheus. docs/kernel/monitoring.md explains them. */
 #include "server/process/state.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* These replace functions of the C library for everything that is linked statically with the flags
- * of octo-wrap.pc; see docs/linked/reference.md. During a callback of a node they use its heap,
+ * of octo-wrap.pc; see docs/linked/libraries.md. During a callback of a node they use its heap,
  * randomness and clocks. At any other time they call the real function.
  *
  * sim/foreign/meson.build lists the same functions.

@@ -1,5 +1,5 @@
 /* A node makes some promises to its next incarnation, and breaking one shows only after a rare
- * sequence of faults. They are therefore checked at each step (docs/kernel/guarantees.md):
+ * sequence of faults. They are therefore checked at each step (docs/kernel/log.md):
  *
  * - Entries leave the last segment to markers, boots, no-ops and commands that free space.
  * - Commands leave one in sixteen slots of the log in memory to no-ops.

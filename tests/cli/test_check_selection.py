@@ -38,7 +38,7 @@ def selected(*paths):
 class Changed(FolderCase):
     def test_a_page_selects_the_manual_and_the_tests_that_read_it(self):
         self.assertEqual(selected("docs/glossary.md"), (ALWAYS | {"docs"}, set()))
-        self.assertIn("metrics", selected("docs/kernel/running.md")[1])
+        self.assertIn("metrics", selected("docs/kernel/monitoring.md")[1])
 
     def test_each_folder_spares_the_tests_of_the_other_and_both_select_all(self):
         raft, programs = "kernel/raft/commit.c", "sim/programs/linux/model.c"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Real nodes whose states differ, and an entry that crashes them (docs/kernel/running.md).
+"""Real nodes whose states differ, and an entry that crashes them (docs/kernel/troubleshooting.md).
 
 usage: test_divergence.py FAULTY-MACHINE OCTOD OCTOCTL [unittest arguments]
 """

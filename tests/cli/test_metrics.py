@@ -157,7 +157,7 @@ class Metrics(FolderCase):
         other = leader % 3 + 1
         cluster.wait(lambda: parse(self.page(leader))[1]["octo_peer_match_index",
                                                          f'peer="{other}"'] >= 101, "a match")
-        manual = (ROOT / "docs/kernel/running.md").read_text()
+        manual = (ROOT / "docs/kernel/monitoring.md").read_text()
         for name in kinds:
             self.assertIn(f"| `{name}`", manual)
         rules = next(block for block in re.findall(r"```yaml\n(.*?)```", manual, re.S)

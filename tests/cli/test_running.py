@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/kernel/running.md as they are written, each procedure twice, on four machines that are
+"""Runs the commands of the operator's manual as they are written, each procedure twice, on four machines that are
 namespaces.
 
 usage: test_running.py octod octoctl octo-wal octo-load octo-check octod.service octo.conf [unittest arguments]
@@ -19,7 +19,9 @@ import unittest
 
 from harness import ROOT, FolderCase, execute, take_paths, wait_for
 
-MANUAL = (ROOT / "docs/kernel/running.md").read_text()
+PAGES = ("docs/kernel/running.md", "docs/kernel/backups.md", "docs/kernel/members.md", "docs/kernel/upgrading.md",
+         "docs/kernel/monitoring.md", "docs/kernel/troubleshooting.md")
+MANUAL = "".join((ROOT / page).read_text() for page in PAGES)
 USED = set()
 SETTINGS = "/etc/octo/octod.yaml"
 TWICE = (1, 2)
@@ -180,20 +182,20 @@ class Running(FolderCase):
         machine.run("rm -r /run/trial")
 
     def set_up(self):
-        settings = block("Three machines", kind="yaml")
+        settings = block("Three computers", kind="yaml")
         for machine in self.machines:
             machine.put(SETTINGS, settings.replace("node-id: 1", f"node-id: {machine.number}").encode())
-            machine.run(block("Three machines", 0))
+            machine.run(block("Three computers", 0))
         password = self.machines[0].get("/etc/octo/password")
         for machine in self.machines:
             machine.put("/etc/octo/password", password)
             for other in self.machines[:3]:
                 machine.put(f"/etc/octo/keys/{other.number}.pub", other.get("/etc/octo/key.pub"))
         for machine in self.machines[:3]:
-            machine.run(block("Three machines", 1))
+            machine.run(block("Three computers", 1))
         self.serves(*self.machines[:3])
         for number in (0, 1):  # This is the one procedure that must not work twice.
-            self.assertRaises(AssertionError, self.machines[0].run, block("Three machines", number))
+            self.assertRaises(AssertionError, self.machines[0].run, block("Three computers", number))
         self.assertEqual(self.machines[0].get("/etc/octo/password"), password)
 
     def restore(self, backup, machines, value):

@@ -63,7 +63,7 @@ class Gigabytes(FolderCase):
 
     def test_16_gib_fill_up_and_survive_a_kill(self):
         self.begin(16, bytes(range(251)) * 8000)
-        count = 16 * GIB // (64 * (1 + (VALUE_BYTES + 34) // 60))  # See docs/kernel/clients.md.
+        count = 16 * GIB // (64 * (1 + (VALUE_BYTES + 34) // 60))  # See docs/kernel/commands.md.
         for first in range(0, count, 2700):
             self.cluster.control("snapshot", self.data)  # This keeps the memory of the log small.
             self.write(range(first, min(first + 2700, count)))

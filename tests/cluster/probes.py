@@ -10,7 +10,7 @@ import typing
 
 from rig import Client, Cluster, Failure, join_all
 
-# The command may have been executed, or may still be (docs/kernel/clients.md). No other error leaves doubt.
+# The command may have been executed, or may still be (docs/kernel/commands.md). No other error leaves doubt.
 IN_DOUBT = ("UNKNOWN", "FORGOTTEN")
 PAUSE = 0.01  # the pace of each client
 GIVE_UP_SECONDS = 5  # Then it records an unknown outcome and connects again.

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A cluster of an earlier release is upgraded node by node under load, rolled back, and upgraded for good, with the
-commands of docs/kernel/running.md. Every history is linearizable.
+commands of docs/kernel/upgrading.md. Every history is linearizable.
 
 usage: OCTO_PREVIOUS=OLD-BUILD test_previous_rolling.py BUILD
 """
@@ -13,7 +13,7 @@ from rig import ROOT, Programs, execute
 
 NEW, OLD = Programs.given(), Programs.previous()
 OLD_CAN_TELL = "can-stop" in OLD.octoctl("--help").stdout
-MANUAL = (ROOT / "docs/kernel/running.md").read_text()
+MANUAL = (ROOT / "docs/kernel/upgrading.md").read_text()
 SECTION = re.search(r"(?ms)^## Upgrade$.*?^## ", MANUAL)[0]
 UPGRADE, DEFER, UNDEFER, RAISE = re.findall(r"(?ms)^```sh\n(.*?)^```$", SECTION)
 

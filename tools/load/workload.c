@@ -203,7 +203,7 @@ void workload_write(const struct workload *workload, const struct load_operation
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Errors of octod (docs/kernel/clients.md) and Redis which mean that the command was not executed.
+/* Errors of octod (docs/kernel/commands.md) and Redis which mean that the command was not executed.
  * After any other error, it may have had an effect. */
 static enum load_outcome error_judge(const struct answer *answer)
 {

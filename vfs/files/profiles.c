@@ -1,4 +1,4 @@
-/* The rules of each profile. docs/linked/reference.md lists the sources in full:
+/* The rules of each profile. docs/linked/file-systems.md lists the sources in full:
  *
  * - ALICE: Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014.
  * - Ferrite: the model of ext4 that belongs to Bornholt et al., ASPLOS 2016.

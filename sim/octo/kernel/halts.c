@@ -1,6 +1,7 @@
-/* A bare kernel stands for a server, and is restarted as a server would be (docs/kernel/running.md,
- * "When a node halts"). After a halt that may be transient, the server tries again. After any other
- * it exits, and stays down until the operator has applied the remedy. */
+/* A bare kernel stands for a server, and is restarted as a server would be
+ * (docs/kernel/troubleshooting.md, "When a node halts"). After a halt that may be transient, the
+ * server tries again. After any other it exits, and stays down until the operator has applied the
+ * remedy. */
 #include "sim/octo/kernel/engine.h"
 
 /* This is the longest pause that a simulated server begins with. */

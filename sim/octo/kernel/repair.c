@@ -1,5 +1,5 @@
 /* In the strict phase, each member that cannot return by itself is replaced, one after the other,
- * as in docs/kernel/running.md, "Replacing a failed node":
+ * as in docs/kernel/members.md, "Replacing a failed node":
  *
  *     stop it ──> remove it ──> new disk and ID ──> format ──> add a learner ──> promote it
  *

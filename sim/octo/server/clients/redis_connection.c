@@ -7,7 +7,7 @@
 
 #define SHOWN_BYTES 48u
 
-/* These are the errors of docs/kernel/clients.md. Every other reply is a result of the state
+/* These are the errors of docs/kernel/commands.md. Every other reply is a result of the state
  * machine. */
 static const struct {
     const char *prefix;

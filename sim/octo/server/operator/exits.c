@@ -1,5 +1,6 @@
 /* What the operator does about a process that has exited with status 1 or 2, which systemd does not
- * restart (docs/kernel/running.md, "When a node halts"). Such an exit needs an injected cause. */
+ * restart (docs/kernel/troubleshooting.md, "When a node halts"). Such an exit needs an injected
+ * cause. */
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 #include "sim/octo/server/state.h"
