@@ -77,6 +77,12 @@ class Rules(Avoiding):
         (self.folder / "known").write_text("avoid a.plan\n")
         self.prevents("power-loss")
 
+    def test_a_loss_on_a_disk_that_was_set_up(self):
+        for key in "setup", "setup-once":
+            self.system(unsynced("config"), **{key: ": >installed"})
+            self.avoid(LOSS)
+            self.prevents("power-loss")
+
     def test_a_window(self):
         self.system("[ -e busy ] && echo fatal: torn && exit 1; while sleep .3; do : >busy; sleep .2; rm busy; done",
                     "faults:\n  kill: on\n")

@@ -223,11 +223,18 @@ static bool loss_veto(struct fs_volume *volume, const char *word, const char *pa
     return false;
 }
 
+void avoid_disk_watch(struct octo_world *world, octo_node_id id)
+{
+    static const struct fs_veto veto = {crash_veto, loss_veto};
+
+    if (run_of(world)->avoid != NULL && programs_have_disks(&world->options))
+        linux_volume(run_of(world)->model, id)->veto = &veto;
+}
+
 /* ---- The run --------------------------------------------------------------------------------- */
 
 bool avoid_create(struct octo_world *world)
 {
-    static const struct fs_veto veto = {crash_veto, loss_veto};
     struct programs_run *const run = run_of(world);
     const struct avoidances *const all = run->programs->avoided;
 
@@ -241,10 +248,8 @@ bool avoid_create(struct octo_world *world)
         const enum event_kind kind = all->items[i].event.kind;
         run->avoid->heard |= 1u << kind | (kind == EVENT_SYNC ? 1u << EVENT_WRITE : 0);
     }
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (programs_have_disks(&world->options))
-            linux_volume(run->model, id)->veto = &veto;
-    }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        avoid_disk_watch(world, id);
     return true;
 }
 

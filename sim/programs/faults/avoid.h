@@ -8,6 +8,8 @@
 
 /* avoid_create follows the creation of the computers. False: the arena is full. */
 bool avoid_create(struct octo_world *world) OCTO_MUST_USE;
+/* avoid_disk_watch is called when a node has got a new disk. */
+void avoid_disk_watch(struct octo_world *world, octo_node_id id);
 
 /* avoid_hears says whether avoid_listen needs a kind of event. */
 bool avoid_hears(const struct octo_world *world, enum event_kind kind);

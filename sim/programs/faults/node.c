@@ -1,4 +1,5 @@
 /* This leads a node through its states (node.h). */
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/supervisor.h"
 
 #define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
@@ -17,6 +18,7 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
     if (run->phase == PHASE_SETUP)
         world->swarm.faults_from_ns = world->swarm.faults_to_ns;
     linux_wipe(run->model, id); /* A step may have interrupted an earlier attempt. */
+    avoid_disk_watch(world, id);
     if (node_has(world, id, PROGRAMS_SETUP_ONCE) && !setup_load(world, id))
         return false;
     if (!node_has(world, id, PROGRAMS_SETUP)) {
