@@ -65,6 +65,21 @@ const char *tracer_loss(const struct tracee *tracee)
     return limit != NULL ? limit : "it was killed from outside the simulator";
 }
 
+/* A host without debug registers may refuse or ignore PTRACE_POKEUSER. So the first use is checked,
+ * with a result other than the one that the kernel has put there. */
+static bool result_store(const struct tracee *tracee, int64_t result)
+{
+    static bool works;
+    const size_t offset = offsetof(struct user, regs.rax);
+    struct user_regs_struct stored = {.rax = 0};
+
+    if (ptrace(PTRACE_POKEUSER, tracee->tid, offset, result) != 0)
+        return false;
+    if (!works && result != -ENOSYS && ptrace(PTRACE_GETREGS, tracee->tid, NULL, &stored) == 0)
+        works = stored.rax == (uint64_t)result;
+    return works;
+}
+
 /* Most calls change only rax, and one register is much faster to store than all. The call's number
  * then stays in orig_rax, which matters only with a result that makes the kernel restart it. */
 static void registers_store(struct tracee *tracee)
@@ -76,9 +91,7 @@ static void registers_store(struct tracee *tracee)
     const bool only_returns = tracee->call_tid == tracee->tid && result > RESTART_RESULT &&
                               memcmp(registers, &tracee->call_registers, sizeof *registers) == 0;
     registers->orig_rax = NO_CALL;
-    if (only_returns)
-        (void)ptrace(PTRACE_POKEUSER, tracee->tid, offsetof(struct user, regs.rax), result);
-    else
+    if (!only_returns || !result_store(tracee, result))
         (void)ptrace(PTRACE_SETREGS, tracee->tid, NULL, registers);
 }
 
