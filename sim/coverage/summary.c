@@ -106,6 +106,7 @@ static void module_list(const struct coverage_module *module, const char *only, 
     const bool whole = matches(only, module->path);
     struct coverage_row row = {.weight = 0};
     bool wanted = whole;
+    const bool of_system = matches("?(/usr)/lib?(64|/x86_64-linux-gnu)/lib*.so*", module->path);
     const char *project = "";
     const size_t project_size = project_find(module, &project);
 
@@ -119,12 +120,13 @@ static void module_list(const struct coverage_module *module, const char *only, 
             continue;
         const uint64_t seed = module->seeds[i];
         all->items = array_grown(all->items, all->count, sizeof *all->items);
-        all->items[all->count++] = (struct entry){file,
-                                                  module->text + point->symbol,
-                                                  point,
-                                                  source != 0 ? point->line : ++number,
-                                                  strncmp(file, project, project_size) != 0,
-                                                  seed};
+        all->items[all->count++] =
+            (struct entry){file,
+                           module->text + point->symbol,
+                           point,
+                           source != 0 ? point->line : ++number,
+                           of_system || strncmp(file, project, project_size) != 0,
+                           seed};
         summary->first_seed = octo_min_u64(summary->first_seed, seed);
         if (point->bytes != 0)
             count_add(&row.functions, seed);
