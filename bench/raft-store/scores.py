@@ -60,8 +60,11 @@ class Subject:
         """Returns the first failing seed, and the property that it breaks."""
         self.compile(self.name)
         for seed in range(1, SEEDS + 1):
-            run = json.loads(self.tool("octo-sim", "--json", "--scenario", "./store.yaml", "--seed", seed).stdout)
-            if run["property"] not in (None, "non-vacuous"):
+            done = self.tool("octo-sim", "--json", "--scenario", "./store.yaml", "--seed", seed)
+            run = json.loads(done.stdout)
+            if ANSWERS[done.returncode] == "cannot tell" or run["property"] == "non-vacuous":
+                sys.exit(f"{self.name}: seed {seed} has no verdict about the store: {run['why']}")
+            if run["property"] is not None:
                 return [str(seed), run["property"]]
         return ["none", ""]
 

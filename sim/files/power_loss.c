@@ -349,6 +349,8 @@ static struct judge judge_draw(struct fs_volume *volume, const struct octo_key *
     const uint64_t bits = octo_mix(octo_mix(seed) + world->now);
     const uint32_t keep_ppm[] = {0, 0, one, half, PPM - one, PPM - one, PPM, PPM};
     const uint32_t names_ppm[] = {0, PPM - one, half, half, half, PPM - one, half, PPM - one};
+    if (volume->tears)
+        return (struct judge){volume, PPM, names_ppm[bits % 8], PPM, false};
     return (struct judge){volume, keep_ppm[bits % 8], names_ppm[bits % 8], damage_ppm[bits / 8 % 4],
                           false};
 }

@@ -30,6 +30,7 @@ struct fs_volume {
     /* If this is set, it turns the drawn chance of a power loss at an operation into its own.
      * Power losses then also favour the outcomes that need the fewest tries. */
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
+    bool tears; /* With a guide, power losses damage every unsynced write that they can. */
     const struct fs_veto *veto; /* may be NULL */
 };
 

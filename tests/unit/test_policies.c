@@ -324,6 +324,22 @@ Test(policies, actions_and_kinds_with_a_drawn_rate_are_tied_too)
     cr_assert(actions > 0 && armed[0] > 0 && armed[1] == 0);
 }
 
+Test(policies, a_node_with_a_torn_write_mostly_crashes_again_after_some_work)
+{
+    uint32_t again = 0;
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_NONE});
+        policies.torn = 1u << 3;
+        follow((struct fault){.action = OCTO_SIM_POWER_LOSS, .node = 3, .length_ns = OCTO_SECOND});
+        advance(TO_NS);
+        cr_assert(seen.count == 0 ||
+                  (seen.faults[0].node == 3 && seen.times[0] > FROM_NS + 1100 * OCTO_MS));
+        again += seen.count;
+    }
+    cr_assert(again > SEEDS / 2 && again < SEEDS);
+}
+
 Test(policies, brief_outages_leave_time_to_recover)
 {
     uint32_t gaps = 0;

@@ -13,7 +13,7 @@
 #define FAULTS_PER_RUN  12u
 #define RECOVERY_NS     (100 * OCTO_MS)
 #define RECOVERY_FAULTS 3u /* of those; each brings the moments of another recovery */
-#define DISK_FAULTS     5u /* A seed with many moments has about this many losses at operations. */
+#define DISK_FAULTS     5u /* A seed with many losses at operations has about this many. */
 #define BEHIND_PPM      50000u
 #define CHANGES_SEEN    16u /* A name depends on this many of the newest unsynced changes. */
 
@@ -194,8 +194,7 @@ static uint32_t paced(const struct policies *policies, const struct octo_world *
 
     if (had >= DISK_FAULTS)
         return ppm >> octo_min_u64((had - DISK_FAULTS + 1) / 2, 3);
-    return policies->strategy.moments == MOMENTS_MANY &&
-                   world->now - swarm->faults_from_ns > had * each + each / 2
+    return policies->many_losses && world->now - swarm->faults_from_ns > had * each + each / 2
                ? ppm + BEHIND_PPM
                : ppm;
 }
@@ -209,6 +208,8 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
     uint64_t kinds = 0;
     uint32_t names = detail == OCTO_DISK_RENAME || detail == OCTO_DISK_UNLINK;
 
+    if (policies->tears)
+        return detail == OCTO_DISK_WRITE ? paced(policies, volume->world, BEHIND_PPM / 2) : 0;
     if (policies->disk_ppm == 0)
         return ppm;
     if (path == NULL)

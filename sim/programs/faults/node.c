@@ -90,8 +90,7 @@ void node_start(struct octo_world *world, octo_node_id id)
     output_trace(world, id, "boot", "incarnation=%u", world->hosts[id].incarnation);
     /* A node that has lost its power resets no connection, so its clients would wait out their
      * timeout. Seeds with many faults have no time for that. */
-    if (node->set_up && run_of(world)->policies.strategy.moments == MOMENTS_MANY &&
-        generates(world))
+    if (node->set_up && run_of(world)->policies.many_losses && generates(world))
         driver_give_up(world, id, node->power_lost_at);
     node->computer = COMPUTER_ON;
     node->state = NODE_SETTING_UP;

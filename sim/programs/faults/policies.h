@@ -108,6 +108,8 @@ struct policies {
     uint32_t selected_ppm; /* This share of the moments is selected. */
     uint64_t selection;    /* random bits that say which */
     uint32_t disk_ppm;     /* the chance of a power loss at the first file operation of a kind */
+    bool many_losses;      /* Such losses are spread over the whole run. */
+    bool tears;            /* They come at any write, and damage it. */
 
     struct intent intents[SLOT_COUNT];
     uint32_t turn;     /* This counts the crashes for `crash-target: turn`. */
@@ -127,6 +129,7 @@ struct policies {
     octo_time_ns harmed_until; /* All faults and actions so far are over then. */
     octo_time_ns served_at;    /* An operation has last succeeded then. */
     uint32_t tie_ppm;          /* This share of the faults gets a tie, if no other is in force. */
+    uint32_t torn;             /* The power loss in progress has damaged a write of these nodes. */
     uint32_t tie_count;
     octo_time_ns tied_at; /* The latest tie was made then. */
     struct intent armed;  /* This kind with a rate hits its node once, if it can before `at_ns`. */

@@ -161,9 +161,13 @@ static void fault_counted(struct octo_world *world, enum octo_fault kind, uint32
 
     if (policies->armed.kind == kind)
         policies->armed.at_ns = 0;
-    if (policies->tie_ppm != 0 && family_of(kind) == TARGET_FAMILIES &&
-        kind != OCTO_FAULT_CRASH_AT_IO && actor >= 1 && actor <= nodes &&
-        world->faults[kind] <= nodes + 1 && !world_faults_off(world))
+    if (policies->tie_ppm == 0 || actor == 0 || actor > nodes || world_faults_off(world))
+        return;
+    if (kind == OCTO_FAULT_DISK_SECTOR_TORN || kind == OCTO_FAULT_DISK_SECTOR_GARBAGE ||
+        kind == OCTO_FAULT_DISK_SIZE_WRONG)
+        policies->torn |= 1u << actor;
+    else if (family_of(kind) == TARGET_FAMILIES && kind != OCTO_FAULT_CRASH_AT_IO &&
+             world->faults[kind] <= nodes + 1)
         search_follow(world, &(struct fault){.origin = FROM_DECISION, .kind = kind, .node = actor});
 }
 
@@ -209,6 +213,7 @@ uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *pat
 {
     if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO))
         return 0;
+    volume->tears = run_of(volume->world)->policies.tears;
     return moment_on_disk(&run_of(volume->world)->policies, volume, detail, path, ppm);
 }
 

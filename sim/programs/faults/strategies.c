@@ -2,10 +2,10 @@
  * of them out for dozens of seeds, so consecutive seeds take them in turn. */
 #include "sim/programs/state.h"
 
-#define OVERTIME_NS  (30 * OCTO_SECOND)
-#define MORE_PPM     250000u
-#define TIE_PPM      500000u
-#define LONE_DOWN_NS (200 * OCTO_MS)
+#define OVERTIME_NS   (30 * OCTO_SECOND)
+#define MORE_PPM      250000u
+#define TIE_PPM       500000u
+#define SHORT_DOWN_NS (200 * OCTO_MS)
 
 /* Those that find the most come first. The last one starts alone. */
 static const struct strategy STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
@@ -64,6 +64,11 @@ static void kinds_ensure(struct octo_world *world, const struct strategy *strate
     if (!can_have_outage(world, strategy->family) &&
         tuning->kinds[kinds[strategy->family]] == OCTO_SIM_KIND_DRAWN)
         world->swarm.on[kinds[strategy->family]] = true;
+    if (strategy->outages == OUTAGES_BRIEF && strategy->family == TARGET_CRASH &&
+        tuning->kinds[OCTO_FAULT_CRASH_AT_IO] == OCTO_SIM_KIND_DRAWN &&
+        tuning->kinds[OCTO_FAULT_POWER_LOSS] != OCTO_SIM_KIND_OFF)
+        world->swarm.on[OCTO_FAULT_CRASH_AT_IO] =
+            world->engine->survives(world, OCTO_FAULT_CRASH_AT_IO);
     if (strategy->victim == VICTIM_ALL && can_have_outage(world, TARGET_CRASH) &&
         tuning->kinds[OCTO_FAULT_MAJORITY_CRASH] == OCTO_SIM_KIND_DRAWN)
         world->swarm.on[OCTO_FAULT_MAJORITY_CRASH] = true;
@@ -130,6 +135,10 @@ octo_time_ns strategy_draw(struct octo_world *world)
     strategy_adapt(world, strategy);
     policies->tie_ppm = (TIED_SEEDS & bit) != 0 ? TIE_PPM : 0;
     policies->pair.on = (PAIRED_SEEDS & bit) != 0 && pair_is_of_use(world);
+    policies->tears = strategy->outages == OUTAGES_BRIEF &&
+                      STRATEGIES[place].moments == MOMENTS_MANY &&
+                      world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
+    policies->many_losses = strategy->moments == MOMENTS_MANY || policies->tears;
     if (strategy->moments != MOMENTS_NONE) {
         const uint32_t part = strategy->moments == MOMENTS_MANY ? 1 : 4;
         policies->selected_ppm =
@@ -152,8 +161,10 @@ void strategy_rates(struct octo_world *world)
     if (policies->strategy.moments == MOMENTS_NONE) {
         if (policies->strategy.outages != OUTAGES_NONE)
             swarm->crash_ppm = swarm->partition_ppm = swarm->pause_ppm = 0;
+        if (policies->tears)
+            swarm->down_ns = SHORT_DOWN_NS;
     } else if (world->options.node_count == 1) {
-        swarm->down_ns = LONE_DOWN_NS;
+        swarm->down_ns = SHORT_DOWN_NS;
     } else {
         swarm->crash_ppm += MORE_PPM;
         swarm->partition_ppm += MORE_PPM;

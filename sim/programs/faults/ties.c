@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #define TIES_PER_RUN 12u
-#define NEAR_NS      (256 * OCTO_MS) /* A tie is at most this far from a start or an end. */
-#define ROT_PPM      750000u
+#define NEAR_NS      (256 * OCTO_MS) /* Most ties are this near to a start or an end. */
+#define DAMAGE_PPM   750000u
 
 static const char *name_of(const struct run_view *view, const struct fault *fault)
 {
@@ -51,7 +51,10 @@ void ties_follow(struct policies *policies, const struct run_view *view, const s
     struct intent *const slot = intent_vacant(policies, SLOT_TIE);
     struct intent tie = {.node = node_hit(policies, view, fault)};
     const bool acts = fault->action == OCTO_SIM_RUN;
+    const bool tears =
+        fault->action == OCTO_SIM_POWER_LOSS && (policies->torn >> tie.node & 1) != 0;
 
+    policies->torn &= ~((uint32_t)tears << tie.node);
     /* The faults of one instant, such as those of a majority, count as one. */
     if (slot == NULL || world_faults_off(world) || policies->tied_at == world->now ||
         !policies_decide(policies, key, &tie.bits))
@@ -64,7 +67,8 @@ void ties_follow(struct policies *policies, const struct run_view *view, const s
         point = TIE_END;
         tie.on_peer = true;
         tie.outage_ns = fault->relieved_ns;
-    } else if (fault->action == OCTO_SIM_DAMAGE && octo_strikes(~tie.bits, ROT_PPM)) {
+    } else if ((tears || fault->action == OCTO_SIM_DAMAGE) && octo_strikes(~tie.bits, DAMAGE_PPM)) {
+        point = tears ? TIE_END : TIE_START;
         tie.on_peer = false; /* Most programs notice damage only when they start again. */
         tie.crashes = true;
     } else if (policies->tie_count < TIES_PER_RUN &&
@@ -79,6 +83,9 @@ void ties_follow(struct policies *policies, const struct run_view *view, const s
                    fault->client != 0 ? fault->client : tie.node);
     if (acts && point != TIE_START)
         tie.awaits = point;
+    else if (tie.crashes) /* The node first works with the damaged file. */
+        tie.at_ns = world->now + (tears ? fault->length_ns : 0) +
+                    time_scaled(schedule_part(tie.bits, PART_OFFSET), NEAR_NS, 4 * NEAR_NS);
     else
         tie.at_ns =
             world->now + delay_draw(point, fault->length_ns, schedule_part(tie.bits, PART_OFFSET));
