@@ -63,7 +63,7 @@ print('{"type":"ok","value":[]}')
 class CopiesCase(Case):
     def client(self, start=RANDOM, key=UNIQUE, drops="false", invoke="sh $OCTO_FILES/client.sh; exit", **keys):
         (self.folder / "client.sh").write_text(CLIENT.format(start=start, key=key, drops=drops))
-        self.scenario(workload="set", clients=1, invoke=invoke, time="250ms", recovery="300ms", **keys)
+        self.scenario(workload="set", functions="add", clients=1, invoke=invoke, time="250ms", recovery="300ms", **keys)
 
     def printed(self, word):
         return re.findall(rf"\b{word} (.*)", self.output())
@@ -138,6 +138,17 @@ class Starts(CopiesCase):
         self.assertEqual(*hashes)
         self.run_seed("--check-determinism", status=0)
 
+    def test_a_copy_can_be_inspected(self):
+        self.needs("gdb")
+        self.client(invoke="exec sh $OCTO_FILES/client.sh")
+        self.run_seed("--history", "history.edn")
+        second_process = re.findall(r":time (\d+).*:type :ok", (self.folder / "history.edn").read_text())[3]
+        said = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--until", f"{second_process}ns",
+                         "--exec", "c1: echo runs $(cat /proc/100/comm)", "--gdb", "c1", "--", "-nx", "-batch",
+                         "-ex", "break read", "-ex", "continue", "-ex", "reverse-continue", status=0).stdout
+        self.assertIn("runs sh", said)
+        self.assertEqual(len(re.findall(r"Breakpoint 1[.\d]*, ", said)), 2, said)
+
 
 class Verdicts(CopiesCase):
     def assert_warns(self, tool, *words, status=0):
@@ -171,7 +182,7 @@ class Verdicts(CopiesCase):
             self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1)
 
     def test_a_repeated_id_leaves_no_run_undecided(self):
-        self.client(drops="""! { [ ! -e $id-$number ] || echo '{"type":"again"}'; : >$id-$number; }""")
+        self.client(drops="""! { [ ! -e $id-$number ] || echo '{"type":"ok"}'; : >$id-$number; }""")
         self.assertIn("copies of clients: undecided", self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1))
 
     def test_a_real_failure_stays_and_its_fix_is_not_blamed(self):
