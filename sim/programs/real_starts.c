@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 /* A client may use its random bytes for pauses or for the order of its threads. The run with real
- * starts then drifts away, and may miss a real failure, so there are more of them. */
-#define RETRIES 3u
+ * starts then drifts away, and may miss a real failure, so there are several. */
+static const uint32_t variants[] = {1, 0, 2};
 
 /* A child process writes this. */
 struct answer_of_child {
@@ -74,10 +74,17 @@ static struct octo_world *world_repeat(const struct octo_world *original,
     return world;
 }
 
-static _Noreturn void real_run(const struct octo_world *original, uint32_t retry,
+static _Noreturn void real_run(const struct octo_world *original, uint32_t variant,
                                struct answer_of_child *answer)
 {
-    real_starts.retry = retry;
+    const enum octo_property property = run_of(original)->verdict.property;
+
+    /* To a copy, its start has taken very long. That excuses no wrong answer and no crash of a
+     * node, but a client may well give up after it. */
+    real_starts.sets_clocks_back = property == OCTO_PROPERTY_CRASH ||
+                                   property == OCTO_PROPERTY_CONSISTENCY ||
+                                   property == OCTO_PROPERTY_LINEARIZABLE;
+    real_starts.variant = variant;
     run_of(original)->programs->starts_really = true;
     const struct programs_run *const run = run_of(world_repeat(original, NULL));
     answer->verdict = run->verdict;
@@ -129,13 +136,13 @@ static void child_await(pid_t child)
         cost_account->confirmed_ns += cost_total_ns() - before_ns;
 }
 
-/* The answer is that of the first run, which `client-copies: off` repeats, unless a retry shows the
+/* The answer is that of variant 0, which `client-copies: off` repeats, unless another shows the
  * same failure as the copies. */
 static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    const uint32_t retries = real_starts.makes_no_retry ? 0 : RETRIES;
+    const size_t count = real_starts.makes_no_retry ? 1 : sizeof variants / sizeof variants[0];
     char real[OCTO_SIGNATURE_BYTES] = "";
 
     latest.hash = world->hash;
@@ -144,16 +151,16 @@ static void answer_get(const struct octo_world *world, const char *signature)
                       "the host lacks processes or memory to confirm a failure with real starts");
     if (shared == MAP_FAILED)
         return;
-    for (uint32_t retry = 0; retry <= retries && strcmp(real, signature) != 0; retry++) {
+    for (size_t i = 0; i < count && strcmp(real, signature) != 0; i++) {
         shared->given = false;
         const pid_t child = sim_child_fork();
         if (child == 0)
-            real_run(world, retry, shared);
+            real_run(world, variants[i], shared);
         child_await(child);
         if (!shared->given)
             break;
         signature_of(&shared->verdict, real);
-        if (retry == 0 || strcmp(real, signature) == 0)
+        if (i == 0 || variants[i] == 0 || strcmp(real, signature) == 0)
             latest.answer = *shared;
     }
     (void)munmap(shared, sizeof *shared);

@@ -23,9 +23,11 @@ struct real_starts {
     bool
         is_silent; /* A failure that vanishes leaves neither a plan nor a line on standard error. */
     bool makes_no_retry;
+    /* These are for the run that confirms. Each variant gives real starts other random bytes. In
+     * all but 0, they may see the monotonic clock of the first start, as copies have. */
+    uint32_t variant;
+    bool sets_clocks_back;
     /* The engine sets these, for the runs of this process. */
-    uint32_t
-        retry; /* Real starts take other random bytes for each value, and end a little later. */
     bool has_copied;
     char vanished[OBSERVATION_NAME_BYTES]; /* the plan of the latest failure that did, or "" */
 };

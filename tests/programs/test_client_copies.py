@@ -144,7 +144,7 @@ class Starts(CopiesCase):
         self.run_seed("--history", "history.edn")
         second_process = re.findall(r":time (\d+).*:type :ok", (self.folder / "history.edn").read_text())[3]
         said = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--until", f"{second_process}ns",
-                         "--exec", "c1: echo runs $(cat /proc/100/comm)", "--gdb", "c1", "--", "-nx", "-batch",
+                         "--exec", "c1: echo runs $(cat /proc/100/comm)", "--gdb", "c1:sh", "--", "-nx", "-batch",
                          "-ex", "break read", "-ex", "continue", "-ex", "reverse-continue", status=0).stdout
         self.assertIn("runs sh", said)
         self.assertEqual(len(re.findall(r"Breakpoint 1[.\d]*, ", said)), 2, said)
@@ -177,7 +177,7 @@ class Verdicts(CopiesCase):
         self.assertEqual(list(self.starts()), ["real: 'client-copies' is off"])
 
     def test_process_ids_and_times_are_not_blamed_either(self):
-        for start in ("id=$$", "id=$(date +%N)"):
+        for start in ("id=$$", "id=$(date +%s%2N)"):
             self.client(start=start, key=REPEATED)
             self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1)
 
@@ -194,6 +194,16 @@ class Verdicts(CopiesCase):
         self.client(key=REPEATED)
         self.assert_warns("octo-sim", "--replay", "lost.plan")
         self.assert_warns("octo-sim", "--verify", "lost.plan", "--tries", 1, status=4)
+
+    def test_the_age_of_a_copy_excuses_a_stall_but_no_loss(self):
+        clock = "IFS='. ' read -r s c _ </proc/uptime"
+        start, is_old = f"sleep 0.001; {clock}; began=$s$c", f"{clock}; [ $number = 1 ] && [ $(($s$c - began)) -gt 4 ]"
+        self.client(start=start, drops=f"{{ {is_old}; }}")
+        self.assertEqual(self.failing_run("consistency: lost")["vanished_failures"], {})
+        self.client(start=start)
+        script = self.folder / "client.sh"
+        script.write_text(script.read_text().replace("read -r op", f"read -r op; {is_old} && exit"))
+        self.assertIn("copies of clients: liveness", self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1))
 
     def test_a_repeated_id_hides_no_other_failure(self):
         self.client(drops='{ [ ! -e $id-$number ] || echo "octo: violated unique" >&2; : >$id-$number; }')

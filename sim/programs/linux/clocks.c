@@ -35,7 +35,7 @@ static void clock_rebase(struct computer *computer)
 uint64_t computer_clock(struct computer *computer)
 {
     struct octo_world *const world = computer->model->world;
-    uint64_t clock = BOOT_NS + world->now;
+    uint64_t clock = BOOT_NS + world->now - computer->clock_base_ns;
 
     if (computer->node != 0) {
         if (computer->clock_incarnation != world->hosts[computer->node].incarnation)
@@ -64,7 +64,7 @@ uint64_t computer_wall(struct computer *computer)
     const uint64_t clock = computer_clock(computer);
     const uint64_t offset = computer->node != 0 ? host_wall(world, &world->hosts[computer->node],
                                                             computer->clock_base_ns)
-                                                : WALL_START_NS;
+                                                : WALL_START_NS + computer->clock_base_ns;
 
     if (offset != computer->clock->wall_offset_ns) {
         computer->clock->wall_offset_ns = offset;
@@ -87,7 +87,7 @@ octo_time_ns computer_reaches(struct computer *computer, uint64_t clock)
     const uint64_t now = computer_clock(computer);
 
     if (computer->node == 0)
-        return octo_max_u64(clock, BOOT_NS + world->now + 1) - BOOT_NS;
+        return octo_max_u64(clock + computer->clock_base_ns, BOOT_NS + world->now + 1) - BOOT_NS;
     /* A thread that wakes too early waits again. */
     return host_clock_reaches(world, computer->node,
                               octo_min_u64(octo_max_u64(clock, now), now + 3600 * OCTO_SECOND) +

@@ -161,7 +161,8 @@ static void command_run(struct linux_model *model, uint32_t number, char *const 
     computer->incarnation++;
     computer->draws = 0;
     computer->lack_count = 0;
-    computer->disk_failed = computer->starting = false;
+    computer->disk_failed = false;
+    start_end(computer);
     computer->held_until = 0;
     (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);

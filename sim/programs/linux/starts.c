@@ -16,7 +16,7 @@
 /* The keys of draws count on from these after a start, however many it has used. */
 #define STEPS_AFTER    1000u
 #define DRAWS_AFTER    (1ull << 32)
-#define RETRY_NS       (3 * US)
+#define UNIQUE_NS      1001u /* between the clocks of two starts that are set back */
 #define WHY_BYTES      56u
 
 /* The start has seen this of the computer's own files, which later processes may change. */
@@ -153,15 +153,49 @@ static void first_end(const struct thread *thread, const char *obstacle, bool ha
 
 /* ---- Later starts ---------------------------------------------------------------------------- */
 
+/* Event loops and caches remember the monotonic time of the start, which is old in a copy. A real
+ * start that is to behave alike must see that time too. The time of day stays right. */
+static void clock_set_back(struct computer *computer)
+{
+    const octo_time_ns later = computer->start->present.began - computer->start->saved.began;
+
+    computer->clock_base_ns =
+        later - octo_min_u64(later, (uint64_t)computer->incarnation * UNIQUE_NS);
+    computer->clock->monotonic_ns -= computer->clock_base_ns;
+}
+
+/* A wait that has begun in the start has as long to go as it had then. */
+static void times_shift(const struct computer *computer, uint64_t monotonic_ns, uint64_t wall_ns)
+{
+    for (struct process *process = computer->processes; process != NULL; process = process->next) {
+        process->started_ns += monotonic_ns;
+        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+            const uint64_t ns = thread->deadline_is_wall ? wall_ns : monotonic_ns;
+            if (thread->deadline < OCTO_NEVER - ns)
+                thread->deadline += ns;
+        }
+    }
+}
+
+void start_end(struct computer *computer)
+{
+    if (!computer->starting)
+        return;
+    times_shift(computer, computer->clock_base_ns, 0);
+    computer->starting = false;
+    computer->clock_base_ns = 0;
+    (void)computer_wall(computer);
+}
+
 /* This is where a copy and a real start meet. A thread that waits just makes its call again. */
 static void threads_hold(struct computer *computer)
 {
     const struct client_start *const start = computer->start;
     const octo_time_ns taken = start->saved.now - start->saved.began;
 
-    computer->starting = false;
-    computer->held_until = start->present.began + taken + MARGIN_NS +
-                           octo_min_u64(taken / 8, MARGIN_MOST_NS) + real_starts.retry * RETRY_NS;
+    start_end(computer);
+    computer->held_until =
+        start->present.began + taken + MARGIN_NS + octo_min_u64(taken / 8, MARGIN_MOST_NS);
     computer->draws = DRAWS_AFTER;
     computer->clock->free_readings = 0;
     computer->next_port = start->first_port;
@@ -190,15 +224,13 @@ static void copy_make(struct computer *computer)
     }
     computer->next_id += start->saved.next_id - start->saved.first_id;
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        process->started_ns += later;
         process->id_shift = start->present.first_id - start->saved.first_id;
         for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
             thread->id_shift = process->id_shift;
-            if (thread->retry && thread->deadline < OCTO_NEVER - later)
-                thread->deadline += later;
             thread_enlist(thread);
         }
     }
+    times_shift(computer, later, later);
     threads_hold(computer);
 }
 
@@ -248,8 +280,11 @@ bool start_begin(struct computer *computer)
     template_check(computer);
     start->present = (struct progress){.began = model->world->now, .first_id = computer->next_id};
     start->first_port = computer->next_port;
-    if (start->state == TEMPLATE_READY)
-        computer->draws = 2 * DRAWS_AFTER * real_starts.retry;
+    if (start->state == TEMPLATE_READY && real_starts.variant != 0) {
+        computer->draws = 2 * DRAWS_AFTER * real_starts.variant;
+        if (real_starts.sets_clocks_back)
+            clock_set_back(computer);
+    }
     computer->starting = start->state != TEMPLATE_REFUSED;
     const bool fits = threads_have_space(model, start->template.thread_count);
     const bool copies = is_on && fits && start->state == TEMPLATE_READY;
@@ -267,7 +302,7 @@ bool start_begin(struct computer *computer)
 void start_pause(struct computer *computer)
 {
     if (computer->starting && computer->start->state == TEMPLATE_NONE)
-        computer->starting = false;
+        start_end(computer);
 }
 
 bool start_call(struct thread *thread, int64_t *result)
@@ -296,7 +331,7 @@ bool start_call(struct thread *thread, int64_t *result)
     const char *const obstacle = is_first ? template_save(thread) : NULL;
     *result = call_perform(thread);
     if (reads || start->present.points == POINTS_MAX || call_ended_start(thread, *result)) {
-        computer->starting = false;
+        start_end(computer);
         if (is_first)
             first_end(thread, obstacle, reads);
     }

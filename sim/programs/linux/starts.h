@@ -23,6 +23,8 @@
 /* start_begin returns true if it has made a copy, or ended the run. Otherwise the caller starts the
  * command. */
 bool start_begin(struct computer *computer);
+/* start_end ends a start, if there is one. It must precede a computer's next command. */
+void start_end(struct computer *computer);
 /* start_pause follows linux_pause. A first start then gives no template: its time would be wrong.
  */
 void start_pause(struct computer *computer);
