@@ -63,7 +63,7 @@ print('{"type":"ok","value":[]}')
 class CopiesCase(Case):
     def client(self, start=RANDOM, key=UNIQUE, drops="false", invoke="sh $OCTO_FILES/client.sh; exit", **keys):
         (self.folder / "client.sh").write_text(CLIENT.format(start=start, key=key, drops=drops))
-        self.scenario(workload="set", functions="add", clients=1, invoke=invoke, time="250ms", recovery="300ms", **keys)
+        self.scenario(workload="set", functions="add", clients=1, invoke=invoke, time="150ms", recovery="150ms", **keys)
 
     def printed(self, word):
         return re.findall(rf"\b{word} (.*)", self.output())
@@ -210,7 +210,7 @@ class Verdicts(CopiesCase):
         self.assertTrue(self.failing_run("consistency: lost")["vanished_failures"])
 
     def test_the_minimizer_does_not_end_at_a_repeated_id(self):
-        self.client(key=REPEATED, drops='{ printf x >>adds; read -r adds <adds; [ $adds = xxxxxxxx ]; }')
+        self.client(key=REPEATED, drops='{ printf x >>adds; read -r adds <adds; [ $adds = xxxxx ]; }')
         seed = self.failing_run("consistency: lost")["seed"]
         said = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-o", "short.plan", status=0).stderr
         self.assertIn("the search begins again", said)
