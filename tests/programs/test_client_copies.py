@@ -191,6 +191,7 @@ class Verdicts(CopiesCase):
         self.assertEqual(run["vanished_failures"], {})
         self.assertIn("copied", run["client_starts"])
         self.tool("octo-sim", "--verify", "lost.plan", status=1)
+        self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..3", "--jobs", 1, status=1)
         self.client(key=REPEATED)
         self.assert_warns("octo-sim", "--replay", "lost.plan")
         self.assert_warns("octo-sim", "--verify", "lost.plan", "--tries", 1, status=4)
