@@ -1,6 +1,7 @@
 """A hot reading of the time-stamp counter costs no stop, and its patch changes nothing else."""
 import json
 import re
+import signal
 import unittest
 
 from scenario import BUILD, Case
@@ -58,6 +59,11 @@ class Counter(Case):
         lines = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..4", "--json", status=0).stdout
         runs = [run for run in map(json.loads, lines.splitlines()) if "seed" in run and "hash" in run]
         self.assertEqual([run["hash"] for run in runs], [self.run_seed(seed=seed)["hash"] for seed in range(1, 5)])
+
+    def test_the_simulator_reads_its_own_clock_with_faults_blocked(self):
+        self.scenario(check="true", time="100ms")
+        self.addCleanup(signal.pthread_sigmask, signal.SIG_SETMASK, signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGSEGV]))
+        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--dump", 1, status=0)
 
     def test_the_debugger_stops_at_the_next_instruction(self):
         self.needs("gdb")

@@ -137,10 +137,14 @@ void processor_claim(bool cpuid_too)
 {
     const struct sigaction action = {.sa_sigaction = own_fault,
                                      .sa_flags = SA_SIGINFO | SA_ONSTACK};
+    sigset_t blocked;
 
     if (own_trap.on)
         return;
     host_examine();
+    /* The mask is inherited, and a fault that is blocked ends the process. */
+    if (sigprocmask(SIG_BLOCK, NULL, &blocked) != 0 || sigismember(&blocked, SIGSEGV) != 0)
+        return;
     if (!own_trap.ends_at_fork) /* The trap of rdtsc would outlast execve. */
         own_trap.ends_at_fork = pthread_atfork(NULL, NULL, processor_release) == 0;
     own_trap.on = own_trap.ends_at_fork && sigaction(SIGSEGV, &action, &own_trap.before) == 0;
