@@ -4,6 +4,7 @@
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/real_starts.h"
 
 #include <limits.h>
 
@@ -99,6 +100,8 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     }
     if (programs->folder != NULL && !programs->packs && strpbrk(programs->folder, "#\n\r") == NULL)
         fprintf(file, "folder %s\n", programs->folder);
+    if (real_starts.confirmed != 0)
+        fprintf(file, "confirmed %016" PRIx64 "\n", real_starts.confirmed);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     for (const char *line = programs->inputs; line != NULL && *line != '\0';
          line = strchr(line, '\n') + 1) {
@@ -156,6 +159,9 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
             wants = "rules wants 1, 2 or 3";
     } else if (strncmp(text, "folder ", 7) == 0) {
         plan_folder_recorded(plan, value);
+    } else if (strncmp(text, "confirmed ", 10) == 0) {
+        if (!plan_number(value, 16, UINT64_MAX, &real_starts.confirmed))
+            wants = "confirmed wants a hexadecimal trace hash";
     } else if (strncmp(text, "processor ", 10) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &processor))
             wants = "processor wants a hexadecimal digest";

@@ -53,6 +53,15 @@ static const char *why_of(const struct octo_verdict *verdict)
     return verdict->property != OCTO_PROPERTY_NONE ? verdict->why : verdict->undecided_why;
 }
 
+/* To a copy, its start has taken very long. That excuses no wrong answer and no crash of a node,
+ * but a client may well give up after it. */
+static bool is_wrong_at_any_age(const struct octo_verdict *verdict)
+{
+    return verdict->property == OCTO_PROPERTY_CRASH ||
+           verdict->property == OCTO_PROPERTY_CONSISTENCY ||
+           verdict->property == OCTO_PROPERTY_LINEARIZABLE;
+}
+
 /* ---- In a child ------------------------------------------------------------------------------ */
 
 static struct octo_world *world_repeat(const struct octo_world *original,
@@ -77,13 +86,7 @@ static struct octo_world *world_repeat(const struct octo_world *original,
 static _Noreturn void real_run(const struct octo_world *original, uint32_t variant,
                                struct answer_of_child *answer)
 {
-    const enum octo_property property = run_of(original)->verdict.property;
-
-    /* To a copy, its start has taken very long. That excuses no wrong answer and no crash of a
-     * node, but a client may well give up after it. */
-    real_starts.sets_clocks_back = property == OCTO_PROPERTY_CRASH ||
-                                   property == OCTO_PROPERTY_CONSISTENCY ||
-                                   property == OCTO_PROPERTY_LINEARIZABLE;
+    real_starts.sets_clocks_back = is_wrong_at_any_age(&run_of(original)->verdict);
     real_starts.variant = variant;
     run_of(original)->programs->starts_really = true;
     const struct programs_run *const run = run_of(world_repeat(original, NULL));
@@ -136,14 +139,26 @@ static void child_await(pid_t child)
         cost_account->confirmed_ns += cost_total_ns() - before_ns;
 }
 
-/* The answer is that of variant 0, which `client-copies: off` repeats, unless another shows the
- * same failure as the copies. */
+/* Any failure with real starts is the program's. Variant 0 comes first, because `client-copies:
+ * off` repeats it. */
+static uint32_t answer_rank(const struct octo_verdict *copied, const struct octo_verdict *real,
+                            uint32_t variant)
+{
+    const bool fails = real->property != OCTO_PROPERTY_NONE &&
+                       (variant == 0 || !is_wrong_at_any_age(copied) || is_wrong_at_any_age(real));
+
+    return (fails ? 2u : 0u) + (variant == 0 ? 1u : 0u);
+}
+
+/* The answer is the failure of the copies if a variant shows it, and else that of the highest rank.
+ */
 static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     const size_t count = real_starts.makes_no_retry ? 1 : sizeof variants / sizeof variants[0];
     char real[OCTO_SIGNATURE_BYTES] = "";
+    uint32_t highest = 0;
 
     latest.hash = world->hash;
     latest.answer = (struct answer_of_child){.given = false};
@@ -160,8 +175,11 @@ static void answer_get(const struct octo_world *world, const char *signature)
         if (!shared->given)
             break;
         signature_of(&shared->verdict, real);
-        if (i == 0 || variants[i] == 0 || strcmp(real, signature) == 0)
+        const uint32_t rank = answer_rank(&run_of(world)->verdict, &shared->verdict, variants[i]);
+        if (rank >= highest || strcmp(real, signature) == 0) {
             latest.answer = *shared;
+            highest = rank;
+        }
     }
     (void)munmap(shared, sizeof *shared);
 }
@@ -186,10 +204,8 @@ static bool is_confirmed(const struct octo_world *world, const char *signature)
 {
     if (real_starts.confirms != CONFIRM_NEW)
         return real_starts.confirms == CONFIRM_NONE;
-    if (real_starts.is_confirmed != NULL &&
-        real_starts.is_confirmed(real_starts.context, signature))
-        return true;
-    return world->plan != NULL && strcmp(world->plan->source.expect, signature) == 0 &&
+    return world->plan != NULL && world->hash == real_starts.confirmed &&
+           strcmp(world->plan->source.expect, signature) == 0 &&
            run_of(world)->programs->changes == NULL && environment_given.count == 0;
 }
 
@@ -209,8 +225,10 @@ void failure_confirm(const struct octo_world *world)
     if (is_new)
         answer_get(world, signature);
     signature_of(&latest.answer.verdict, real);
-    if (strcmp(real, signature) == 0)
+    if (strcmp(real, signature) == 0) {
+        real_starts.confirmed = world->hash;
         return;
+    }
     plan_keep(world, real_starts.vanished);
     observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
     run->verdict = latest.answer.verdict;

@@ -12,16 +12,14 @@
 
 struct real_starts {
     enum {
-        /* A signature is confirmed once: by the run that a plan with unchanged inputs has recorded,
-         * or by an earlier one, as `is_confirmed` says. */
-        CONFIRM_NEW = 0,
+        CONFIRM_NEW = 0, /* all but the run `confirmed`, if its plan has unchanged inputs */
         CONFIRM_ALL,
         CONFIRM_NONE, /* The caller confirms its result. */
     } confirms;
-    bool (*is_confirmed)(const void *context, const char *signature); /* may be NULL */
-    const void *context;
-    bool
-        is_silent; /* A failure that vanishes leaves neither a plan nor a line on standard error. */
+    /* The trace hash of the latest run whose failure was confirmed, or 0. Plans store it. A
+     * signature would not do, because a repeated ID may give that of a real failure. */
+    uint64_t confirmed;
+    bool is_silent; /* A failure that vanishes leaves neither a plan nor a warning. */
     bool makes_no_retry;
     /* These are for the run that confirms. Each variant gives real starts other random bytes. In
      * all but 0, they may see the monotonic clock of the first start, as copies have. */

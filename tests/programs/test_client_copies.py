@@ -210,6 +210,35 @@ class Verdicts(CopiesCase):
         self.client(drops='{ [ ! -e $id-$number ] || echo "octo: violated unique" >&2; : >$id-$number; }')
         self.assertTrue(self.failing_run("consistency: lost")["vanished_failures"])
 
+    def test_a_known_failure_vouches_for_no_other_seed(self):
+        """Every seed loses values with copies, but only some do with real starts."""
+        self.client(key=REPEATED, drops="[ $DROPS = $number ]", more="vary:\n  DROPS: [3, 4]\n")
+        (self.folder / "known").write_text("consistency: lost\n")
+        for group in self.seeds_until("a correct seed after a failing one"):
+            words = "--scenario", "test.yaml", "--seeds", f"{16 * group}..{16 * group + 1}", "--known", "known"
+            runs = [json.loads(line) for line in self.tool("octo-sim", *words, "--json", status=0).stdout.splitlines()[:2]]
+            if [run["vary"]["DROPS"] for run in runs] == ["3", "4"]:
+                break
+        self.assertEqual([run["verdict"] for run in runs], ["broken", "ok"])
+        self.assertIn(f"vanished-{runs[1]['seed']}-", self.assert_warns("octo-farm", *words, "--jobs", 1))
+
+    def test_a_plan_vouches_only_for_its_own_run(self):
+        self.client(key=REPEATED, drops="[ $1 = $number ]", invoke="sh $OCTO_FILES/client.sh 3")
+        self.failing_run("consistency: lost", "--record", "lost.plan")
+        plan = self.folder / "lost.plan"
+        self.assertIn('"confirming_ns":0,', self.tool("octo-sim", "--replay", plan, "--cost", "--json", status=1).stdout)
+        plan.write_text(plan.read_text().replace("client.sh 3", "client.sh 4"))
+        self.assert_warns("octo-sim", "--replay", plan)
+
+    def test_a_failure_in_any_run_with_real_starts_counts(self):
+        drops = '{ [ ! -e $id-$number ] || echo "octo: violated unique" >&2; : >$id-$number; [ ${id#0} != $id ]; }'
+        for seed in self.seeds_until("a loss that needs other IDs than those without copies"):
+            self.client(drops=drops, **{"client-copies": "off"})
+            passes = self.run_seed(seed=seed)["verdict"] == "ok"
+            self.client(drops=drops)
+            if passes and self.run_seed(seed=seed)["signature"] == "consistency: lost":
+                break
+
     def test_the_minimizer_does_not_end_at_a_repeated_id(self):
         self.client(key=REPEATED, drops='{ printf x >>adds; read -r adds <adds; [ $adds = xxxxx ]; }')
         seed = self.failing_run("consistency: lost")["seed"]

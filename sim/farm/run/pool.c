@@ -8,7 +8,6 @@
 #include "sim/farm/run/backlog.h"
 #include "sim/farm/run/cpus.h"
 #include "sim/base/host_limits.h"
-#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -122,37 +121,6 @@ static void finish(struct octo_world *world, void *exchange)
     sim_outcome_finish(&result->outcome, world, &result->pairs);
 }
 
-/* A worker confirms each signature of a scenario with real starts of clients only once, or again
- * for a lower seed, which the report would show. Its checkpoints share this. */
-#define CONFIRMED_SLOTS 1024u
-struct confirmed {
-    uint64_t scenario, seed; /* of the present run */
-    struct confirmed_slot {
-        uint64_t name, seed;
-    } slots[CONFIRMED_SLOTS];
-};
-
-static bool is_confirmed(const void *context, const char *signature)
-{
-    const struct confirmed *const confirmed = context;
-    const uint64_t name = octo_hash(signature, strlen(signature), confirmed->scenario);
-    const struct confirmed_slot *const slot = &confirmed->slots[name % CONFIRMED_SLOTS];
-
-    return slot->name == name && slot->seed < confirmed->seed;
-}
-
-static void confirmed_add(struct confirmed *confirmed, const struct octo_verdict *verdict)
-{
-    char signature[OCTO_SIGNATURE_BYTES];
-
-    if (verdict->property == OCTO_PROPERTY_NONE)
-        return;
-    octo_sim_signature(verdict, signature);
-    const uint64_t name = octo_hash(signature, strlen(signature), confirmed->scenario);
-    if (!is_confirmed(confirmed, signature))
-        confirmed->slots[name % CONFIRMED_SLOTS] = (struct confirmed_slot){name, confirmed->seed};
-}
-
 static bool run_task(const struct pool *pool, const struct sim_block *block,
                      struct checkpoints *cache, struct command_kinds *kinds,
                      struct farm_result *result)
@@ -196,16 +164,11 @@ static void work(void *context, uint32_t number, int socket)
                                       .runner = &pool->runners[number]});
     (void)setrlimit(RLIMIT_CORE, &none);
     coverage_images_renew();
-    struct confirmed *const confirmed = sim_shared_map(sizeof *confirmed);
-    real_starts = (struct real_starts){.is_confirmed = is_confirmed, .context = confirmed};
-    if (cache == NULL || confirmed == NULL || !map_largest(pool->arguments, &block))
+    if (cache == NULL || !map_largest(pool->arguments, &block))
         _exit(SIM_EXIT_HARNESS);
     while (sim_worker_receive(socket, &result.task, sizeof result.task)) {
-        confirmed->scenario = result.task.scenario;
-        confirmed->seed = result.task.seed;
         if (!run_task(pool, &block, cache, &pool->kinds[number], &result))
             _exit(SIM_EXIT_HARNESS);
-        confirmed_add(confirmed, &result.outcome.result.verdict);
         result.ending = ending_of(&result.outcome);
         if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
             too_large(&result, &block);

@@ -136,7 +136,8 @@ static uint64_t remedy_amount(const struct summary *summary, const struct remedy
 static void summarize(struct summary *summary)
 {
     static const struct remedy known = {.cause = "confirming failures",
-                                        .advice = "list those that you know in a file for --known"};
+                                        .advice = "list those that you know in a file for --known; "
+                                                  "if most seeds fail, set 'client-copies: off'"};
     const uint64_t total_ns = cost_total_ns() - cost_account->opened_ns;
 
     for (size_t table = 0; table < COST_TABLES; table++)

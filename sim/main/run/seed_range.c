@@ -144,17 +144,6 @@ static bool run(struct many *many, const struct octo_sim_options *options)
     return true;
 }
 
-static bool is_no_news(const void *context, const char *signature)
-{
-    const struct sim_groups *const groups = context;
-
-    for (uint32_t i = 0; i < groups->count; i++) {
-        if (strcmp(groups->groups[i].signature, signature) == 0)
-            return true;
-    }
-    return sim_known_lists(&groups->known, signature, NULL);
-}
-
 static bool had_copies(const struct sim_outcome *outcome)
 {
     uint32_t count;
@@ -316,10 +305,7 @@ static enum sim_exit run_and_sum(void *context)
     if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */
         (void)sim_crash_settle(&many->outcome);
     kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
-    real_starts.is_confirmed = is_no_news;
-    real_starts.context = &many->groups;
     const bool good = run_all(many);
-    real_starts.is_confirmed = NULL;
     kinds_watch(NULL);
     progress_clear(many);
     checkpoints_destroy(many->cache);

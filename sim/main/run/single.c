@@ -13,7 +13,6 @@
 #include "sim/main/run/trace_output.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/real_starts.h"
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
@@ -200,8 +199,6 @@ static int run(void *context)
     struct sim_outcome outcome;
 
     const uint64_t begin = sim_clock_ns();
-    if (sim_confirm_asked()) /* The process that asks has made the run with real starts. */
-        real_starts.confirms = CONFIRM_NONE;
     octo_plan_record(recording);
     struct octo_world *world = world_make(single);
     if (world == NULL) {
