@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Searches the distributed systems of examples/programs, and prints the figures of docs/findings.md.
 
-A case is the name of a folder there, or an entry of published.toml or unmasked.toml, which is a folder with a few
-edits. It is copied to BUILD/suite/CASE, and its seeds are run in order until it has had its CPU time. The search for a
-published fault ends when that is found; one without edits is a part of its folder's search. BUILD/suite/CASE.ndjson
-keeps the results, so a search goes on where it stopped, unless its files have changed.
+A case is the name of a folder there, or an entry of published.toml, which is a folder with a few edits. It is copied
+to BUILD/suite/CASE, and its seeds are run in order until it has had its CPU time. The search of a folder goes around
+its known defects, and that for a published fault ends when it is found. BUILD/suite/CASE.ndjson keeps the results, so
+a search goes on where it stopped, unless its files have changed.
 """
 import argparse
 import fnmatch
@@ -19,6 +19,7 @@ from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parent.parent / "examples/programs"
+FINDINGS = EXAMPLES / "findings/clusters"
 GROUP = 16  # These seeds share a start.
 SAFE_SECONDS, PUBLISHED_SECONDS = 1800, 900
 GUESSED_RUN_SECONDS = 15
@@ -29,8 +30,7 @@ Batch = dict[str, Any]  # One command: the digest of the files, its CPU seconds,
 
 def cases_read() -> dict[str, Case]:
     folders = sorted(path.stem for path in EXAMPLES.glob("*/*.yaml") if path.stem == path.parent.name)
-    published, unmasked = (tomllib.loads((HERE / f"{name}.toml").read_text()) for name in ("published", "unmasked"))
-    return published | {name: {"folder": name} for name in folders} | unmasked
+    return tomllib.loads((HERE / "published.toml").read_text()) | {name: {"folder": name} for name in folders}
 
 
 def files_of(case: Case) -> dict[str, str]:
@@ -46,6 +46,12 @@ def files_of(case: Case) -> dict[str, str]:
     return files
 
 
+def defects_of(name: str) -> str:
+    """Returns the text of a folder's file for --known, with absolute paths."""
+    path = FINDINGS / f"{name}.known"
+    return path.read_text().replace("\navoid ", f"\navoid {FINDINGS}/") if path.exists() else ""
+
+
 def cpu_seconds() -> float:
     return os.times().children_user + os.times().children_system
 
@@ -53,9 +59,9 @@ def cpu_seconds() -> float:
 class Search:
     def __init__(self, build: pathlib.Path, name: str, case: Case) -> None:
         self.build, self.name, self.case, self.files = build, name, case, files_of(case)
-        self.folder = build / "suite" / (name if "edits" in case or "client" in case else case["folder"])
+        self.folder = build / "suite" / name
         self.log = self.folder.with_suffix(".ndjson")
-        self.digest = hashlib.sha256(json.dumps(self.files).encode()).hexdigest()[:16]
+        self.digest = hashlib.sha256(json.dumps([self.files, defects_of(name)]).encode()).hexdigest()[:16]
         lines = self.log.read_text().splitlines() if self.log.exists() else []
         self.batches: list[Batch] = [batch for batch in map(json.loads, lines) if batch["files"] == self.digest]
 
@@ -85,7 +91,7 @@ class Search:
         cost = self.seconds() / len(self.runs()) if self.batches else GUESSED_RUN_SECONDS
         count = min(GROUP - done % GROUP, 1 + int((limit - self.seconds()) / cost))
         known = self.folder.with_suffix(".known")
-        known.write_text("".join(f"{signature}\n" for signature in self.failures()))
+        known.write_text(defects_of(self.name) + "".join(f"{signature}\n" for signature in self.failures()))
         command = [str(self.build / "tools/octo-sim"), "--scenario", str(self.folder / f"{self.case['folder']}.yaml"),
                    "--seeds", f"{done + 1}..{done + count}", "--known", str(known), "--json"]
         begin = cpu_seconds()
