@@ -229,8 +229,15 @@ __attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
 enum plan_answer world_planned(struct octo_world *world, const struct octo_key *key, uint64_t *bits,
                                uint8_t *fault)
 {
+    const struct plan_entry *const entry = current.entry;
+    const uint32_t recorded = current.recorded;
     const struct plan_slot *line = plan_asked(world, key);
 
+    /* An aim has no values, and may come between another decision and those of that one. */
+    if (key->purpose == OCTO_DECIDE_AIMED) {
+        current.entry = entry;
+        current.recorded = recorded;
+    }
     if (line != NULL) {
         *bits = line->bits;
         *fault = line->fault;

@@ -232,6 +232,13 @@ class Aims(Case):
         replay = self.tool("octo-sim", "--replay", "seed.plan", "--strict", "--json")
         self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"])
 
+    def test_a_disk_error_that_may_get_a_tie_keeps_its_variant(self):
+        self.cluster(["disk-write-error: 50%"], nodes=1, time="1s", node="while sleep .1; do echo 12345678 >>log; done")
+        for seed in 10, 13:
+            self.assert_replays(seed)
+            lines = re.findall(r"(?m)^disk .*disk-write-error.*", (self.folder / "seed.plan").read_text())
+            self.assertEqual({"how=" in line for line in lines}, {True})
+
     def test_a_fault_that_is_tied_to_an_action_is_replayed_and_minimized(self):
         self.cluster(["kill: on", "move: 50%"], nodes=2, time="8s",
                      node="[ ! -e danger ] || echo octo: violated interrupted; exec sleep 1000",
