@@ -69,7 +69,8 @@ static bool abandon_check(struct queue *queue, uint32_t op, bool duplicates)
 }
 
 /* Marks and counts the elements that were abandoned before the last dequeue began, and never
- * dequeued. `first` gets the first such operation. */
+ * dequeued. `first` gets the first such operation. A broker may deliver an element before it has
+ * stored it, so only the acknowledgement of an enqueue is a promise. */
 static uint32_t abandoned_mark(struct queue *queue, struct last_read last, uint32_t *first)
 {
     const struct checker *const checker = &queue->checker;
@@ -79,9 +80,10 @@ static uint32_t abandoned_mark(struct queue *queue, struct last_read last, uint3
         const struct octo_op *const op = &checker->ops[i];
         if (!delivers(op, OCTO_OP_ABANDON) || op->completed > checker->ops[last.op].invoked)
             continue;
-        struct item *const item =
-            &queue->items[octo_numbering_find(&queue->elements.numbering, op->result)];
-        if (item->dequeues > 0 || item->abandoned)
+        const uint32_t number = octo_numbering_find(&queue->elements.numbering, op->result);
+        struct item *const item = &queue->items[number];
+        if (item->dequeues > 0 || item->abandoned ||
+            queue->elements.items[number].acknowledged == OCTO_OP_NEVER)
             continue;
         item->abandoned = true;
         if (count++ == 0)

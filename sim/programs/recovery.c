@@ -81,6 +81,20 @@ bool recovery_goes_on(const struct octo_world *world)
     return wanted && world->now < stage_end(world);
 }
 
+/* A bank is right to refuse an overdraft. So an account that may lack the amount is passed over,
+ * unless all may. */
+static struct generated_op write_choose(const struct octo_world *world)
+{
+    const int64_t *const low = recovery_of(world)->reads.bank.low;
+
+    for (uint32_t passed = 0;; passed++) {
+        const struct generated_op op = generator_write(generator_of(world));
+        if (op.function != FUNCTION_TRANSFER || passed == GENERATED_ACCOUNTS ||
+            GENERATED_BALANCE + low[op.from] >= op.parts[0].value)
+            return op;
+    }
+}
+
 struct generated_op recovery_next(struct octo_world *world, octo_node_id id)
 {
     struct recovery *const recovery = recovery_of(world);
@@ -92,7 +106,7 @@ struct generated_op recovery_next(struct octo_world *world, octo_node_id id)
     node->repeats = false;
     node->busy = true;
     struct generated_op op = recovery->stage == STAGE_WRITE
-                                 ? generator_write(generator_of(world))
+                                 ? write_choose(world)
                                  : final_reads_next(&recovery->reads, node->position);
     if (op.function == FUNCTION_CAS && !node->has_read)
         op = generated_op_of(FUNCTION_READ, 0, 0);

@@ -82,6 +82,8 @@ HISTORIES = [
     ("a transfer of the leadership", op("transfer", "n2", process="admin") + op("read"), [], "ok"),
     ("a redelivery", ABANDONED + op("abandon", None, 1) + op("dequeue", None, 1) + op("dequeue"), [], "ok"),
     ("no redelivery", ABANDONED + op("dequeue"), ["--duplicates"], "not-redelivered"),
+    ("a delivery before the element was stored",
+     op("enqueue", 2) + op("dequeue", None, 2) + op("enqueue", 1, outcome="info") + op("abandon", None, 1) + op("dequeue"), [], "ok"),
     ("no dequeue after an abandon", ABANDONED, [], "undecided"),
     ("an abandon excuses nothing", op("enqueue", 1) + op("abandon", outcome="info") + op("dequeue"), [], "lost"),
     ("a delivery after the acknowledgement", ABANDONED + op("dequeue", None, 1) + op("abandon", None, 1), [], "duplicated"),

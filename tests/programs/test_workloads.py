@@ -134,6 +134,13 @@ class Banks(Workloads):
                 run = json.loads(self.tool("octo-sim", "--replay", "hand.plan", "--json").stdout)
                 self.assertRegex(run["signature"] or run["verdict"], f"^{signature or 'ok'}$", run["why"])
 
+    def test_empty_accounts_do_not_fail_the_recovery(self):
+        self.served("bank", nodes=1, clients=1, recovery="500ms")
+        for rich in 0, 4:
+            self.plan(*(f'op command="transfer {account} {rich} {amount}"'
+                        for account in range(8) if account != rich for amount in (64, 32, 4, 2, 1)))
+            self.tool("octo-sim", "--replay", "hand.plan", status=0)
+
     def test_transfers_alone_are_no_pass(self):
         self.shell("""case $op in *transfer*) echo '{"type":"ok"}';; *) echo '{"type":"fail"}';; esac""", "bank",
                    more="oracles:\n  liveness: off\n")
