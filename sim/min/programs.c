@@ -323,6 +323,7 @@ void min_programs(struct min_search *search)
     if (plan_operations(best) > 0)
         min_workload_guess(search);
     faults_cut(search);
+    const uint32_t operations = plan_operations(best);
     min_messages_float(search);
     min_effort_bound(search, min_faults(best) > 0 ? OPERATIONS_RUNS : ALONE_RUNS);
     min_cuts(search, true);
@@ -335,6 +336,10 @@ void min_programs(struct min_search *search)
         small_changes(search);
         min_round_times(search);
     }
+    /* Cuts spare the last fault, which only an operation that has gone may have needed. */
+    search->effort_ends = 0;
+    if (plan_operations(best) < operations)
+        min_tail_cut(search);
     min_effort_bound(search, SMALL_RUNS);
     min_programs_losses(search);
     search->effort_ends = 0;

@@ -369,6 +369,19 @@ class Plans(Workloads):
         lines = re.findall(r"^(op|crash) ", (self.folder / "min.plan").read_text(), re.M)
         self.assertEqual(lines, ["crash", "op"])
 
+    def test_the_last_fault_goes_with_the_operation_that_needed_it(self):
+        """The check fails if 702 was added and 701 is missing, so the kill only undoes the first add."""
+        invoke = "$OCTO_FILES/workloads invoke"
+        self.served("set", "forgets", nodes=1, clients=1, recovery="500ms", invoke=f"tee -a ops | {invoke}",
+                    check=f"if grep -q 702 ops; then grep -m1 read ops | {invoke} | grep -q 701; fi",
+                    more="oracles:\n  consistency: off\n")
+        adds = 'op time=100ms command="add 701"', 'op time=350ms command="add 702"'
+        self.plan(*adds)
+        self.tool("octo-sim", "--replay", "hand.plan", status=0)
+        self.plan("crash by=n1 time=200ms fault=kill down=50ms", *adds)
+        self.tool("octo-min", "hand.plan", "--for", 0, "-o", "min.plan", status=0)
+        self.assertEqual(re.findall(r"^(op|crash) ", (self.folder / "min.plan").read_text(), re.M), ["op"])
+
     def test_a_farm_groups_by_anomaly(self):
         self.served("lock", "shares", time="300ms")
         last = self.failing_run("consistency: two-holders")["seed"] + 2
