@@ -2,7 +2,7 @@
  *
  *     rate 19/20 succeeded=2 plan=5d41402abc4b2a76
  *     cites 1 begun on-time delivered written
- *     window 12ms after n3 prints 'asking for a snapshot'
+ *     window 12ms after n3 prints 'copying the state'
  *
  * The released struct octo_plan has no space for them, so they are kept with the plan's programs,
  * which its copies share. The digest says for which of those they hold. It also keeps a plan from
