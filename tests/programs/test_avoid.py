@@ -163,11 +163,17 @@ class Searches(Avoiding):
         self.system("echo fatal: no config; exit 1")
         (self.folder / "old.yaml").write_text((self.folder / "test.yaml").read_text().replace("name: test", "name: old"))
         for limits, status in ("", 1), ("; scenario old", 1), (" ; scenario old, t*", 0):
-            self.avoid(LOSS, limits=limits)
+            self.avoid(LOSS, limits=limits + "; faults none")
             (self.folder / "a.plan").write_text((self.folder / "a.plan").read_text().replace("test.yaml", "old.yaml"))
             counts = self.search(seeds="1..2", status=status)[2]
             self.assertEqual(("no seed avoids" in self.notes, "a.plan: failures though avoided" in counts),
                              (status == 1, status == 0))
+
+    def test_a_line_does_not_excuse_a_run_without_such_a_fault(self):
+        self.system("echo fatal: no config; exit 1")
+        self.avoid(LOSS)
+        self.search(seeds="1..2", status=1)
+        self.farm("db", "--known", "known", seeds="1..2", status=1)
 
     def test_bad_lines(self):
         self.system(IDLE)

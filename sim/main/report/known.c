@@ -171,6 +171,46 @@ static bool plan_applies(const struct sim_known_plan *plan, const char *at, cons
     return limited ? holds : strcmp(plan->scenario, scenario) == 0;
 }
 
+/* A run without a fault like the one that the plan needs has met another defect, or another way to
+ * it. This returns the limit that says so. Runs do not count actions and the like as faults. */
+static const char *limit_implied(const struct avoidance *rule)
+{
+    const bool loses_power = rule->rule == AVOID_LOSS || rule->rule == AVOID_OPERATION;
+
+    switch (loses_power ? AVOIDED_POWER_LOSS : rule->fault) {
+    case AVOIDED_POWER_LOSS:
+    case AVOIDED_CRASH:
+    case AVOIDED_SHUTDOWN:
+        return "; faults power-loss, kill, terminate, crash-*";
+    case AVOIDED_PAUSE:
+    case AVOIDED_PARTITION:
+        return "; faults partition-*, node-*, pause";
+    case AVOIDED_FULL_DISK:
+    case AVOIDED_SLOW_DISK:
+    case AVOIDED_WIPE:
+    case AVOIDED_ROT:
+        return "; faults disk-*";
+    case AVOIDED_ACTION:
+    case AVOIDED_RELEASE:
+    case AVOIDED_CLIENT:
+    case AVOIDED_COUNT:
+        break;
+    }
+    return "";
+}
+
+static bool limits_faults(const char *at)
+{
+    char word[WORD_BYTES];
+
+    while ((at = strchr(at, ';')) != NULL) {
+        at++;
+        if (word_next(&at, word) && strcmp(word, "faults") == 0)
+            return true;
+    }
+    return false;
+}
+
 static void rule_give(struct programs *programs, const struct avoidance *rule, const char *path)
 {
     if (programs->avoided == NULL)
@@ -319,7 +359,8 @@ static bool matches(const struct sim_known *known, const struct sim_known_entry 
         return text_matches(entry->text, signature, run);
     return run != NULL && sim_signatures_equal(plan->rule.signature, signature) &&
            plan_applies(plan, entry->text, run->scenario) &&
-           limits_hold(entry->text + strcspn(entry->text, ";"), run);
+           limits_hold(entry->text + strcspn(entry->text, ";"), run) &&
+           (limits_faults(entry->text) || limits_hold(limit_implied(&plan->rule), run));
 }
 
 bool sim_known_lists(const struct sim_known *known, const char *signature,
