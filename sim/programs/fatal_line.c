@@ -10,6 +10,7 @@
 #define RETRY_NS    (5 * OCTO_MS)      /* An error that recurs after this long was survived. */
 #define LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define RUST_PANIC  "panicked at "
+#define CARGO_CACHE "/registry/src/"
 
 static bool begins(const char *text, const char *prefix)
 {
@@ -109,18 +110,32 @@ static void message_unquote(char *text)
     *close = ' ';
 }
 
+/* The place of a panic in a crate begins with Cargo's folder, which depends on who has built the
+ * program. Returns the size of that folder, or 0. */
+static size_t cargo_folder_size(const char *place)
+{
+    const char *const registry = strstr(place, CARGO_CACHE);
+    const char *const end = registry != NULL ? strchr(registry + strlen(CARGO_CACHE), '/') : NULL;
+
+    return *place == '/' && end != NULL && end < place + strcspn(place, " ")
+               ? (size_t)(end + 1 - place)
+               : 0;
+}
+
 static void line_name(const struct log_line *line, char name[FATAL_NAME_BYTES])
 {
-    size_t head = line->message;
+    size_t from = 0, head = line->message;
     char message[LOG_TEXT_BYTES];
 
+    name[0] = '\0';
     if (begins(line->text, RUST_PANIC)) { /* Its place follows or, in old releases, its message. */
         head = strlen(RUST_PANIC);
+        name_append(name, line->text, head);
+        from = head + cargo_folder_size(line->text + head);
         head += line->text[head] == '\'' ? 1 : strcspn(line->text + head, " ");
         head += line->text[head] == ' ';
     }
-    name[0] = '\0';
-    name_append(name, line->text, head);
+    name_append(name, line->text + from, head - from);
     (void)snprintf(message, sizeof message, "%s", line->text + head);
     message_unquote(message);
     message_append(name, message);

@@ -81,6 +81,9 @@ Test(fatal_line, a_name_has_the_cause_without_the_details)
         {"unknown key: apple", "unknown key"},
         {"java.io.IOException: The epoch, f is old", "java.io.IOException: The epoch"},
         {"thread 'main' panicked at src/log.rs:2:5:\ntorn entry", "panicked at src/log.rs:#:#: torn entry"},
+        {"thread 'main' (102) panicked at /home/ada/.cargo/registry/src/index-1f/store-4.1.0/src/log.rs:2:5:\ntorn entry",
+         "panicked at store-#.#.#/src/log.rs:#:#: torn entry"},
+        {"thread 'main' panicked at /a.rs:2:5:\ncannot read /registry/src/a/b", "panicked at /a.rs:#:#: cannot read"},
         {"panic: runtime error: index out of range [3]\ngoroutine 1 [running]:\npanic({0x1})\n /go/panic.go:1\n"
          "a.org/store/log.(*Log).at(0x1, 0x2)\n /a.go:1\nmain.main()",
          "panic: runtime error: index out of range in log.(*Log).at"},
