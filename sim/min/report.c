@@ -65,6 +65,9 @@ static void rate_write(FILE *out, const struct plan_rate *rate)
         fprintf(out, "  fails under %u of %u other schedules\n", rate->failed, rate->tries);
     else
         fputs("  the search stopped before it measured the rate that --verify needs\n", out);
+    if (rate != NULL && rate->failed > 0 && 2 * rate->failed < rate->tries)
+        fprintf(out, "  --verify will need %u tries; a wait for a rarer event may raise the rate\n",
+                plan_rate_needs(rate));
 }
 
 static void report_json(FILE *out, const struct min_search *search, const struct summary *summary)
