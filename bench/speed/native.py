@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -88,11 +89,23 @@ def cluster_run(folder: pathlib.Path, run: dict[str, Any]) -> dict[str, float]:
     return {"seconds": cpu_seconds(), "acked": acked, "elapsed": time.monotonic() - origin}
 
 
-def compare(side: Side, system: str, seed: int) -> None:
+def faultless_copy(examples: pathlib.Path, system: str, home: pathlib.Path) -> pathlib.Path:
+    """`--faults none` would leave the kinds that the scenario names."""
+    shutil.copy(examples / "install", home)
+    shutil.copytree(examples / system, home / system)
+    scenario = home / system / f"{system}.yaml"
+    scenario.write_text(re.sub(r"(?m)^faults:\n(  .*\n)+", "", scenario.read_text()))
+    return home
+
+
+def compare(build: pathlib.Path, system: str, seed: int) -> None:
     flags = ("--seed", str(seed), "--faults", "none")
-    simulated = side.simulate(system, *flags)
-    run = simulated["runs"][0]
     with tempfile.TemporaryDirectory() as home:
+        side = Side("simulated", build, faultless_copy(examples_of(build), system, pathlib.Path(home)))
+        simulated = side.simulate(system, *flags)
+        run = simulated["runs"][0]
+        if run["verdict"] != "ok" or any(run["faults"].values()):
+            raise SystemExit(f"this run fails, or has faults: {run}")
         side.simulate(system, *flags, "--trace", f"{home}/trace")
         real = json.loads(subprocess.check_output(
             [*ISOLATED, sys.executable, os.path.abspath(__file__), INSIDE, str(side.examples / system), json.dumps(run)],
@@ -112,7 +125,7 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=1)
     given = parser.parse_args()
     for system in [given.only] if given.only else SERVES:
-        compare(Side("simulated", given.build, examples_of(given.build)), system, given.seed)
+        compare(given.build, system, given.seed)
 
 
 if __name__ == "__main__":
