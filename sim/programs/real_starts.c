@@ -239,7 +239,7 @@ void failure_confirm(const struct octo_world *world)
     if (is_new && !real_starts.is_silent)
         fprintf(stderr,
                 "%s: warning: %s fails only with copies of clients: %s: %s; copies repeat the "
-                "random IDs "
+                "random IDs and the times "
                 "of the first start, and 'client-copies: off' turns them off\n",
                 program_invocation_short_name, real_starts.vanished,
                 copied.property != OCTO_PROPERTY_NONE ? octo_property_text(copied.property)
