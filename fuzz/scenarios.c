@@ -46,6 +46,7 @@ void section_free(struct programs *programs)
         texts_free(programs->vary.variables[i].settings, VARY_VALUES_MAX);
     free(programs->images_paths);
     free(programs->ignored);
+    free(programs->file);
     free(programs->folder);
     free(programs->changes);
     free(programs->place.plan);
