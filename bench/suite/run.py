@@ -22,7 +22,7 @@ EXAMPLES = HERE.parent.parent / "examples/programs"
 FINDINGS = EXAMPLES / "findings/clusters"
 GROUP = 16  # These seeds share a start.
 SAFE_SECONDS, PUBLISHED_SECONDS = 1800, 900
-GUESSED_RUN_SECONDS = 15
+GUESSED_RUN_SECONDS = 45
 
 Case = dict[str, Any]
 Batch = dict[str, Any]  # One command: the digest of the files, its CPU seconds, and its runs.
