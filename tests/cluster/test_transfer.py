@@ -77,8 +77,8 @@ class Transfer(FolderCase):
             at = self.place(leader)
             for words, status, told in (((at, str(leader)), 0, f"{at}: node {leader} leads"),
                                         ((at, "4"), 1, "the cluster has no node 4"),
-                                        ((at, "0"), 2, "'0' is no node: 1 to 999999999"),
-                                        ((at, "x"), 2, "'x' is no node: 1 to 999999999"),
+                                        ((at, "0"), 2, "'0' is not a node ID from 1 to 999999999"),
+                                        ((at, "x"), 2, "'x' is not a node ID from 1 to 999999999"),
                                         ((), 2, "wants the directory of a node"),
                                         ((self.home,), 1, "no node runs there"),
                                         ((self.place(follower),), 0, f"node {leader} leads"),
