@@ -231,36 +231,91 @@ static void wait_add(struct octo_plan *plan, struct octo_plan_line *line,
     min_line_insert(plan, line);
 }
 
-/* Earlier matches are counted if they belong to one piece of work. Others depend on the load, so
- * the wait begins to listen after them. */
+/* Returns the last line, or else the last sync, of an event's node between `first` and it; or NULL.
+ * Those count pieces of work, whereas the number of calls for each changes with the build. */
+static const struct min_event *milestone_find(const struct anchors *anchors,
+                                              const struct min_event *first,
+                                              const struct min_event *one)
+{
+    const struct min_event *sync = NULL;
+    struct trigger trigger;
+
+    for (const struct min_event *other = one; one->event.kind != EVENT_LINE && other > first;) {
+        other--;
+        if (other->event.node != one->event.node || other->event.before ||
+            !min_numbered_trigger_of(&other->event, &trigger))
+            continue;
+        if (other->event.kind == EVENT_LINE && (anchors->wanted & ANCHOR_LINES) != 0)
+            return other;
+        if (other->event.kind == EVENT_SYNC && one->event.kind != EVENT_SYNC && sync == NULL)
+            sync = other;
+    }
+    return sync;
+}
+
+/* What a wait hears before the instant of its event. */
+struct heard {
+    struct trigger trigger; /* It counts only the matches of that instant. */
+    uint32_t earlier;
+    const struct min_event *first, *latest; /* of the earlier matches */
+};
+
+static struct heard heard_from(const struct anchors *anchors, const struct min_event *first,
+                               const struct min_event *one)
+{
+    struct heard heard = {.first = one, .latest = one};
+
+    (void)min_numbered_trigger_of(&one->event, &heard.trigger);
+    subject_set(anchors->events, one, first->at, &heard.trigger);
+    for (const struct min_event *other = first; other < one; other++) {
+        if (!matches(&heard.trigger, other))
+            continue;
+        if (other->at == one->at) {
+            heard.trigger.count++;
+        } else {
+            heard.first = heard.earlier++ == 0 ? other : heard.first;
+            heard.latest = other;
+        }
+    }
+    return heard;
+}
+
+static void wait_write(const struct anchors *anchors, const struct min_event *one,
+                       struct heard heard, bool counted)
+{
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_WAIT, 0, one->event.node);
+
+    if (counted && heard.trigger.count + heard.earlier <= TRIGGER_COUNT_MAX)
+        heard.trigger.count += heard.earlier;
+    else if (heard.earlier > 0)
+        plan_line_set(&line, VALUE_FROM, one->at - (one->at - heard.latest->at) / 2);
+    line.at_ns = one->at;
+    wait_add(anchors->plan, &line, &heard.trigger);
+}
+
+/* A few earlier matches are counted if they belong to one piece of work. Others may depend on the
+ * load, so the wait begins to listen after them: at a time, or with ANCHOR_COUNTED at a milestone.
+ */
 static void anchor_write(const struct anchors *anchors, uint32_t number)
 {
-    const struct min_event *const one = anchors->chosen[number], *const first =
-                                                                     first_heard(anchors, number);
+    const struct min_event *const one = anchors->chosen[number];
+    const struct min_event *const first = first_heard(anchors, number);
     const bool chained = number > 0 && first == anchors->chosen[number - 1] + 1 &&
                          one->at - first[-1].at < ANSWER_NS;
     const bool alone = !programs_have_clients(programs_of(&anchors->plan->options)) &&
                        (anchors->wanted & ANCHOR_FOR_CUTS) == 0;
-    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_WAIT, 0, one->event.node);
-    struct trigger trigger;
-    octo_time_ns latest = 0;
-    uint32_t earlier = 0;
+    const struct heard heard = heard_from(anchors, first, one);
+    const bool few = (chained || alone) && heard.earlier < COUNTED_MOST;
+    const bool counted = (anchors->wanted & ANCHOR_COUNTED) != 0;
+    const struct min_event *const milestone =
+        counted && !few ? milestone_find(anchors, heard.first, one) : NULL;
 
-    (void)min_trigger_of(&one->event, &trigger);
-    subject_set(anchors->events, one, first->at, &trigger);
-    for (const struct min_event *other = first; other < one; other++) {
-        if (!matches(&trigger, other))
-            continue;
-        trigger.count += other->at == one->at;
-        earlier += other->at < one->at;
-        latest = other->at < one->at ? other->at : latest;
+    if (milestone == NULL) {
+        wait_write(anchors, one, heard, few || counted);
+        return;
     }
-    if ((chained || alone) && earlier < COUNTED_MOST)
-        trigger.count += earlier;
-    else if (earlier > 0)
-        plan_line_set(&line, VALUE_FROM, latest + (one->at - latest + 1) / 2);
-    line.at_ns = one->at;
-    wait_add(anchors->plan, &line, &trigger);
+    wait_write(anchors, one, heard_from(anchors, milestone + 1, one), true);
+    wait_write(anchors, milestone, heard_from(anchors, first, milestone), true);
 }
 
 void min_anchors_set(struct octo_plan *plan, const struct min_events *events, uint32_t wanted)

@@ -46,8 +46,10 @@ void min_events_free(struct min_events *events);
 
 /* ---- patterns.c: these leave out the words with digits, which differ between runs ------------ */
 
-/* min_trigger_of returns false if nothing is left of an event's text. */
+/* min_trigger_of returns false if nothing is left of an event's text. min_numbered_trigger_of
+ * then takes the first number of a line, which may count the program's work. */
 bool min_trigger_of(const struct node_event *event, struct trigger *trigger);
+bool min_numbered_trigger_of(const struct node_event *event, struct trigger *trigger);
 void min_files_of(const char *path, char pattern[TRIGGER_TEXT_BYTES]);
 
 /* ---- anchors.c: the plan must have the times and the nodes of the events --------------------- */
@@ -59,6 +61,8 @@ enum min_anchor {
     ANCHOR_EARLIER = 1u << 3,   /* Other faults follow events that are hardly near by chance. */
     ANCHOR_ELECTIONS = 1u << 4, /* What comes after a change of the leader waits for it. */
     ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger relies on an earlier fault. */
+    ANCHOR_COUNTED = 1u << 6,   /* No wait has `from=`. A frequent event follows a counted sync, */
+    ANCHOR_LINES = 1u << 7,     /* or rather a line of output. */
 };
 
 /* min_start_anchor gives a plan without waits one for the cluster's start. Its run stays the same.

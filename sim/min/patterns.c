@@ -93,3 +93,14 @@ bool min_trigger_of(const struct node_event *event, struct trigger *trigger)
         min_files_of(event->target != NULL ? event->target : event->text, trigger->text);
     return trigger->text[0] != '\0' && trigger_matches(trigger, event, 0);
 }
+
+bool min_numbered_trigger_of(const struct node_event *event, struct trigger *trigger)
+{
+    if (min_trigger_of(event, trigger))
+        return true;
+    const char *const number = event->kind == EVENT_LINE ? strpbrk(event->text, DIGITS) : NULL;
+    if (number != NULL)
+        (void)snprintf(trigger->text, sizeof trigger->text, "%.*s",
+                       (int)octo_min_u64(strspn(number, DIGITS), SHOWN_BYTES), number);
+    return number != NULL;
+}

@@ -23,6 +23,7 @@ enum {
     FORM_NO_SMALL = 1u << 12, /* No message or thread has a fault. */
     FORM_SHORTER = 1u << 13,  /* Each outage ends sooner, as before the others have timed out. */
     EARLIER_WAITS = ANCHOR_EARLIER | ANCHOR_ELECTIONS,
+    COUNTED_WAITS = ANCHOR_COUNTED | ANCHOR_LINES,
 };
 
 struct contest {
@@ -169,7 +170,8 @@ static void form_enter(struct contest *contest, uint32_t form, uint32_t least)
     (void)enter(contest, (struct entrant){.plan = form_make(contest, form), .form = form}, least);
 }
 
-/* Each change applies to the best form so far. */
+/* Each change applies to the best form so far. Without clients, programs mostly repeat their
+ * calls under any schedule, so counts come before times. */
 static void forms_try(struct contest *contest)
 {
     static const uint32_t changes[] = {
@@ -183,6 +185,7 @@ static void forms_try(struct contest *contest)
         FORM_PEERS | EARLIER_WAITS,
         ANCHOR_RARE | ANCHOR_EARLIER,
         ANCHOR_NEAR,
+        COUNTED_WAITS,
         FORM_LONGER,
         ANCHOR_ANSWER | ANCHOR_RARE,
         FORM_OWN_WAITS,
@@ -192,7 +195,13 @@ static void forms_try(struct contest *contest)
 
     if (plan_operations(&contest->given) > MIN_MANY_OPERATIONS)
         contest->best.form |= FORM_GENERATED;
-    form_enter(contest, best->form, 0);
+    const uint32_t timed = best->form;
+    const bool alone = !programs_have_clients(programs_of(&contest->given.options));
+    form_enter(contest, alone ? timed | COUNTED_WAITS : timed, 0);
+    if (alone && best->failures < SCHEDULES)
+        form_enter(contest, timed | ANCHOR_COUNTED, best->failures + 1);
+    if (alone && best->failures < ENOUGH)
+        form_enter(contest, timed, best->failures + 1);
     for (size_t i = 0; i < sizeof changes / sizeof changes[0] && best->failures < ENOUGH; i++)
         form_enter(contest, best->form ^ changes[i], best->failures + 1);
 }

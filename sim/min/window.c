@@ -64,7 +64,7 @@ static void openers_list(struct window *window)
     for (const struct octo_plan_line *line = window->fault;
          line > plan->lines && min_is_anchor(line - 1); line--) {
         if (plan_line_trigger(&plan->options, plan->data, line - 1, &trigger) != NULL ||
-            trigger.kind == EVENT_LEADER || trigger.kind == EVENT_OPERATION)
+            avoidance_sets_scene(&trigger))
             continue;
         trigger.nodes = UINT32_MAX;
         node = line[-1].key.actor;

@@ -141,8 +141,14 @@ static void window_take(const struct octo_plan *plan, const struct octo_plan_lin
     out->event.count = 1;
 }
 
-/* Of several waits in a row, the first has the rare event, and the others only count from it. A
- * wait for an election or an answer mostly sets the scene, so any other event is preferred. */
+bool avoidance_sets_scene(const struct trigger *trigger)
+{
+    return trigger->kind == EVENT_LEADER || trigger->kind == EVENT_OPERATION ||
+           (trigger->kind == EVENT_LINE &&
+            trigger->text[strspn(trigger->text, "0123456789")] == '\0');
+}
+
+/* Of several waits in a row, the first has the rare event, and the others only count from it. */
 static bool window_derive(const struct octo_plan *plan, uint32_t index, struct avoidance *out)
 {
     const struct octo_plan_line *const fault = &plan->lines[index];
@@ -153,8 +159,7 @@ static bool window_derive(const struct octo_plan *plan, uint32_t index, struct a
         if (!plan_line_is_wait(wait) || fault->at_ns - wait->at_ns > REACH_NS ||
             plan_line_trigger(&plan->options, plan->data, wait, &trigger) != NULL ||
             trigger.kind == EVENT_SERVING ||
-            (out->event.kind != EVENT_NONE &&
-             (trigger.kind == EVENT_LEADER || trigger.kind == EVENT_OPERATION)))
+            (out->event.kind != EVENT_NONE && avoidance_sets_scene(&trigger)))
             continue;
         trigger.nodes = wait->key.actor != 0 ? 1u << wait->key.actor : trigger.nodes;
         trigger.delay_ns += fault->at_ns - wait->at_ns;

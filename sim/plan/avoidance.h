@@ -87,4 +87,8 @@ const char *avoidance_text(const struct avoidance *avoidance, char text[AVOIDANC
  * seeds of each start group avoid nothing, so that the defects still show. */
 const struct avoidances *avoidances_of(const struct octo_sim_options *options, uint64_t seed);
 
+/* avoidance_sets_scene says whether a wait is for an election, an answer or a printed number. Any
+ * other event is more likely to open the window of a defect. */
+bool avoidance_sets_scene(const struct trigger *trigger);
+
 #endif

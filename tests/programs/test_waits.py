@@ -142,6 +142,17 @@ class Minimized(Plans):
         self.assertEqual(left, ["wait", "crash"])
         self.assertIn("when any node creates '*.seg'", self.small)
 
+    def test_a_frequent_call_is_counted_from_a_line_or_a_sync(self):
+        """Only the 3rd commit has a fatal state, and its time depends on the schedule."""
+        for says, trigger in (("echo $n", "prints '2'"), (":", "syncs 'db' for the 30th time")):
+            self.nodes("[ -s db ] && { [ $(wc -l < db) = 31 ] && echo octo: violated x y; exec sleep 9; }; exec 3>> db; "
+                       f"for n in 1 2 3; do {'echo >&3; ' * 15}sync{' db' * 15}; {says}; done; {IDLE}",
+                       setup=": > db", time="200ms", more=DISKS)
+            self.minimize("""wait by=n1 time=1ms trigger="when any node writes 'db' for the 31st time" """,
+                          "crash by=n1 time=1ms fault=kill down=10ms")
+            self.assertIn(trigger, self.small)
+            self.assertNotIn("from=", self.small)
+
     def test_the_power_still_fails_after_the_missing_sync_is_added(self):
         self.scenario(node=". $OCTO_FILES/save", time="100ms", more=DISKS.replace("power-loss: on", "kill: off"),
                       **{"check-node": "! read line || test -e saved"})
