@@ -7,32 +7,35 @@
 #define TIE_PPM       500000u
 #define SHORT_DOWN_NS (200 * OCTO_MS)
 
-/* Those that find the most come first. The last one starts alone. */
-static const struct strategy STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
-    {MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER},
-    {.moments = MOMENTS_MANY},
-    {MOMENTS_NONE, OUTAGES_LATE, TARGET_PARTITION, VICTIM_LEADER},
-    {MOMENTS_NONE, OUTAGES_RELAY, TARGET_CRASH, VICTIM_LEADER},
-    {MOMENTS_NONE, OUTAGES_SERIES, TARGET_PAUSE, VICTIM_LEADER},
-    {.moments = MOMENTS_MANY},
-    {MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_PAIR},
-    {MOMENTS_NONE, OUTAGES_SERIES, TARGET_CRASH, VICTIM_ALL},
-    {MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER},
-    {MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER},
-    {MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR},
-    {.moments = MOMENTS_NONE, .family = TARGET_PAUSE},
-    {MOMENTS_FEW, OUTAGES_LATE, TARGET_CRASH, VICTIM_LEADER},
-    {MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER},
-    {MOMENTS_FEW, OUTAGES_LONG, TARGET_PARTITION, VICTIM_FOLLOWER},
-    {.moments = MOMENTS_MANY},
+/* Plans with rules before 3 have none of these. */
+enum extra {
+    PAIR = 1u << 0,  /* aimed operations */
+    TIES = 1u << 1,  /* They would disturb a long outage, and be lost among many moments. */
+    BRIEF = 1u << 2, /* A cluster has brief outages in place of the row's moments and outages, */
+    TEARS = 1u << 3, /* and power losses that tear writes. */
 };
 
-/* In these sets, bit n is the nth seed of a group. Since rules 3, a cluster has brief outages in
- * place of three strategies. Ties would disturb a long outage, and be lost among many moments. */
-enum {
-    BRIEF_SEEDS = 1 << 11 | 1 << 12 | 1 << 14,
-    TIED_SEEDS = BRIEF_SEEDS | 1 << 10 | 1 << 13 | 1 << 15,
-    PAIRED_SEEDS = BRIEF_SEEDS | 1 << 5 | 1 << 7 | 1 << 9,
+/* Those that find the most come first. The last one starts alone. */
+static const struct {
+    struct strategy strategy;
+    uint32_t extras;
+} STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
+    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER}, 0},
+    {{.moments = MOMENTS_MANY}, 0},
+    {{MOMENTS_NONE, OUTAGES_LATE, TARGET_PARTITION, VICTIM_LEADER}, 0},
+    {{MOMENTS_NONE, OUTAGES_RELAY, TARGET_CRASH, VICTIM_LEADER}, 0},
+    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_PAUSE, VICTIM_LEADER}, PAIR},
+    {{.moments = MOMENTS_MANY}, 0},
+    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_PAIR}, PAIR},
+    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_CRASH, VICTIM_ALL}, 0},
+    {{MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER}, PAIR},
+    {{MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER}, TIES},
+    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR}, PAIR | TIES | BRIEF | TEARS},
+    {{.moments = MOMENTS_NONE, .family = TARGET_PAUSE}, PAIR | TIES | BRIEF},
+    {{MOMENTS_FEW, OUTAGES_LATE, TARGET_CRASH, VICTIM_LEADER}, TIES},
+    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER}, PAIR | TIES | BRIEF | TEARS},
+    {{MOMENTS_FEW, OUTAGES_LONG, TARGET_PARTITION, VICTIM_FOLLOWER}, TIES},
+    {{.moments = MOMENTS_MANY}, 0},
 };
 
 static bool can_have_outage(const struct octo_world *world, enum target_family family)
@@ -117,7 +120,7 @@ octo_time_ns strategy_draw(struct octo_world *world)
     struct policies *const policies = &run_of(world)->policies;
     struct strategy *const strategy = &policies->strategy;
     const uint64_t place = (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS;
-    const uint32_t bit = programs_rules(&world->options) >= 3 ? 2u << place : 0;
+    const uint32_t extras = programs_rules(&world->options) >= 3 ? STRATEGIES[place].extras : 0;
     const bool alone =
         has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs);
 
@@ -125,18 +128,17 @@ octo_time_ns strategy_draw(struct octo_world *world)
     policies->aims = programs_aim(&world->options) && !alone;
     if (!programs_aim(&world->options) || world->start.shared)
         return 0;
-    *strategy = STRATEGIES[place];
-    if ((BRIEF_SEEDS & bit) != 0 && policies->aims && world->options.node_count > 1) {
+    *strategy = STRATEGIES[place].strategy;
+    if ((extras & BRIEF) != 0 && policies->aims && world->options.node_count > 1) {
         strategy->moments = MOMENTS_NONE;
         strategy->outages = OUTAGES_BRIEF;
     }
     if (policies->aims && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
         kinds_ensure(world, strategy);
     strategy_adapt(world, strategy);
-    policies->tie_ppm = (TIED_SEEDS & bit) != 0 ? TIE_PPM : 0;
-    policies->pair.on = (PAIRED_SEEDS & bit) != 0 && pair_is_of_use(world);
-    policies->tears = strategy->outages == OUTAGES_BRIEF &&
-                      STRATEGIES[place].moments == MOMENTS_MANY &&
+    policies->tie_ppm = (extras & TIES) != 0 ? TIE_PPM : 0;
+    policies->pair.on = (extras & PAIR) != 0 && pair_is_of_use(world);
+    policies->tears = strategy->outages == OUTAGES_BRIEF && (extras & TEARS) != 0 &&
                       world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     policies->many_losses = strategy->moments == MOMENTS_MANY || policies->tears;
     if (strategy->moments != MOMENTS_NONE) {
