@@ -8,7 +8,6 @@ programs:
   ready: exec $OCTO_FILES/client ready
   workload: list-append
   invoke: exec $OCTO_FILES/client
-  client-copies: off  # A client draws its session as it starts.
   leader: entering leader state
   survives: disk-wipe
   time: 6s

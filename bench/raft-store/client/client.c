@@ -125,15 +125,16 @@ static void pace(void)
 int main(int argc, char **argv)
 {
     char line[LINE_BYTES], request[2 * LINE_BYTES];
-    uint64_t session;
+    uint64_t session = 0;
 
     if (argc > 1) {
         (void)snprintf(request, sizeof request, "%s\n", argv[1]);
         return leader_ask(1, request) != DONE;
     }
-    if (getrandom(&session, sizeof session, 0) != sizeof session)
-        return 1;
     for (uint64_t sequence = 1; fgets(line, sizeof line, stdin) != NULL; sequence++) {
+        /* Copies of this process would share a session that was drawn before the first read. */
+        if (sequence == 1 && getrandom(&session, sizeof session, 0) != sizeof session)
+            return 1;
         line[strcspn(line, "\n")] = '\0';
         (void)snprintf(request, sizeof request,
                        "txn {\"session\":\"%" PRIx64 "\",\"sequence\":%" PRIu64
