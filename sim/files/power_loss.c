@@ -6,6 +6,7 @@
  * stay the same when earlier operations are removed. */
 #include "sim/files/volume.h"
 #include "sim/decisions/table.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/survey.h"
 #include "sim/world/vacuous.h"
 
@@ -148,6 +149,7 @@ struct judge {
     uint32_t keep_ppm, keep_names_ppm;
     uint32_t damage_ppm; /* This share of the surviving writes is damaged. */
     bool keeps_others;
+    bool proposed; /* The `outcome` of each change takes the place of the rates. */
 };
 
 static enum octo_fault fault_of(const struct fs_change *change, enum fs_outcome outcome)
@@ -239,6 +241,8 @@ static void loss_tell(const struct fs_volume *volume, const struct fs_change *ch
 
 static uint32_t keep_ppm_of(const struct judge *judge, const struct fs_change *change)
 {
+    if (judge->proposed)
+        return change->outcome == FS_LOST ? 0 : PPM;
     return simfs_changes_name(change) ? judge->keep_names_ppm : judge->keep_ppm;
 }
 
@@ -328,6 +332,60 @@ static void report(void *context, const struct fs_change *change)
         text_request(volume->world, volume->host->id, "  kept", "%s", line.text);
 }
 
+/* Returns one of the unsynced truncations, allocations and punches, or NULL. */
+static const struct fs_change *resizing_pick(const struct fs *fs, uint64_t bits)
+{
+    const struct fs_change *picked = NULL;
+    uint64_t count = 0;
+
+    for (const struct fs_change *change = fs->oldest; change != NULL; change = change->newer) {
+        if (change->op == OCTO_FS_WRITE || simfs_changes_name(change))
+            continue;
+        count++;
+        if (octo_range(octo_mix(bits + count), count) == 0)
+            picked = change;
+    }
+    return picked;
+}
+
+/* A surviving write beyond the old end of a file brings the new size with it, so independent draws
+ * hardly ever lose a size and keep the header that states it. This proposes to lose one change of
+ * size, and only what would bring it back. It returns whether any later change then survives. */
+static bool loss_propose(struct fs *fs, const struct fs_change *victim)
+{
+    const bool grows = victim->new_size > victim->old_size;
+    bool overtaken = false;
+
+    fs->pass++;
+    for (struct fs_change *change = fs->oldest; change != NULL; change = change->newer) {
+        const bool later = change->sequence > victim->sequence;
+        const bool extends = later && grows && change->inode == victim->inode && change->exposed;
+        const bool lost =
+            change == victim || extends || simfs_marked(fs, simfs_depends_on(fs, change));
+        change->outcome = lost ? FS_LOST : FS_WHOLE;
+        if (lost)
+            (void)simfs_mark(fs, simfs_member_of(fs, change));
+        overtaken |= later && !lost;
+    }
+    return overtaken;
+}
+
+/* Proposes outcomes that put a change of size out of order, or returns false. One that takes data
+ * away is also harmful as the only survivor. */
+static bool overtaking_propose(struct fs *fs, uint64_t bits)
+{
+    const struct fs_change *const resizing = resizing_pick(fs, bits);
+
+    if (resizing == NULL)
+        return false;
+    const bool removes = resizing->op == OCTO_FS_PUNCH || resizing->new_size < resizing->old_size;
+    if (!removes || resizing == fs->oldest || (resizing != fs->newest && octo_mix(bits) % 2 == 0))
+        return loss_propose(fs, resizing);
+    for (struct fs_change *change = fs->oldest; change != NULL; change = change->newer)
+        change->outcome = change == resizing ? FS_WHOLE : FS_LOST;
+    return true;
+}
+
 /* Bugs need different mixtures: one survivor, one loss, or many of both. So each power loss has
  * rates of its own. They are no decisions, because a plan gives the outcomes themselves.
  *
@@ -343,16 +401,19 @@ static struct judge judge_draw(struct fs_volume *volume, const struct octo_key *
     if (volume->guide == NULL) {
         const uint64_t bits = octo_base_seeded(seed, key);
         const uint32_t keep_ppm[] = {one, half, PPM - one, PPM - one};
-        return (struct judge){volume, keep_ppm[bits % 4], keep_ppm[bits % 4],
-                              damage_ppm[bits / 4 % 4], false};
+        return (struct judge){
+            volume, keep_ppm[bits % 4], keep_ppm[bits % 4], damage_ppm[bits / 4 % 4], false, false};
     }
     const uint64_t bits = octo_mix(octo_mix(seed) + world->now);
     const uint32_t keep_ppm[] = {0, 0, one, half, PPM - one, PPM - one, PPM, PPM};
     const uint32_t names_ppm[] = {0, PPM - one, half, half, half, PPM - one, half, PPM - one};
     if (volume->tears)
-        return (struct judge){volume, PPM, names_ppm[bits % 8], PPM, false};
-    return (struct judge){volume, keep_ppm[bits % 8], names_ppm[bits % 8], damage_ppm[bits / 8 % 4],
-                          false};
+        return (struct judge){volume, PPM, names_ppm[bits % 8], PPM, false, false};
+    if (bits / 32 % 2 == 0 && programs_rules(&world->options) >= 3 &&
+        overtaking_propose(&volume->fs, bits))
+        return (struct judge){.volume = volume, .proposed = true};
+    return (struct judge){
+        volume, keep_ppm[bits % 8], names_ppm[bits % 8], damage_ppm[bits / 8 % 4], false, false};
 }
 
 void simfs_volumes_lose(struct fs_volume *const *volumes, uint32_t count)

@@ -3,6 +3,7 @@
  * A seed selects some of the names, however often each occurs. A rare line late in a failover thus
  * gets as many faults as the first line after a restart. */
 #include "sim/programs/faults/policies.h"
+#include "sim/scenario/programs.h"
 
 #define NAME_WORDS      24u /* A name depends on this many words of a text. */
 #define RARE_LINES      32u /* A line that the nodes have printed more often is routine. */
@@ -16,6 +17,8 @@
 #define DISK_FAULTS     5u /* A seed with many losses at operations has about this many. */
 #define BEHIND_PPM      50000u
 #define CHANGES_SEEN    16u /* A name depends on this many of the newest unsynced changes. */
+#define STAKES_MAX      2u
+#define RESIZING_BIT    48u /* This is above those of enum octo_fs_op. */
 
 #define US         1000ull
 #define WAIT_PPM   400000u /* This share of the faults waits for an operation that succeeds, */
@@ -199,14 +202,26 @@ static uint32_t paced(const struct policies *policies, const struct octo_world *
                : ppm;
 }
 
+/* Returns one bit if the file of a change has been extended without a write and without a sync,
+ * another if it has been cut, and otherwise 0. Many writes may have followed. */
+static uint64_t resizing_of(const struct fs_change *change)
+{
+    const struct fs_inode *const inode = change->inode;
+
+    if (inode->cuts.count == 0)
+        return 0;
+    return inode->lowest_cut > inode->content.size[FS_DURABLE] ? 1 : 2;
+}
+
 /* What a power loss can do depends on the unsynced changes. So operations are alike if they also
- * follow the same kinds of those, and the chance is highest where several names are at stake. */
+ * follow the same kinds of those, and the chance is highest where several names are at stake, or a
+ * size together with another change. */
 uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volume, uint32_t detail,
                         const char *path, uint32_t ppm)
 {
     const struct fs_change *change = volume->fs.newest;
-    uint64_t kinds = 0;
-    uint32_t names = detail == OCTO_DISK_RENAME || detail == OCTO_DISK_UNLINK;
+    uint64_t kinds = 0, resizings = 0;
+    uint32_t stakes = detail == OCTO_DISK_RENAME || detail == OCTO_DISK_UNLINK;
 
     if (policies->tears)
         return detail == OCTO_DISK_WRITE ? paced(policies, volume->world, BEHIND_PPM / 2) : 0;
@@ -218,11 +233,18 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
         const bool tears = change->op == OCTO_FS_WRITE && change->size > 0 &&
                            change->offset % FS_BLOCK + change->size > FS_BLOCK;
         kinds |= 1ull << (tears ? 0 : change->op);
-        names += simfs_changes_name(change);
+        stakes += simfs_changes_name(change);
+        resizings |= resizing_of(change);
+    }
+    if (resizings != 0 && volume->fs.all.count > 1 &&
+        programs_rules(&volume->world->options) >= 3) {
+        kinds |= resizings << RESIZING_BIT;
+        stakes = STAKES_MAX;
     }
     const struct moment_count *const count = count_add(
         policies, volume->world, MOMENT_DISK, text_name(path) + octo_mix(kinds << 8 | detail));
-    const uint64_t halves = (detail == OCTO_DISK_WRITE ? 1u : 2u) * (1 + octo_min_u64(names, 2));
+    const uint64_t halves =
+        (detail == OCTO_DISK_WRITE ? 1u : 2u) * (1 + octo_min_u64(stakes, STAKES_MAX));
     const uint64_t aimed = policies->disk_ppm * halves / 2 / count->in_faults / count->in_faults;
     return ppm / 4 + paced(policies, volume->world, (uint32_t)octo_min_u64(aimed, FIRST_PPM));
 }
