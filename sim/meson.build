@@ -240,6 +240,7 @@ sim_sources = elf_sources + files(
   'scenario/apply.c',
   'scenario/damage.c',
   'scenario/host.c',
+  'scenario/key_setters.c',
   'scenario/keys.c',
   'scenario/programs.c',
   'scenario/require.c',

@@ -260,7 +260,7 @@ def fixed_keys():
         {name.lower().replace("_", "-") for name in shared},
         "actions": names("scenario/actions.c", "keys"),
     }
-    pairs = table("sim.h", "OCTO_TUNES") + table("scenario/keys.c", "plain_keys")
+    pairs = table("sim.h", "OCTO_TUNES") + table("scenario/key_setters.c", "plain_keys")
     for section, key in re.findall(r'"([a-z]*)", "([a-z-]+)"', pairs):
         keys.setdefault(section, set()).add(key)
     return keys
