@@ -304,7 +304,7 @@ static void describe(const struct fs_change *change, struct text_line *line)
     if (op == OCTO_FS_WRITE || op == OCTO_FS_ALLOCATE || op == OCTO_FS_PUNCH)
         text_add(line, " offset=%" PRIu64 " length=%" PRIu64, change->offset, change->size);
     if (op == OCTO_FS_TRUNCATE)
-        text_add(line, " size=%" PRIu64, change->new_size);
+        text_add(line, " size=%" PRIu64 " was=%" PRIu64, change->new_size, change->old_size);
     if (op == OCTO_FS_RENAME)
         text_add(line, " to %s", change->to->path);
     if (change->outcome == FS_WHOLE ? change->cause != FS_CHOSEN : change->cause == FS_IMPLIED)

@@ -101,6 +101,8 @@ void simfs_describe(const struct fs_operation *operation, struct text_line *line
         text_add(line, " offset=%" PRIu64 " length=%zu", simfs_offset(operation), request->size);
     if (op == OCTO_FS_TRUNCATE)
         text_add(line, " size=%" PRIu64, request->offset);
+    if (op == OCTO_FS_TRUNCATE && operation->descriptor != NULL)
+        text_add(line, " was=%" PRIu64, operation->descriptor->inode->content.size[FS_CACHED]);
     if ((op == OCTO_FS_RENAME || op == OCTO_FS_LINK || op == OCTO_FS_SYMLINK) &&
         request->target != NULL)
         text_add(line, " to %s", request->target);

@@ -49,6 +49,18 @@ static struct text files_of(struct text *rest)
     return files;
 }
 
+/* Takes the name of an operation. A `truncate` that makes its file longer is called "extend". */
+static struct text operation_of(struct text *rest)
+{
+    const struct text op = text_word(rest);
+    uint64_t size, was;
+
+    if (text_is(op, "truncate") && text_number(*rest, "size", &size) &&
+        text_number(*rest, "was", &was) && size > was)
+        return (struct text){"extend", strlen("extend")};
+    return op;
+}
+
 /* Writes "syncs db" for "sync db". Returns false for a successful operation that changes
  * nothing. */
 static bool operation_phrase(struct parts parts, char phrase[PHRASE_BYTES])
@@ -58,6 +70,7 @@ static bool operation_phrase(struct parts parts, char phrase[PHRASE_BYTES])
         {"sync", "syncs", "sync"},
         {"datasync", "syncs the data of", "sync the data of"},
         {"truncate", "truncates", "truncate"},
+        {"extend", "extends", "extend"},
         {"allocate", "allocates space in", "allocate space in"},
         {"punch", "punches a hole in", "punch a hole in"},
         {"dirsync", "syncs directory", "sync directory"},
@@ -73,7 +86,7 @@ static bool operation_phrase(struct parts parts, char phrase[PHRASE_BYTES])
         {"read", NULL, "read"},
         {"open", NULL, "open"},
     };
-    const struct text op = text_word(&parts.detail), files = files_of(&parts.detail);
+    const struct text op = operation_of(&parts.detail), files = files_of(&parts.detail);
     const char *how = text_is(parts.word, "submit") ? "starts to " : NULL, *verb = NULL;
     char result[48] = "";
     uint64_t done;
@@ -182,20 +195,16 @@ struct change {
 static bool change_read(struct story *story, uint32_t line, struct change *change)
 {
     static const char *const nouns[][2] = {
-        {"truncate", "the truncation of"},
-        {"allocate", "the allocation in"},
-        {"punch", "the hole in"},
-        {"create", "the creation of"},
-        {"mkdir", "the creation of"},
-        {"symlink", "the creation of"},
-        {"link", "the link"},
-        {"unlink", "the deletion of"},
-        {"rmdir", "the deletion of"},
+        {"truncate", "the truncation of"}, {"extend", "the extension of"},
+        {"allocate", "the allocation in"}, {"punch", "the hole in"},
+        {"create", "the creation of"},     {"mkdir", "the creation of"},
+        {"symlink", "the creation of"},    {"link", "the link"},
+        {"unlink", "the deletion of"},     {"rmdir", "the deletion of"},
         {"rename", "the rename of"},
     };
     static const char *const steps[][2] = {
         {"replied", "the reply"}, {"promised", "the promise"}, {"renamed", "its rename"}};
-    enum { FIRST_NAME = 3, RENAMED = 2 };
+    enum { FIRST_NAME = 4, RENAMED = 2 };
     struct parts parts = story_read(story, line);
     uint64_t offset, length, number;
     char noun[PHRASE_BYTES / 2 + 10] = "record";
@@ -203,7 +212,7 @@ static bool change_read(struct story *story, uint32_t line, struct change *chang
     *change = (struct change){.line = line, .outcome = outcome_of(&parts)};
     if (change->outcome == OUTCOMES)
         return false;
-    const struct text op = text_word(&parts.detail), files = files_of(&parts.detail);
+    const struct text op = operation_of(&parts.detail), files = files_of(&parts.detail);
     if (text_number(parts.detail, "offset", &offset) &&
         text_number(parts.detail, "length", &length))
         (void)snprintf(noun, sizeof noun, "the write of %llu bytes at %llu of",
@@ -268,6 +277,25 @@ static void missing_call_add(char *text, const struct change *harm)
         story_add(text, " (missing: fsync of the working directory)");
 }
 
+/* Names the last change that has overtaken a harmed one, although no decision chose it. */
+static void overtakers_add(struct story *story, const struct change *harm, char *text)
+{
+    struct change change, last = {.line = VIEW_NONE};
+    uint32_t count = 0;
+
+    for (uint32_t line = harm->line; line < story->end && change_read(story, line, &change);
+         line++) {
+        if (change.outcome == KEPT) {
+            last = change;
+            count++;
+        }
+    }
+    if (count > 0)
+        story_add(text, "; keeps %s", last.phrase);
+    if (count > 1)
+        story_add(text, " and %u more change%s", count - 1, count > 2 ? "s" : "");
+}
+
 /* After `min`, a power loss harms only the changes that the failure needs. Otherwise this reports
  * the most likely causes, and counts the rest. */
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text)
@@ -298,6 +326,8 @@ void story_file_outcomes(struct story *story, uint32_t line, bool with_call, cha
         story_add(text, "; loses %u more change%s", harmed - told, harmed - told > 1 ? "s" : "");
     if (survivor.line != VIEW_NONE)
         story_add(text, "%s keeps %s", harmed > 0 ? ";" : "", survivor.phrase);
+    else if (told > 0)
+        overtakers_add(story, &harms[0], text);
     else if (harmed == 0 && kept > 0)
         story_add(text, " keeps all unsynced changes");
 }

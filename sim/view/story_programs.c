@@ -12,6 +12,8 @@
 #define HITS_MAX       3u        /* For so many faults, the story tells what they hit. */
 #define RARE_MAX       32u       /* A line that is printed more often precedes any fault. */
 #define SLOW_US        2000000.0 /* A slow disk counts as this much further from the failure. */
+#define SILENT_US      5000000.0 /* A node is silent if another sends so long after it, */
+#define ANSWER_US      1000000.0 /* and it does not follow within this time. */
 #define SMALL_MAX      4u
 #define CLUES_LEAST    4u /* So many lines are reserved for output. */
 
@@ -363,6 +365,64 @@ static void hits_tell(struct choice *choice)
     }
 }
 
+/* ---- Silence --------------------------------------------------------------------------------- */
+
+static bool is_sent(struct story *story, uint32_t line)
+{
+    if (view_line_at(story->view, line)->what != WHAT_SEND || story_node(story, line) == 0)
+        return false;
+    struct text detail = story_read(story, line).detail;
+    (void)text_word(&detail);
+    return text_among(text_word(&detail), "data datagram connect");
+}
+
+/* Keeps the first silence of a node, unless another one's is earlier. Faults explain any silence,
+ * so only the time after their end counts. */
+static void silence_find(struct choice *choice, uint8_t node)
+{
+    struct story *const story = choice->story;
+    uint32_t last = VIEW_NONE;
+    double since = DBL_MAX, overtaken = DBL_MAX;
+
+    for (uint32_t line = 0; line <= story->end; line++) {
+        const double time = story_time(story, line < story->end ? line : line - 1);
+        if (line < story->end && view_line_at(story->view, line)->what == WHAT_CALM) {
+            since = time;
+        } else if (line == story->end ||
+                   (story_node(story, line) == node && is_sent(story, line))) {
+            if (time - overtaken >= ANSWER_US && last < choice->silent_from) {
+                choice->silent_from = last;
+                choice->silent_to = line;
+            }
+            last = line;
+            since = since < time ? time : since;
+            overtaken = DBL_MAX;
+        } else if (time - since >= SILENT_US && time < overtaken && is_sent(story, line)) {
+            overtaken = time;
+        }
+    }
+}
+
+/* A stuck worker leaves no line of its own. Its last output may say what it was doing. */
+static void silence_tell(struct choice *choice)
+{
+    const struct story *const story = choice->story;
+
+    for (uint8_t node = 1; node < VIEW_NODES && node <= story->view->node_count && story->end > 0;
+         node++)
+        silence_find(choice, node);
+    if (choice->silent_from > choice->focus)
+        return;
+    choice_tell(choice, choice->silent_from);
+    for (uint32_t line = choice->silent_to; line-- > 0;) {
+        if (choice->parts[line] == PART_OUTPUT &&
+            story_node(story, line) == story_node(story, choice->silent_from)) {
+            choice_tell(choice, line);
+            return;
+        }
+    }
+}
+
 /* ---- The whole ------------------------------------------------------------------------------- */
 
 static void faults_count(const struct choice *choice)
@@ -407,6 +467,7 @@ static bool lines_choose(struct choice *choice)
     last_words_tell(choice);
     nearest_tell(choice, events, EVENTS_MAX);
     hits_tell(choice);
+    silence_tell(choice);
     /* Where these are many, they are the noise of a seed, and get only the lines that are left. */
     for (size_t i = 0; i < sizeof small / sizeof small[0]; i++) {
         if (part_count(choice, small[i]) <= 2 * SMALL_MAX || part_count(choice, PART_FAULT) == 0)
@@ -429,6 +490,7 @@ bool story_of_programs(struct story *story)
                             .told = calloc((size_t)story->end + 1, sizeof(bool)),
                             .left = LINES - CLUES_LEAST,
                             .focus = story->end - 1,
+                            .silent_from = VIEW_NONE,
                             .fault = VIEW_NONE,
                             .hit = VIEW_NONE,
                             .warnings = {VIEW_NONE, VIEW_NONE},

@@ -42,6 +42,8 @@ struct choice {
         bool alone; /* The node answered without hearing from another one. */
     } spans[SPANS_MAX];
     uint32_t span_count;
+    /* A node sends nothing between these lines. The first may be VIEW_NONE, the second the end. */
+    uint32_t silent_from, silent_to;
     /* The lead tells these lines. Each may be VIEW_NONE. */
     uint32_t fault, hit, warnings[2], panic;
 };

@@ -273,6 +273,19 @@ static void server_write(const struct choice *choice, uint32_t line, char *text)
     }
 }
 
+static void silence_write(const struct choice *choice, struct parts parts, char *text)
+{
+    const struct story *const story = choice->story;
+    const struct text peer = text_word(&parts.detail);
+
+    story_add(text, "n%u sends to %.*s, and then sends nothing ", parts.node, (int)peer.size,
+              peer.at);
+    if (choice->silent_to == story->end)
+        story_add(text, "for the rest of the run");
+    else
+        story_add(text, "until %.0f ms", story_time(story, choice->silent_to) / 1000);
+}
+
 static void line_write(const struct choice *choice, uint32_t line, char *text)
 {
     const struct parts parts = story_read(choice->story, line);
@@ -283,6 +296,8 @@ static void line_write(const struct choice *choice, uint32_t line, char *text)
     }
     if (choice->parts[line] == PART_FILE || choice->parts[line] == PART_FILE_NAME)
         activity_write(choice, line, text);
+    else if (line == choice->silent_from)
+        silence_write(choice, parts, text);
     else if (choice->parts[line] == PART_TRIGGER)
         story_add(text, "the trigger%s %.*s", text_is(parts.word, "aim") ? " of a fault:" : "",
                   (int)parts.detail.size, parts.detail.at);

@@ -37,6 +37,14 @@ class Stories(Case):
         (self.folder / "bad.plan").write_text(plan.replace("\nroutine ", "\nroutine ?"))
         self.assertIn("routine wants", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
 
+    def test_a_write_that_overtakes_a_change_of_size_is_told(self):
+        for size, verb, noun in (9000, "extends", "extension"), (10, "truncates", "truncation"):
+            self.scenario(setup="seq 99 >db", node=f"truncate -s {size} db; echo x 1<>db; exec sleep 9", time="3s",
+                          more="disk:\n  file-system: posix\n", **{"check-node": "false"})
+            (self.folder / "plan").write_text(KILL.replace("kill", 'power-loss loses="truncate db"'))
+            self.assertRegex(self.viewed("plan"),
+                             rf"(?s){verb} db.* loses the {noun} of db, [^\n]*; keeps the write of 2 bytes at 0 of db\n")
+
     def test_steps_are_told_with_their_triggers_links_and_ends(self):
         self.scenario(node="sleep 1; echo compacts; sleep 2; echo octo: violated x y; exec sleep 99", check="true", nodes=3,
                       time="4s", more="steps:\n  - 100ms after n2 prints compacts cut it from n3 for 500ms\n"

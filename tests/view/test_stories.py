@@ -201,6 +201,18 @@ class Stories(unittest.TestCase):
                                               *chatter[:50], new, *chatter[50:], "n1 cites output"), "the clock is odd", at_fault=None)
                 self.assertNotIn("password", story)
 
+    def test_a_node_that_falls_silent_after_the_faults_is_told(self):
+        for calm, resumes, words in ((1000, [], "for the rest of the run"), (1000, [15000], "until 15000 ms"),
+                                     (1000, [9001], None), (9500, [15000], None)):
+            rows = [(0, "--", "--", "programs nodes=2 clients=1"), (1, "n1", "F0", "boot incarnation=1"),
+                    (2, "n2", "F0", "boot incarnation=1"), (calm, "--", "--", "calm"),
+                    *[(at, "n1", "F0", "  send c1 data size=1") for at in (4000, 9000, 13500)],
+                    *[(at, "n2", "F0", "  send n1 data size=1") for at in (500, *resumes)],
+                    (20000, "n1", "F0", "cites output")]
+            story = self.tell(written(*sorted(rows), verdict(20000, "crash", "it is wrong")), at_fault=None)
+            self.assertEqual(re.findall(r"(\S+) ms  (.*), and then sends nothing (.*)", story),
+                             [("500.000", "n2 sends to n1", words)] if words else [])
+
     def test_a_panic_is_told_by_its_head(self):
         for head, frame in (("panic: no such page", "main.f{}(0x1)"), ("thread 'main' panicked at a.rs:1:2:", "1: store::f{}()"),
                             ('Exception in thread "main" java.lang.Error: x', "at a.B.f{}(B.java:1)"),
