@@ -149,6 +149,24 @@ static void name_explain(const struct fatal_line *fatal, FILE *out)
     fprintf(out, SAY_SIGNATURE(" after %s"), name);
 }
 
+/* A panic in a crate has two former signatures: one with Cargo's folder, and an older one with the
+ * last line. sim_signature_oldest supplies that if it is one of Rust's notes. */
+static void trace_explain(const char *text, const char *last_line, FILE *out)
+{
+    const bool is_rust =
+        strstr(text, "panicked at ") == text && strstr(last_line, "note: ") == last_line;
+
+    for (const char *at = text; is_rust && (at = strchr(at, ' ')) != NULL;) {
+        const size_t size = cargo_folder_size(++at);
+        if (size > 0) {
+            fprintf(out, ": %.*s" SAY_DETAIL("%.*s") "%s", (int)(at - text), text, (int)size, at,
+                    at + size);
+            return;
+        }
+    }
+    fprintf(out, SAY_CAUSE(": %s") SAY_FORMER(": %s"), text, last_line);
+}
+
 /* A check says why it fails in its last line, unless that belongs to a stack trace, or it crashes.
  */
 static void check_explain(const struct octo_world *world, const struct linux_exit *exit, FILE *out)
@@ -157,7 +175,7 @@ static void check_explain(const struct octo_world *world, const struct linux_exi
     const struct exception *const exception = exception_of(&state->fatal, world->now);
 
     if (exception != NULL && exception->in_trace) {
-        fprintf(out, SAY_CAUSE(": %s") SAY_FORMER(": %s"), exception->text, state->last_line);
+        trace_explain(exception->text, state->last_line, out);
         return;
     }
     const struct fatal_line *const fatal = fatal_of(world, exit);

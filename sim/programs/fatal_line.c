@@ -10,7 +10,6 @@
 #define RETRY_NS    (5 * OCTO_MS)      /* An error that recurs after this long was survived. */
 #define LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define RUST_PANIC  "panicked at "
-#define CARGO_CACHE "/registry/src/"
 
 static bool begins(const char *text, const char *prefix)
 {
@@ -110,12 +109,13 @@ static void message_unquote(char *text)
     *close = ' ';
 }
 
-/* The place of a panic in a crate begins with Cargo's folder, which depends on who has built the
- * program. Returns the size of that folder, or 0. */
-static size_t cargo_folder_size(const char *place)
+size_t cargo_folder_size(const char *place)
 {
-    const char *const registry = strstr(place, CARGO_CACHE);
-    const char *const end = registry != NULL ? strchr(registry + strlen(CARGO_CACHE), '/') : NULL;
+    const char *const registry = strstr(place, "/registry/src/"), *const git = strstr(
+                                                                      place, "/git/checkouts/");
+    const char *const end = registry != NULL ? strchr(registry + strlen("/registry/src/"), '/')
+                            : git != NULL    ? git + strlen("/git/checkouts")
+                                             : NULL;
 
     return *place == '/' && end != NULL && end < place + strcspn(place, " ")
                ? (size_t)(end + 1 - place)

@@ -35,4 +35,8 @@ bool fatal_line_explains(const struct fatal_line *fatal, octo_time_ns now);
  * no semicolon. */
 void fatal_line_name(const struct fatal_line *fatal, char name[FATAL_NAME_BYTES]);
 
+/* The place of a panic in a crate begins with Cargo's folder, which depends on who has built the
+ * program. cargo_folder_size returns the size of that folder, or 0. */
+size_t cargo_folder_size(const char *place);
+
 #endif

@@ -79,6 +79,20 @@ class Exits(Case):
             plan.write_text(re.sub("(?m)^expect .*", f"expect {entry}", plan.read_text()))
             self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan).stderr, status == 1)
 
+    def test_the_panic_of_a_check_is_named_without_the_folder_of_cargo(self):
+        head, place = "always: the command 'check' on # exits with status #: ", "kv-#.#/a.rs:#:#: no page"
+        for folder, note in (
+                ("/home/a/.cargo/registry/src/index/", "note: run with `RUST_BACKTRACE=1` environment variable to display a backtrace"),
+                ("/opt/git/checkouts/", "note: Some details are omitted, run with `RUST_BACKTRACE=full` for a verbose backtrace.")):
+            self.scenario(check=f"echo thread main panicked at {folder}kv-4.1/a.rs:2:9:; echo no page; echo '{note}'; exit 101")
+            self.assertEqual(self.run_seed("--record", "plan")["signature"], f"{head}panicked at {place}")
+            plan = self.folder / "plan"
+            for entry, status in (f"panicked at {folder}{place}", 0), (note.replace("1", "#"), 0), (f"panicked at {folder}b.rs", 1):
+                (self.folder / "known").write_text(head + entry)
+                self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", "--known", "known", status=status)
+                plan.write_text(re.sub("(?m)^expect .*", f"expect {head}{entry}", plan.read_text()))
+                self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan).stderr, status == 1)
+
     def test_a_silent_exit_does_not_stand_for_all(self):
         self.scenario(node="exit 1", check="true")
         self.assertEqual(self.run_seed()["signature"], f"{EXITS} without a message")

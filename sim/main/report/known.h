@@ -89,7 +89,7 @@ void sim_offer_print(FILE *out, const struct sim_offer *offer, const char *signa
                      const char *scenarios);
 
 /* The exit of a program has had two earlier signatures. sim_signature_oldest makes the first from
- * the former one. It copies any other signature. */
+ * the former one, and likewise that of a check's panic. It copies any other signature. */
 void sim_signature_oldest(const char *former, char oldest[OCTO_SIGNATURE_BYTES]);
 
 /* sim_signature_plain removes the offsets from the site in a signature. */
