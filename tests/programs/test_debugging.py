@@ -164,7 +164,8 @@ class Commands(Debugging):
         self.ledger(node="$OCTO_FILES/ledger; exit $?")
         self.assert_in_order(self.sim("--until", OPENED, "--stacks"), "waits in wait4", "/octo/files/ledger", "stopped here",
                              rf"announce \(inlined\) at .*{self.line('print')}\n +main \(ledger\) at .*{self.line('opened')}")
-        self.assertEqual(self.sim("--until", "100ms", "--stacks").count(" clerk (ledger) at "), 2)
+        self.assertRegex(self.sim("--until", "100ms", "--stacks"),
+                         r"thread (\d+) .*\n(    .*\n)*    clerk \(ledger\) at .*\n(    .*\n)*.*; the same stack as thread \1\n(?!    )")
         self.assert_in_order(self.sim("--stacks", status=1), "abort", self.line("check"))
 
     def test_the_failure_is_the_child_whose_status_a_shell_passes_on(self):

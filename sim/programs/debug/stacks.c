@@ -4,6 +4,14 @@
 #include <stdlib.h>
 
 #define FRAMES_MAX 128u
+#define SHOWN_MAX  256u
+
+/* The first stacks of a process, to which later threads refer. */
+struct shown {
+    uint64_t hashes[SHOWN_MAX];
+    int threads[SHOWN_MAX];
+    uint32_t count;
+};
 
 /* Go has no unwind table, and a function without a frame hides its caller from the frame pointers.
  */
@@ -35,16 +43,12 @@ static uint32_t goroutine_add(const struct linux_thread *thread, struct stack_fr
     return count;
 }
 
-static void thread_print(const struct linux_thread *thread, FILE *out)
+static void frames_print(const struct linux_thread *thread, FILE *out)
 {
     struct stack_frame frames[FRAMES_MAX + 1];
     const uint32_t count =
         goroutine_add(thread, frames, linux_thread_stack(thread, frames, FRAMES_MAX + 1));
-    char state[128];
 
-    linux_thread_state(thread, state, sizeof state);
-    fprintf(out, "  thread %d (%s) %s%s\n", thread->id, thread->name, state,
-            thread->self == followed.thread.self ? "; the run has stopped here" : "");
     for (uint32_t i = 0; i < count && i < FRAMES_MAX; i++) {
         source_lines_print(thread, frames[i].address, out);
         if (i == 0)
@@ -54,20 +58,51 @@ static void thread_print(const struct linux_thread *thread, FILE *out)
         fputs("    ...\n", out);
 }
 
+/* The thread at which the run has stopped always has its stack. */
+static void thread_print(const struct linux_thread *thread, struct shown *shown, FILE *out)
+{
+    const bool stopped = thread->self == followed.thread.self;
+    char state[128], *text = NULL;
+    size_t size = 0;
+    FILE *const frames = open_memstream(&text, &size);
+    uint32_t same = 0;
+
+    octo_assert(frames != NULL);
+    frames_print(thread, frames);
+    const bool written = fclose(frames) == 0;
+    octo_assert(written);
+    const uint64_t hash = octo_hash(text, size, 0);
+    while (same < shown->count && shown->hashes[same] != hash)
+        same++;
+    linux_thread_state(thread, state, sizeof state);
+    fprintf(out, "  thread %d (%s) %s", thread->id, thread->name, state);
+    if (same < shown->count && !stopped)
+        fprintf(out, "; the same stack as thread %d\n", shown->threads[same]);
+    else
+        fprintf(out, "%s\n%s", stopped ? "; the run has stopped here" : "", text);
+    if (same == shown->count && same < SHOWN_MAX) {
+        shown->hashes[same] = hash;
+        shown->threads[shown->count++] = thread->id;
+    }
+    free(text);
+}
+
 static void computer_print(uint32_t computer, FILE *out)
 {
     struct linux_thread thread = {.self = NULL};
     char path[LINUX_PATH_BYTES];
+    struct shown shown = {.count = 0};
     int process = 0;
 
     while (linux_thread_next(followed.model, computer, &thread)) {
         if (thread.process != process) {
             process = thread.process;
+            shown.count = 0;
             linux_thread_program(&thread, path);
             fprintf(out, "\n%s process %d: %s\n", linux_name(followed.model, computer), process,
                     path);
         }
-        thread_print(&thread, out);
+        thread_print(&thread, &shown, out);
     }
     if (process == 0 && computer <= followed.world->options.node_count)
         fprintf(out, "\n%s has no process\n", linux_name(followed.model, computer));
