@@ -98,8 +98,6 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
         setting_escape(environment->settings[i], path);
         fprintf(file, "env %s\n", path);
     }
-    if (programs->folder != NULL && !programs->packs && strpbrk(programs->folder, "#\n\r") == NULL)
-        fprintf(file, "folder %s\n", programs->folder);
     if (real_starts.confirmed != 0)
         fprintf(file, "confirmed %016" PRIx64 "\n", real_starts.confirmed);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());

@@ -105,7 +105,8 @@ static void scenario_write(const struct octo_plan *plan, FILE *file)
         fprintf(file, "| %.*s", (int)length, line);
         line += length;
     }
-    if (composed != NULL && programs->folder != NULL && strpbrk(programs->folder, "#\n\r") == NULL)
+    if (programs != NULL && !programs->packs && programs->folder != NULL &&
+        strpbrk(programs->folder, "#\n\r") == NULL)
         fprintf(file, "folder %s\n", programs->folder);
     free(text);
 }

@@ -214,6 +214,7 @@ class Loop(Compose):
         self.store("no")
         self.replays(self.failing_run(".*the service.*")["seed"])
         self.tool("octo-min", "run.plan", "-o", "small.plan", "--pack", "small.bundle", "--jobs", 1, status=0)
+        self.assertEqual((self.folder / "small.plan").read_text().count("\nfolder "), 1)
         away = self.folder / "away"
         away.mkdir()
         for name in "small.plan", "small.bundle":
