@@ -63,7 +63,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	- liveness exemptions (_excuses_)
 	- coverage probes (_marks_), which count how often rare code paths ran
 
-	If *SIGTERM*, *SIGINT* or *SIGHUP* ends the search, or a *--sweep*, it prints the
+	If *SIGTERM*, *SIGINT* or *SIGHUP* ends the search, a *--sweep* or *--verify*, it prints the
 	summary of the runs that have ended, and dies of that signal. In JSON, that
 	summary has _interrupted_: true.
 
@@ -448,8 +448,12 @@ exceptions.
 # ENVIRONMENT
 
 *NO_COLOR*
-	If this is set to any value, the output is not colored. Color and progress
-	output are used only on a terminal.
+	If this is set to any value, the output is not colored. Color is used only on
+	a terminal.
+
+*OCTO_PROGRESS*
+	Without a terminal, searches, farms and *--verify* write a line of progress to
+	standard error at most this often: a time, or *off*. The default is 30s.
 
 *OCTO_CACHE*
 	The folder for the unpacked layers of container images. The default is

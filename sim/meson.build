@@ -95,6 +95,7 @@ sim_sources = elf_sources + files(
   'main/report/pairs.c',
   'main/run/own_process.c',
   'main/run/replay.c',
+  'main/report/progress.c',
   'main/report/properties.c',
   'main/report/report.c',
   'main/run_flags.c',

@@ -7,6 +7,7 @@
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
+#include "sim/main/report/progress.h"
 #include "sim/main/run/checkpoints.h"
 #include "sim/farm/run/fixes.h"
 #include "sim/farm/run/minimize.h"
@@ -24,7 +25,6 @@
 #include <unistd.h>
 
 #define COMMIT_NS OCTO_SECOND
-#define SHOW_NS   (200 * OCTO_MS)
 #define BAR_WIDTH 24u
 
 struct farm {
@@ -33,8 +33,8 @@ struct farm {
     struct farm_store store;
     struct farm_schedule schedule;
     uint64_t done, failed; /* runs of this invocation */
-    uint64_t begin_ns, committed_ns, shown_ns;
-    bool shows_progress;
+    uint64_t begin_ns, committed_ns;
+    struct sim_progress progress;
 };
 
 static volatile sig_atomic_t interrupted;
@@ -69,13 +69,12 @@ static void show_bar(const struct farm *farm, double rate)
 static void progress(struct farm *farm)
 {
     const uint64_t now = sim_clock_ns();
-    if (!farm->shows_progress || now - farm->shown_ns < SHOW_NS)
-        return;
     const double rate = (double)farm->done * 1e9 / (double)(now - farm->begin_ns + 1);
     const unsigned long long done = farm->done + farm->schedule.kept, failed = farm->failed;
-    farm->shown_ns = now;
-    fprintf(stderr, "\r\033[K%llu runs, %.0f/s, %llu failed", done, rate, failed);
-    if (farm->schedule.total != 0)
+
+    if (sim_progress_show(&farm->progress, "%llu runs, %.*f/s, %llu failed", done,
+                          rate < 10 ? 2 : 0, rate, failed) &&
+        farm->progress.terminal && farm->schedule.total != 0)
         show_bar(farm, rate);
 }
 
@@ -108,11 +107,14 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     const struct sigaction action = {.sa_handler = interrupt};
     const struct farm_owner owner = {&farm, next, take, request};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
-    farm.shows_progress = !arguments->quiet && isatty(STDERR_FILENO) == 1;
+    bool parsed = false; /* Standard output is for a program. */
     programs_output_add(arguments->db);
     programs_output_add(arguments->plans);
-    for (int form = 0; form < FARM_FORM_COUNT; form++)
+    for (int form = 0; form < FARM_FORM_COUNT; form++) {
         programs_output_add(arguments->outputs[form]);
+        parsed |= arguments->outputs[form] != NULL && strcmp(arguments->outputs[form], "-") == 0;
+    }
+    farm.progress = sim_progress_begin(arguments->quiet, parsed);
     if (!farm_baseline_check(arguments, machine->name) || !farm_code_watch(arguments) ||
         !farm_forms_check(arguments) || !farm_plans_check(arguments) ||
         !farm_store_create(&farm.store, arguments, machine))
@@ -134,8 +136,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     if (good && !interrupted)
         farm_store_end(&farm.store);
     farm_store_commit(&farm.store);
-    if (farm.shows_progress)
-        fputs("\r\033[K", stderr);
+    sim_progress_clear(&farm.progress);
     if (!farm.store.outdated) {
         farm_signatures_confirm(&farm.store, arguments,
                                 began.tv_sec * 1000 + began.tv_nsec / 1000000, &interrupted);

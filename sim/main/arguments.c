@@ -492,6 +492,10 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
     if (programs != NULL && programs->ignored != NULL && !arguments->quiet)
         sim_complain(program, "note: these parts of the compose file have no effect: %s",
                      programs->ignored);
+    if (programs != NULL && arguments->options.tuning.rot_target != OCTO_SIM_ROT_DRAWN &&
+        !arguments->quiet)
+        sim_complain(program, "note: 'rot-target' has no effect on programs; use 'rot-files' in "
+                              "the section 'programs'");
     if ((*given & SIM_GIVEN_SEED) == 0 && !arguments->many && arguments->sweep == NULL) {
         arguments->many = true;
         arguments->first = 1;

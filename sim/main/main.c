@@ -46,8 +46,10 @@ static enum sim_exit dispatch(struct sim_program *program)
         sim_scenarios_print(program);
         return SIM_EXIT_OK;
     }
-    if (arguments->verify != NULL)
+    if (arguments->verify != NULL) {
+        program->colour = wants_colour(program->out);
         return sim_verify(program);
+    }
     if (sim_is_folder(arguments->replay))
         return sim_folder(program);
     sim_crash_watch(program);

@@ -1,5 +1,6 @@
 /* This is the table through which the world runs programs. */
 #include "sim/programs/programs.h"
+#include "sim/engine/registry.h"
 #include "sim/faults/claim.h"
 #include "sim/faults/exempt.h"
 #include "sim/files/volume.h"
@@ -87,12 +88,26 @@ static bool check_end(struct octo_world *world, bool rests)
     return !world->over;
 }
 
+/* Returns the bit of engine_checks for a file system that the seed has drawn, or 0. */
+static uint32_t drawn_notice(const struct octo_world *world)
+{
+    _Static_assert((int)PROGRAMS_CHECK_COUNT <= (int)NOTICE_EXT4, "they share engine_checks");
+    enum octo_fs_profile used;
+
+    if (!octo_fs_profile_parse(run_of(world)->file_system, &used) ||
+        used == world->options.tuning.file_system)
+        return 0;
+    return 1u << (used == OCTO_FS_EXT4  ? NOTICE_EXT4
+                  : used == OCTO_FS_XFS ? NOTICE_XFS
+                                        : NOTICE_BTRFS);
+}
+
 static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
     cluster_result(world, out);
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
-    out->engine_checks = run_of(world)->checks | (uint32_t)claim_was_judged(world)
-                                                     << PROGRAMS_CHECKED_AVAILABILITY;
+    out->engine_checks = run_of(world)->checks | drawn_notice(world) |
+                         (uint32_t)claim_was_judged(world) << PROGRAMS_CHECKED_AVAILABILITY;
 }
 
 /* Each start of a node is a case of `crash`. An undecided run may have ended at an exit. */

@@ -83,7 +83,8 @@ def run_block(text, folder, update, problems, seeds):
         command, shown = with_seed(match[1]), match[2].splitlines()
         done = subprocess.run(command, shell=True, cwd=folder, text=True, timeout=WORK_SECONDS, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              env={**os.environ, "PATH": f"{folder}/build/tools:{os.environ['PATH']}"})
+                              env={**os.environ, "OCTO_PROGRESS": "off",
+                                   "PATH": f"{folder}/build/tools:{os.environ['PATH']}"})
         printed = done.stdout
         if done.returncode != 0 and set(shown) <= {"..."}:
             problems.append(f"$ {command}\nexits with status {done.returncode}, which the page does not show")

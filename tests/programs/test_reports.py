@@ -258,6 +258,31 @@ class Commands(Reports):
         self.scenario(node="echo x >file; sync file; echo done", more="faults:\n  crash-at-io: on\n", **{"check-node": "false"})
         self.assertRegex(self.interrupted(signal.SIGTERM, "--sweep", "plans"), "the power failed at (?s:.*)interrupted in the sweep")
 
+    def test_progress_without_a_terminal(self):
+        self.scenario(node="echo x >file; sync file", more="faults:\n  crash-at-io: on\n", **{"check-node": "true"})
+        words, always = ("--scenario", "test.yaml", "--seeds", "1..1"), {"OCTO_PROGRESS": "0s"}
+        for tool, more, line in (("octo-sim", ["--json"], r"seed 1 of 1\.\.1, 0 broken"), ("octo-farm", ["--jobs", 1], ". runs, "),
+                                 ("octo-sim", ["--sweep", "plans"], "seed 1, point 1 of ")):
+            done = self.tool(tool, *words, *more, env=always)
+            self.assertRegex(done.stderr, rf"(?m)^after \d+ s: {line}")
+            self.assertNotRegex(done.stdout, r"after \d+ s:")
+        self.assertEqual(self.tool("octo-sim", *words, "-q", env=always).stderr, "")
+        self.assertEqual(self.tool("octo-sim", *words, env={"OCTO_PROGRESS": "1h"}).stderr, "")
+        self.assertIn("wants a time", self.tool("octo-sim", *words, env={"OCTO_PROGRESS": "soon"}).stderr)
+        merged = self.tool("octo-sim", *words, "--json", env=always, stderr=subprocess.STDOUT).stdout
+        self.assertEqual([line[0] for line in merged.splitlines()], ["{", "{"])
+
+    def test_a_failure_names_the_drawn_file_system(self):
+        self.scenario(check="false", more="disk:\n  file-system: any\n")
+        report = self.report("--trace", "trace", status=1)
+        drawn = re.search(r"file-system=(\w+)", (self.folder / "trace").read_text())[1]
+        self.assertIn(f"file systems drawn: {drawn}\n", report)
+        self.assertNotIn("drawn", self.report("--file-system", "posix", status=1))
+
+    def test_rot_target_gets_a_note(self):
+        self.scenario(check="true", more="schedule:\n  rot-target: vote\n")
+        self.assertIn("'rot-target' has no effect on programs", self.report(status=0))
+
     def test_a_farm_reports_on_the_programs(self):
         self.scenario(nodes=2, client=f"echo octo: reached '<lease>'; {WORKS}", clients=1)
         for shard in 1, 2:

@@ -8,9 +8,12 @@ import lzma
 import random
 import re
 import shutil
+import signal
+import subprocess
 import unittest
 
-from scenario import HERE, Case
+from scenario import HERE, TOOLS, Case
+from harness import WAIT_SECONDS, Process
 
 # A kill between the two lines leaves a file that the next start refuses.
 BUGGY = "[ -s busy ] && echo FATAL: busy && exit 1\nsleep 0.1\necho 1 >busy\necho compacting\nsleep 0.05\n: >busy\nexec sleep 1000\n"
@@ -223,6 +226,19 @@ class Verify(Case):
         self.verify(0, "b.bundle: fixed: .*\n2 plans: 2 fixed\n$", plan="plans")
         self.tool("octo-sim", "--seed", 1, "--ops", 10, "--record", "plans/0.plan", status=0)
         self.verify(2, "0.plan: invalid: --verify is for plans of programs", "--tries", 1, plan="plans")
+
+    def test_progress_and_an_interruption_are_reported(self):
+        self.scenario(check=":")
+        self.plan()
+        self.run_seed("--until", 1)  # This skips the test where programs cannot run.
+        for words, report in (([], r"^a.plan: interrupted without an answer; survived \d+ of [1-9]\d* tries so far\n$"),
+                              (["--json"], r'^{"summary":true,"plans":0,"fixed":0,.*"interrupted":true}\n$')):
+            with Process(TOOLS / "octo-sim", "--verify", "a.plan", "--tries", 10000, *words, cwd=self.folder,
+                         stderr=subprocess.PIPE, variables={"OCTO_PROGRESS": "0s"}) as verifier:
+                self.assertTrue(any(line.endswith(" of 1 tries\n") for line in verifier.stderr))
+                verifier.terminate()
+                self.assertRegex(verifier.stdout.read(), report)
+                self.assertEqual(verifier.wait(WAIT_SECONDS), -signal.SIGTERM)
 
     def test_bad_input(self):
         self.compaction()

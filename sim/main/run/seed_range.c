@@ -10,16 +10,15 @@
 #include "sim/main/report/cases.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
+#include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
 #include "sim/base/host_limits.h"
 #include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <unistd.h>
 
-#define PROGRESS_NS (100 * OCTO_MS)
-#define PREPARE_NS  OCTO_MS /* The report for an interruption may lack the runs of this time. */
+#define PREPARE_NS OCTO_MS /* The report for an interruption may lack the runs of this time. */
 
 /* This is in shared memory, so that after a crash a new process resumes at `seed`. */
 struct many {
@@ -32,28 +31,9 @@ struct many {
     struct sim_groups groups;
     struct sim_outcome outcome;
     struct sim_difference difference;
-    uint64_t begin_ns, shown_ns, prepared_ns;
-    bool shows_progress;
+    uint64_t begin_ns, prepared_ns;
+    struct sim_progress progress;
 };
-
-static void progress(struct many *many, uint64_t seed)
-{
-    const uint64_t now = sim_clock_ns();
-    if (!many->shows_progress || now - many->shown_ns < PROGRESS_NS)
-        return;
-    many->shown_ns = now;
-    fprintf(stderr, "\r\033[Kseed %llu of %llu..%llu, %llu broken", (unsigned long long)seed,
-            (unsigned long long)many->program->arguments.first,
-            (unsigned long long)many->program->arguments.last,
-            (unsigned long long)many->sums.broken);
-}
-
-static void progress_clear(struct many *many)
-{
-    if (many->shows_progress && many->shown_ns != 0)
-        fprintf(stderr, "\r\033[K");
-    many->shown_ns = 0;
-}
 
 static void add_availability(struct octo_sim_availability *sums,
                              const struct octo_sim_availability *counts)
@@ -138,7 +118,7 @@ static bool run(struct many *many, const struct octo_sim_options *options)
     many->outcome.wall_ns = sim_clock_ns() - begin;
     const char *const note = checkpoints_note(many->cache);
     if (note != NULL) {
-        progress_clear(many);
+        sim_progress_clear(&many->progress);
         sim_complain(program, "note: %s", note);
     }
     return true;
@@ -179,12 +159,12 @@ static void report(struct many *many, enum sim_novelty novelty)
         return;
     }
     if (difference != NULL && difference->found) {
-        progress_clear(many);
+        sim_progress_clear(&many->progress);
         sim_determinism_report(program, &many->outcome, difference);
     } else if (sim_outcome_exit(&many->outcome) != SIM_EXIT_OK &&
                (novelty == SIM_FAILURE_NEW || !sim_groups_wanted(program))) {
         confirm(many);
-        progress_clear(many);
+        sim_progress_clear(&many->progress);
         sim_report_run(program, &many->outcome, false);
     }
 }
@@ -242,7 +222,7 @@ static void interruption_report(const struct sim_program *program, void *context
 {
     struct many *const many = context;
 
-    if (many->shows_progress && program->colour)
+    if (many->progress.on && many->progress.terminal && program->colour)
         fputs("\r\033[K", program->out);
     many->sums.interrupted = true;
     sums_report(program, many);
@@ -260,7 +240,9 @@ static bool run_all(struct many *many)
     for (;; many->seed++) {
         struct octo_sim_options options = arguments->options;
         octo_sim_options_seed(&options, many->seed);
-        progress(many, options.seed);
+        (void)sim_progress_show(&many->progress,
+                                "seed %" PRIu64 " of %" PRIu64 "..%" PRIu64 ", %" PRIu64 " broken",
+                                options.seed, arguments->first, arguments->last, many->sums.broken);
         if (many->sums.runs == 0 || sim_clock_ns() - many->prepared_ns >= PREPARE_NS ||
             sim_outcome_exit(&many->outcome) != SIM_EXIT_OK) {
             sim_interruption_prepare(many->program, interruption_report, many);
@@ -307,7 +289,7 @@ static enum sim_exit run_and_sum(void *context)
     kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
     const bool good = run_all(many);
     kinds_watch(NULL);
-    progress_clear(many);
+    sim_progress_clear(&many->progress);
     checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     const bool saved = sim_coverage_save(program, many->sums.runs);
@@ -335,7 +317,7 @@ enum sim_exit sim_many(const struct sim_program *program)
     many->program = program;
     many->seed = program->arguments.first;
     many->begin_ns = sim_clock_ns();
-    many->shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
+    many->progress = sim_progress_begin(program->arguments.quiet, program->arguments.json);
     const bool read = sim_groups_read(program, &many->groups);
     if (read)
         sim_known_avoid(&many->groups.known, program->arguments.known, &program->arguments.scenario,

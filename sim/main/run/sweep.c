@@ -13,6 +13,7 @@
 #include "sim/main/isolation/supervisor.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
+#include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
 #include "sim/main/run/checkpoints.h"
 #include "sim/main/run/interruption.h"
@@ -46,6 +47,7 @@ struct trial {
 };
 
 struct sweep {
+    struct sim_progress progress;
     const struct sim_program *program;
     struct sim_block block;
     struct checkpoints *cache;
@@ -130,6 +132,7 @@ static void failure_report(struct sweep *sweep, struct sim_outcome *outcome,
     struct sim_program replayer = *sweep->program;
     char path[PATH_MAX], command[SIM_REPLAY_BYTES];
 
+    sim_progress_clear(&sweep->progress);
     (void)snprintf(path, sizeof path, "%s/run-%" PRIu64 ".plan", replayer.arguments.sweep,
                    sweep->runs);
     if (!plan_save(&replayer, recording, path)) {
@@ -225,8 +228,10 @@ static bool plan_try(struct sweep *sweep)
     sweep->trial.changes = (struct changes){.count = 0};
     const bool ran = checkpoints_run(sweep->cache, &order, &sweep->trial);
     const char *const note = checkpoints_note(sweep->cache);
-    if (note != NULL)
+    if (note != NULL) {
+        sim_progress_clear(&sweep->progress);
         sim_complain(sweep->program, "note: %s", note);
+    }
     return ran;
 }
 
@@ -316,7 +321,6 @@ static void point_try(struct sweep *sweep, const struct octo_plan_line *point)
 static void seed_sweep(struct sweep *sweep, uint64_t seed)
 {
     const struct sim_program *const program = sweep->program;
-    const bool shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
 
     sweep->plan.count = sweep->points.count = 0;
     sweep->plan.options = program->arguments.options;
@@ -334,13 +338,11 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
         sweep->error = SIM_EXIT_USAGE;
     }
     for (uint32_t i = 0; i < sweep->points.count && !is_over(sweep); i++) {
-        if (shows_progress)
-            fprintf(stderr, "seed %" PRIu64 ", point %u of %u\033[K\r", seed, i + 1,
-                    sweep->points.count);
+        (void)sim_progress_show(&sweep->progress, "seed %" PRIu64 ", point %u of %u", seed, i + 1,
+                                sweep->points.count);
         point_try(sweep, &sweep->points.lines[i]);
     }
-    if (shows_progress)
-        fputs("\033[K", stderr);
+    sim_progress_clear(&sweep->progress);
 }
 
 /* ---- The command ----------------------------------------------------------------------------- */
@@ -390,7 +392,9 @@ enum sim_exit sim_sweep(const struct sim_program *program)
     static struct sweep sweep;
     const char *const folder = program->arguments.sweep;
 
-    sweep = (struct sweep){.program = program};
+    sweep = (struct sweep){
+        .program = program,
+        .progress = sim_progress_begin(program->arguments.quiet, program->arguments.json)};
     if (!sim_groups_read(program, &sweep.groups))
         return SIM_EXIT_USAGE;
     if (mkdir(folder, 0777) != 0 && errno != EEXIST) {

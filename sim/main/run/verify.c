@@ -79,6 +79,8 @@ static bool try_make(struct verifier *verifier, uint32_t number)
     const bool ordinary = number > 0 && number < PLAN_TRY_WIDE;
     struct sim_try try;
 
+    if (request->trying != NULL)
+        request->trying(request->context, verifier->result);
     if (!sim_try_run(&verifier->plan, request->machine, number, &try)) {
         answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
         return false;

@@ -20,6 +20,8 @@ enum verify_answer {
 };
 #define VERIFY_ANSWERS (VERIFY_STILL_FAILS + 1)
 
+struct verification;
+
 struct verify_request {
     const struct octo_machine *machine;
     const char *path;              /* of a plan or a bundle */
@@ -27,6 +29,9 @@ struct verify_request {
     const char *saves;             /* the file for the plan of a try that fails, or NULL */
     const struct sim_known *known; /* may be NULL */
     uint32_t tries;                /* 0: as many as the plan's rate needs */
+    /* Unless this is NULL, the child process calls it before each try. */
+    void (*trying)(void *context, const struct verification *so_far);
+    void *context;
 };
 
 struct verification {

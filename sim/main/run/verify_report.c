@@ -1,10 +1,14 @@
 /* The command --verify: its plans, its report and its exit status. */
 #include "common/json/json.h"
+#include "sim/main/report/progress.h"
+#include "sim/main/run/interruption.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/verify.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <unistd.h>
 
 /* A folder of plans does not include files with this ending. */
 #define SAVED_ENDING ".failed"
@@ -67,33 +71,19 @@ static void text_print(const struct sim_program *program, const struct verify_re
     sim_line_print(program->out, "  replay", text);
 }
 
-static enum verify_answer plan_verify(const struct sim_program *program,
-                                      const struct sim_known *known, const char *path)
-{
-    const struct sim_arguments *const arguments = &program->arguments;
-    char beside[PATH_MAX + sizeof SAVED_ENDING];
-    const struct verify_request request = {.machine = program->machine,
-                                           .path = path,
-                                           .saves = arguments->record != NULL ? arguments->record
-                                                                              : beside,
-                                           .known = known,
-                                           .tries = arguments->tries};
-    struct verification result;
+/* This is in shared memory, because the tries of each plan run in a child. */
+struct course {
+    const struct sim_program *program;
+    struct sim_progress progress;
+    size_t counts[VERIFY_ANSWERS], done, plans;
+    const char *path;
+    uint32_t tries, survived; /* of that plan, so far */
+};
 
-    (void)snprintf(beside, sizeof beside, "%.*s" SAVED_ENDING, PATH_MAX, path);
-    sim_plan_verify(&request, &result);
-    if (result.note[0] != '\0')
-        sim_complain(program, "note: %s: %s", path, result.note);
-    if (arguments->json)
-        json_print(program->out, &request, &result);
-    else if (!arguments->quiet || answers[result.answer].status != SIM_EXIT_OK)
-        text_print(program, &request, &result);
-    return result.answer;
-}
-
-static void counts_print(const struct sim_program *program, const size_t counts[VERIFY_ANSWERS],
-                         size_t plans)
+static void counts_print(const struct sim_program *program, const struct course *course,
+                         bool interrupted)
 {
+    const size_t *const counts = course->counts, plans = course->done;
     struct octo_json object = octo_json_to(program->out);
 
     if (program->arguments.json) {
@@ -101,6 +91,8 @@ static void counts_print(const struct sim_program *program, const size_t counts[
         octo_json_number(&object, "plans", plans);
         for (size_t answer = VERIFY_FIXED; answer < VERIFY_ANSWERS; answer++)
             octo_json_number(&object, answers[answer].key, counts[answer]);
+        if (interrupted)
+            octo_json_bool(&object, "interrupted", true);
         octo_json_line(&object);
     } else if (!program->arguments.quiet) {
         fprintf(program->out, "%zu plan%s: %zu fixed", plans, plans == 1 ? "" : "s",
@@ -113,12 +105,69 @@ static void counts_print(const struct sim_program *program, const size_t counts[
     }
 }
 
-enum sim_exit sim_verify(const struct sim_program *program)
+static void interruption_report(const struct sim_program *program, void *context)
 {
+    const struct course *const course = context;
+    char text[PATH_MAX + 80];
+
+    if (course->progress.on && course->progress.terminal && program->colour)
+        fputs("\r\033[K", program->out);
+    if (program->arguments.json || course->done > 0)
+        counts_print(program, course, true);
+    (void)snprintf(text, sizeof text,
+                   "%.*s: interrupted without an answer; survived %u of %u tries so far", PATH_MAX,
+                   course->path, course->survived, course->tries);
+    if (!program->arguments.json)
+        sim_line_print(program->out, "", text);
+}
+
+static void try_announce(void *context, const struct verification *so_far)
+{
+    struct course *const course = context;
+
+    course->tries = so_far->tries;
+    course->survived = so_far->survived;
+    sim_interruption_prepare(course->program, interruption_report, course);
+    (void)sim_progress_show(&course->progress, "plan %zu of %zu, survived %u of %u tries",
+                            course->done + 1, course->plans, course->survived, course->tries);
+}
+
+static enum verify_answer plan_verify(struct course *course, const struct sim_known *known,
+                                      const char *path)
+{
+    const struct sim_program *const program = course->program;
+    const struct sim_arguments *const arguments = &program->arguments;
+    char beside[PATH_MAX + sizeof SAVED_ENDING];
+    const struct verify_request request = {.machine = program->machine,
+                                           .path = path,
+                                           .saves = arguments->record != NULL ? arguments->record
+                                                                              : beside,
+                                           .known = known,
+                                           .tries = arguments->tries,
+                                           .trying = try_announce,
+                                           .context = course};
+    struct verification result = {.tries = 0};
+
+    (void)snprintf(beside, sizeof beside, "%.*s" SAVED_ENDING, PATH_MAX, path);
+    course->path = path;
+    try_announce(course, &result);
+    sim_plan_verify(&request, &result);
+    sim_progress_clear(&course->progress);
+    if (result.note[0] != '\0')
+        sim_complain(program, "note: %s: %s", path, result.note);
+    if (arguments->json)
+        json_print(program->out, &request, &result);
+    else if (!arguments->quiet || answers[result.answer].status != SIM_EXIT_OK)
+        text_print(program, &request, &result);
+    return result.answer;
+}
+
+static enum sim_exit plans_verify(struct course *course)
+{
+    const struct sim_program *const program = course->program;
     static struct sim_known known;
     const struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
-    size_t counts[VERIFY_ANSWERS] = {0};
     enum verify_answer worst = VERIFY_FIXED;
     struct sim_plans plans;
 
@@ -127,18 +176,41 @@ enum sim_exit sim_verify(const struct sim_program *program)
         return SIM_EXIT_USAGE;
     }
     if (!sim_is_folder(arguments->verify))
-        return answers[plan_verify(program, &known, arguments->verify)].status;
+        return answers[plan_verify(course, &known, arguments->verify)].status;
     if (!sim_plans_find(&plans, arguments->verify)) {
         sim_complain(program, "cannot read all of '%s': %s", arguments->verify, strerror(errno));
         sim_plans_free(&plans);
         return SIM_EXIT_USAGE;
     }
-    for (size_t i = 0; i < plans.count; i++) {
-        const enum verify_answer answer = plan_verify(program, &known, plans.paths[i]);
-        counts[answer]++;
+    for (course->plans = plans.count; course->done < plans.count; course->done++) {
+        const enum verify_answer answer = plan_verify(course, &known, plans.paths[course->done]);
+        course->counts[answer]++;
         worst = answer > worst ? answer : worst;
     }
-    counts_print(program, counts, plans.count);
+    counts_print(program, course, false);
     sim_plans_free(&plans);
     return answers[worst].status;
+}
+
+enum sim_exit sim_verify(const struct sim_program *program)
+{
+    struct course *const course = sim_shared_map(sizeof *course);
+
+    if (course == NULL) {
+        sim_complain(program, "cannot map shared memory: %s", strerror(errno));
+        return SIM_EXIT_HARNESS;
+    }
+    *course = (struct course){
+        .program = program,
+        .plans = 1,
+        .progress = sim_progress_begin(program->arguments.quiet, program->arguments.json)};
+    /* The children discard their own standard error. */
+    course->progress.descriptor = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    sim_interruption_watch(program);
+    const enum sim_exit status = plans_verify(course);
+    sim_interruption_prepare(program, NULL, NULL);
+    sim_interruption_unwatch();
+    (void)close(course->progress.descriptor);
+    sim_shared_unmap(course, sizeof *course);
+    return status;
 }

@@ -1,0 +1,25 @@
+/* The progress of a long command, on standard error. A terminal has one line that is overwritten.
+ * Anything else, such as the log of a CI job, gets a new line every 30 s, or as OCTO_PROGRESS says.
+ * Private to sim/main/ and sim/farm/. */
+#ifndef OCTO_SIM_MAIN_REPORT_PROGRESS_H
+#define OCTO_SIM_MAIN_REPORT_PROGRESS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct sim_progress {
+    int descriptor; /* standard error, or a copy of it that the caller owns */
+    bool on, terminal;
+    uint64_t begin_ns, every_ns, due_ns;
+};
+
+/* If standard output is `parsed`, nothing is shown in a file or pipe that also gets that. */
+struct sim_progress sim_progress_begin(bool quiet, bool parsed);
+
+/* sim_progress_show returns whether a line was due. sim_progress_clear comes before other output.
+ */
+__attribute__((format(printf, 2, 3))) bool sim_progress_show(struct sim_progress *progress,
+                                                             const char *format, ...);
+void sim_progress_clear(struct sim_progress *progress);
+
+#endif
