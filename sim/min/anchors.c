@@ -48,12 +48,17 @@ static uint32_t matches_between(const struct min_events *events, const struct tr
 
 /* ---- Which events ---------------------------------------------------------------------------- */
 
-/* A fault causes these kinds in its own instant. */
+static bool resizes(const struct min_event *one)
+{
+    return one->event.kind == EVENT_EXTEND || one->event.kind == EVENT_SHRINK;
+}
+
+/* A fault causes these kinds in its own instant. A change of size is also told as a write. */
 static bool precedes(const struct min_event *one, const struct octo_plan_line *fault)
 {
     const enum event_kind kind = one->event.kind;
 
-    return kind != EVENT_SERVING && kind != EVENT_ACTION && kind != EVENT_ROT &&
+    return kind != EVENT_SERVING && kind != EVENT_ACTION && kind != EVENT_ROT && !resizes(one) &&
            one->at <= fault->at_ns;
 }
 
@@ -125,6 +130,34 @@ static const struct min_event *rarest_before(const struct anchors *anchors,
     return best;
 }
 
+/* Returns the change of size that a power loss loses, or that has just overtaken a lost write; or
+ * NULL. Another build resizes at another point of its work, and would survive the old one. */
+static const struct min_event *resizing_before(const struct anchors *anchors,
+                                               const struct octo_plan_line *fault)
+{
+    char buffer[PLAN_PATTERN_BYTES];
+    const char *const loses = plan_line_text(anchors->plan->data, fault, VALUE_LOSES, buffer);
+    bool synced = false;
+    uint64_t seed;
+
+    for (size_t i = anchors->events->count; i-- > 0;) {
+        const struct min_event *const one = &anchors->events->items[i];
+        const char *const path = one->event.text;
+        if (one->at > fault->at_ns || !hits(fault, one))
+            continue;
+        if (one->event.kind == EVENT_START || one->at + REACH_NS < fault->at_ns)
+            break;
+        synced |= one->event.kind == EVENT_SYNC && !one->event.before;
+        if (resizes(one) && (plan_loses(loses, "truncate", path, &seed) ||
+                             plan_loses(loses, "allocate", path, &seed)))
+            return one;
+        if (one->event.kind == EVENT_SHRINK && !synced && one->at + NEAR_NS >= fault->at_ns &&
+            plan_loses(loses, "write", path, &seed))
+            return one;
+    }
+    return NULL;
+}
+
 static void choose(struct anchors *anchors, const struct min_event *one)
 {
     uint32_t at = 0;
@@ -148,14 +181,17 @@ static void fault_anchor(struct anchors *anchors, struct octo_plan_line *fault, 
         anchors->wanted & ~(loose ? (uint32_t)(ANCHOR_RARE | ANCHOR_EARLIER) : 0);
     const struct min_event *const near = last_before(anchors->events, fault, false);
     const bool exact = near != NULL && near->at == fault->at_ns;
+    const struct min_event *const resizing = last ? resizing_before(anchors, fault) : NULL;
 
-    if (last ? (wanted & ANCHOR_RARE) != 0 : (wanted & ANCHOR_EARLIER) != 0)
+    if (resizing != NULL)
+        choose(anchors, resizing);
+    else if (last ? (wanted & ANCHOR_RARE) != 0 : (wanted & ANCHOR_EARLIER) != 0)
         choose(anchors, rarest_before(anchors, fault, last ? LAST_SHARE : EARLIER_SHARE));
     if (last && (wanted & ANCHOR_ANSWER) != 0)
         choose(anchors, last_before(anchors->events, fault, true));
     const bool follows = last ? (wanted & (exact ? ANCHOR_NEAR | ANCHOR_RARE : ANCHOR_NEAR)) != 0
                               : exact && (wanted & ANCHOR_EARLIER) != 0;
-    if (follows)
+    if (follows && near != NULL && (resizing == NULL || near > resizing))
         choose(anchors, near);
     if (fault->timed || (!last && (wanted & ANCHOR_FOR_CUTS) != 0))
         return;

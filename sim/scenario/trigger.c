@@ -128,13 +128,14 @@ const char *trigger_parse(const struct octo_sim_options *options, const char **t
                "follower'";
     if (trigger->before)
         trigger->kind = EVENT_CREATE;
-    const enum event_kind last = trigger->before ? EVENT_SYNC : EVENT_WRITE;
+    const enum event_kind last = trigger->before ? EVENT_SYNC : EVENT_SHRINK;
     while (!take(text, KINDS[trigger->kind].verb)) {
         if (trigger->kind++ == last)
             return trigger->before
                        ? "'before' wants creates, renames, deletes or syncs"
                        : "a trigger wants prints, creates, renames, deletes, syncs, writes, "
-                         "accepts, starts, exits, answers, gets, leads, reaches or rots";
+                         "extends, shrinks, accepts, starts, exits, answers, gets, leads, reaches "
+                         "or rots";
     }
     if (KINDS[trigger->kind].object != OBJECT_NOTHING) {
         const char *const rest = word_peek(*text, trigger->text);

@@ -21,7 +21,8 @@
     E(DELETE, "deletes", PATH) E(SYNC, "syncs", PATH) E(CONNECTION, "accepts", NOTHING) \
     E(START, "starts", NOTHING) E(EXIT, "exits", NOTHING) E(OPERATION, "answers", NOTHING) \
     E(ACTION, "gets", NAME) E(LEADER, "leads", NOTHING) E(PROBE, "reaches", NAME) \
-    E(ROT, "rots", NOTHING) E(WRITE, "writes", PATH) E(SERVING, "serves", NOTHING)
+    E(ROT, "rots", NOTHING) E(WRITE, "writes", PATH) E(EXTEND, "extends", PATH) \
+    E(SHRINK, "shrinks", PATH) E(SERVING, "serves", NOTHING)
 /* clang-format on */
 
 enum event_kind {

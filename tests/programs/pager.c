@@ -1,7 +1,7 @@
-/* usage: pager grow|shrink synced|unsynced
+/* usage: pager grow|shrink synced|unsynced COMMIT
  *        pager check
  *
- * This commits pages to a file whose header states its size. One commit of many changes that size,
+ * This commits pages to a file whose header states its size. The given commit changes that size,
  * and needs a sync between the change and the header. `check` fails if the file is too short. */
 #include <fcntl.h>
 #include <stdbool.h>
@@ -10,10 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define COMMITS         12
-#define RESIZING_COMMIT 8
-#define PAGE_BYTES      ((off_t)4096)
-#define NEW_PAGES       20
+#define COMMITS    12
+#define PAGE_BYTES ((off_t)4096)
+#define NEW_PAGES  20
 
 static int file;
 
@@ -61,10 +60,10 @@ int main(int count, char **words)
         puts("too short");
         return 1;
     }
-    for (int commit = 1; count == 3 && commit <= COMMITS; commit++) {
+    for (int commit = 1; count == 4 && commit <= COMMITS; commit++) {
         const bool syncs = strcmp(words[2], "synced") == 0;
         page_write(PAGE_BYTES, commit);
-        if (commit != RESIZING_COMMIT)
+        if (commit != strtol(words[3], NULL, 10))
             page_write(0, size);
         else if (strcmp(words[1], "shrink") == 0)
             size = shrink(size, syncs);

@@ -50,19 +50,20 @@ class Disks(Case):
                 self.saver(protocol)
                 self.first_failure()
 
-    def test_a_size_that_is_not_ordered_with_its_header_is_found(self):
-        def pager(words):
-            self.scenario(setup="truncate -s 1M pages", node=f"exec {BUILD}/tests/pager {words}", time="200ms",
-                          more="faults:\n  crash-at-io: on\n", **{"check-node": f"exec {BUILD}/tests/pager check"})
-
-        for change in "grow", "shrink":
+    def test_a_size_that_is_not_ordered_with_its_header_is_found_and_followed(self):
+        self.scenario(setup="truncate -s 1M pages", node=f"read w <$OCTO_FILES/words; exec {BUILD}/tests/pager $w",
+                      time="200ms", more="faults:\n  crash-at-io: on\n", **{"check-node": f"exec {BUILD}/tests/pager check"})
+        words = self.folder / "words"
+        for change, event in ("grow", "extends"), ("shrink", "shrinks"):
             with self.subTest(change):
-                pager(f"{change} unsynced")
-                run = self.failing_run("always: .*: too short", "--record", "plan")
-                replay = self.tool("octo-sim", "--replay", "plan", "--strict", "--json", status=1)
-                self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"])
-                pager(f"{change} synced")
-                self.passes("crash-at-io")
+                words.write_text(f"{change} unsynced 8")
+                self.failing_run("always: .*: too short", "--record", "recorded")
+                self.tool("octo-min", "recorded", "-q", "-o", "plan", "--for", "10m", status=0)
+                self.assertIn(f"when any node {event} 'pages'", (self.folder / "plan").read_text())
+                words.write_text(f"{change} unsynced 3")
+                self.assertIn("still fails", self.tool("octo-sim", "--verify", "plan", status=1).stdout)
+                words.write_text(f"{change} synced 3")
+                self.tool("octo-sim", "--verify", "plan", status=0)
 
     def test_a_store_to_a_hole_gets_sigbus_while_the_disk_is_full(self):
         shutil.copy(BUILD / "tests/linux-saver", self.folder / "saver")

@@ -43,13 +43,27 @@ static int contents_resize(const struct thread *thread, struct inode *inode, uin
     return 0;
 }
 
+static enum event_kind resizing_of(const struct inode *inode, const struct octo_fs_request *request)
+{
+    if (request->op == OCTO_FS_TRUNCATE && request->offset != 0)
+        return request->offset > inode->size ? EVENT_EXTEND : EVENT_SHRINK;
+    if (request->op == OCTO_FS_ALLOCATE && request->flags == 0 &&
+        request->offset + request->size > inode->size)
+        return EVENT_EXTEND;
+    return EVENT_NONE;
+}
+
 static int64_t change_make(const struct thread *thread, struct inode *inode,
                            struct octo_fs_request request)
 {
+    const enum event_kind resizing = resizing_of(inode, &request);
     const int64_t result = disk_change(inode, request);
 
-    if (result >= 0)
-        file_event_end(thread, &(struct file_event){.kind = EVENT_WRITE, .inode = inode});
+    if (result < 0)
+        return result;
+    file_event_end(thread, &(struct file_event){.kind = EVENT_WRITE, .inode = inode});
+    if (resizing != EVENT_NONE)
+        file_event_end(thread, &(struct file_event){.kind = resizing, .inode = inode});
     return result;
 }
 
