@@ -246,7 +246,8 @@ static uint32_t keep_ppm_of(const struct judge *judge, const struct fs_change *c
     return simfs_changes_name(change) ? judge->keep_names_ppm : judge->keep_ppm;
 }
 
-/* Says whether the seed would harm a change, but may not. It is then recorded as any survivor. */
+/* Says whether the seed would harm a change, but may not. It is then recorded as any survivor.
+ * Losing some writes of a file while others may survive damages it, just as a torn write does. */
 static bool is_spared(const struct judge *judge, const struct octo_key *key,
                       const struct fs_change *change, uint32_t outcomes)
 {
@@ -258,8 +259,11 @@ static bool is_spared(const struct judge *judge, const struct octo_key *key,
     const enum fs_outcome drawn = octo_strikes(bits, keep_ppm_of(judge, change))
                                       ? damage_draw(judge, outcomes, bits)
                                       : FS_LOST;
+    const bool partial = change->op == OCTO_FS_WRITE && keep_ppm_of(judge, change) != 0 &&
+                         change->inode->inside.count > 1;
     return drawn != FS_WHOLE && may_veto(volume, fault_of(change, drawn)) &&
-           volume->veto->loss(volume, word_of(change), simfs_change_path(change), drawn != FS_LOST);
+           volume->veto->loss(volume, word_of(change), simfs_change_path(change),
+                              drawn != FS_LOST || partial);
 }
 
 static void ask(void *context, struct fs_change *change, uint32_t outcomes)

@@ -77,6 +77,15 @@ class Rules(Avoiding):
         (self.folder / "known").write_text("avoid a.plan\n")
         self.prevents("power-loss")
 
+    def test_damage_includes_the_loss_of_some_writes(self):
+        """Each write is one byte, so none can tear. The file is fine with all of them, and with none."""
+        self.system("if [ -e old ]; then case $(tr -d -c x <table) in ''|xxxx) ;; *) echo fatal: mixed; exit 1; esac; "
+                    "else head -c 16384 /dev/zero >table; sync; : >old; sync; sleep .1; "
+                    "for at in 0 4096 8192 12288; do printf x | dd of=table bs=1 seek=$at conv=notrunc; done; fi; "
+                    + IDLE, "disk:\n  file-system: ext4\nsteps:\n  - at 500ms power off n1 for 10ms\n")
+        self.avoid(LOSS.replace("write config", "torn table"), expect="mixed")
+        self.prevents("disk-sector-lost")
+
     def test_a_loss_on_a_disk_that_was_set_up(self):
         for key in "setup", "setup-once":
             self.system(unsynced("config"), **{key: ": >installed"})

@@ -200,7 +200,7 @@ static bool crash_veto(struct fs_volume *volume, uint32_t detail, const char *pa
 }
 
 /* A write is also gone if it is damaged, or if its file is. A plan that needs damage does not say
- * which kind, but a clean loss is harmless to it. */
+ * which kind, nor whether losing all writes of the file would do. */
 static bool loss_is_named(const char *loses, const char *word, const char *path, bool damaged)
 {
     uint64_t seed;
