@@ -1,11 +1,10 @@
-# Links between nodes pass few bytes a second, and what does not fit waits behind what was sent
-# before. Snapshots compete with heartbeats; some messages are lost on top of it.
+# Snapshots compete with heartbeats for the bandwidth between nodes.
 name: bandwidth
-summary: Links are narrow, messages queue up and some are lost
+summary: Links have little bandwidth, so messages queue up; some are lost
 mix: none
 faults:
   message-lost: 2%
-  kill: on                   # who comes back needs a lot at once
+  kill: on                   # a restarted node has much to catch up on
 schedule:
   window: 500ms
   crash-rate: 60%
@@ -13,7 +12,7 @@ schedule:
 network:
   latency: 1ms
   jitter: 1ms
-  bandwidth: 60KiB           # a second, of each link
+  bandwidth: 60KiB           # per second, on each link
 storage:
   snapshot-entries: 40
   keep-entries: 0

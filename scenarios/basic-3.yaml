@@ -1,7 +1,6 @@
-# No faults: what a cluster of 3 does when nothing goes wrong. Whatever breaks here breaks
-# everywhere, and is easiest to understand here.
+# A bug that needs no fault is easiest to understand here.
 name: basic-3
-summary: 3 nodes, and nothing goes wrong
+summary: 3 nodes without faults
 nodes: 3
 mix: none
 require:

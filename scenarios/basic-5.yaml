@@ -1,7 +1,6 @@
-# No faults: what a cluster of 5 does when nothing goes wrong. Whatever breaks here breaks
-# everywhere, and is easiest to understand here.
+# A bug that needs no fault is easiest to understand here.
 name: basic-5
-summary: 5 nodes, and nothing goes wrong
+summary: 5 nodes without faults
 nodes: 5
 mix: none
 require:

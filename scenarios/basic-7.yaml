@@ -1,7 +1,6 @@
-# No faults: what a cluster of 7 does when nothing goes wrong. Whatever breaks here breaks
-# everywhere, and is easiest to understand here.
+# A bug that needs no fault is easiest to understand here.
 name: basic-7
-summary: 7 nodes, and nothing goes wrong
+summary: 7 nodes without faults
 nodes: 7
 mix: none
 require:

@@ -1,7 +1,7 @@
-# All that changes a cluster while it serves, at once: members come and go, the lead is handed over, reads are answered by
-# lease and at followers, and who was away is sent a snapshot, while each seed draws what fails.
+# Membership changes, leadership transfers, lease reads, follower reads and snapshot transfers run together. Each seed
+# chooses its faults.
 name: changes
-summary: Members change, leaders hand over, all kinds of reads, under every kind of fault
+summary: Membership changes, leadership transfers and all kinds of reads, under faults
 nodes: [3, 5, 7]
 mix: swarm
 storage:

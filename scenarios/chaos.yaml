@@ -1,6 +1,6 @@
-# Everything at once, all kinds and hard: the reference mix with more of each.
+# This is the scenario reference with more of each fault.
 name: chaos
-summary: Every kind of fault at once, more often than in the reference
+summary: Every kind of fault at once, at higher rates than in 'reference'
 mix: all
 schedule:
   window: 150ms

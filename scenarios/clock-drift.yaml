@@ -1,6 +1,6 @@
-# Clocks run up to 5 % too fast or too slow: timeouts that should be in order are not.
+# Clocks drift by up to 5 %, so timeouts expire in an unexpected order.
 name: clock-drift
-summary: Clocks run too fast or too slow
+summary: Clocks run too fast or too slowly
 mix: none
 faults:
   clock-drift: 5%

@@ -1,6 +1,6 @@
-# Clocks differ by up to 100 seconds, and by other amounts after each restart.
+# Each node has a clock offset, which changes at every restart.
 name: clock-skew
-summary: Clocks are far apart
+summary: Clocks differ by up to 100 seconds
 mix: none
 faults:
   clock-offset: on

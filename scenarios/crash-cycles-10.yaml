@@ -1,6 +1,6 @@
-# Every node crashes at least 10 times and comes back, by losing power and by being killed.
+# Every node loses power or is killed at least 10 times.
 name: crash-cycles-10
-summary: Every node crashes and comes back 10 times
+summary: Every node crashes and restarts 10 times
 mix: none
 crash-cycles: 10
 faults:

@@ -1,6 +1,6 @@
-# Every node crashes at least 3 times and comes back, by losing power and by being killed.
+# Every node loses power or is killed at least 3 times.
 name: crash-cycles-3
-summary: Every node crashes and comes back 3 times
+summary: Every node crashes and restarts 3 times
 mix: none
 crash-cycles: 3
 faults:

@@ -1,6 +1,6 @@
-# Every node crashes at least 5 times and comes back, by losing power and by being killed.
+# Every node loses power or is killed at least 5 times.
 name: crash-cycles-5
-summary: Every node crashes and comes back 5 times
+summary: Every node crashes and restarts 5 times
 mix: none
 crash-cycles: 5
 faults:

@@ -1,6 +1,6 @@
-# Every node crashes at least 8 times and comes back, by losing power and by being killed.
+# Every node loses power or is killed at least 8 times.
 name: crash-cycles-8
-summary: Every node crashes and comes back 8 times
+summary: Every node crashes and restarts 8 times
 mix: none
 crash-cycles: 8
 faults:

@@ -1,5 +1,4 @@
-# Two nodes of five crash at the same moment: as many as may. The three that are left are the only
-# majority there is.
+# Five nodes tolerate two failures, so the remaining three are the only quorum.
 name: crash-double
 summary: Two of five nodes crash at the same moment
 nodes: 5

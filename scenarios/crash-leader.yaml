@@ -1,6 +1,6 @@
-# Whoever leads crashes. Each time another has to be elected that has every acknowledged entry.
+# Each new leader must have every acknowledged entry.
 name: crash-leader
-summary: Whoever leads crashes
+summary: The leader crashes repeatedly
 mix: none
 faults:
   power-loss: on

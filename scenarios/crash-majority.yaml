@@ -1,5 +1,5 @@
-# A majority loses power or is killed at once: nothing may be acknowledged until enough of them are
-# back, and all that was acknowledged has to be there then.
+# A majority loses power or is killed. Nothing may be acknowledged until a quorum is back, and no acknowledged write may
+# be lost.
 name: crash-majority
 summary: A majority crashes at once
 mix: none

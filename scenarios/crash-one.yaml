@@ -1,7 +1,7 @@
-# One and the same node crashes again and again, by power loss or by being killed. The others have to
-# carry on, and it has to come back each time with all it promised.
+# One node keeps losing power or being killed. The others must keep serving, and it must recover all that it
+# acknowledged.
 name: crash-one
-summary: The same node crashes again and again
+summary: The same node crashes repeatedly
 mix: none
 faults:
   power-loss: on

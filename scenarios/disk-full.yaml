@@ -1,7 +1,7 @@
-# Disks are full for a while: nothing new is acknowledged by those nodes, nothing is lost, and they
-# go on when there is space again. Votes and markers have space in reserve.
+# A node with a full disk acknowledges nothing new, loses nothing, and continues when there is space again. Votes and
+# commit markers have reserved space.
 name: disk-full
-summary: Disks are full for a while
+summary: Disks are temporarily full
 mix: none
 faults:
   disk-full: on

@@ -1,7 +1,6 @@
-# Disks lie: writes are lost though they were reported done, or go elsewhere, and reads come from
-# elsewhere.
+# The disk reports success for each of these operations, so the node has to detect them itself.
 name: disk-lies
-summary: Writes are lost or go astray, reads too
+summary: Disks silently lose writes, and misdirect writes and reads
 mix: none
 faults:
   disk-lost-write: 1%

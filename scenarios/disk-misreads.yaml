@@ -1,7 +1,7 @@
-# Reads go astray, and the page cache keeps what they brought: processes end and find it there again.
-# A second look has to go past it, or one mistake is damage for ever.
+# A restarted process finds the wrong data in the page cache again. Its second read must bypass the cache, or a
+# transient error would look like permanent damage.
 name: disk-misreads
-summary: Reads go astray, and the page cache keeps what they brought
+summary: Reads are misdirected, and the page cache keeps the wrong data
 nodes: 3
 mix: none
 faults:

@@ -1,7 +1,7 @@
-# Sectors rot: an entry, a marker, a vote or a snapshot, one copy of it or, on few nodes, both. A node
-# repairs itself from its other copy or from its peers, and never takes damage for absence.
+# Bit rot hits an entry, a commit marker, a vote or a snapshot: one copy, or both on a minority of the nodes. A node
+# repairs itself from its other copy or from its peers, and never treats damaged data as absent.
 name: disk-rot
-summary: Sectors rot, in one copy or in both
+summary: Bit rot damages one log copy or both
 nodes: 5
 mix: none
 faults:

@@ -1,7 +1,6 @@
-# Disks take many times as long for a while, and single operations stall. A slow node is a slow
-# node, not a dead one, and a slow leader holds everybody up.
+# A node with a slow disk has not failed, but a slow leader delays the whole cluster.
 name: disk-slow
-summary: Disks are slow for a while, operations stall
+summary: Disks are temporarily slow, and single operations stall
 mix: none
 faults:
   disk-slow: on

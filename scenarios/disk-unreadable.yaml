@@ -1,12 +1,12 @@
-# Sectors fail every read, until they are written anew: one copy of an entry or a marker, or, on few
-# nodes, both, a vote's or a snapshot's. The disk answers elsewhere, so it is damage, and no reason to stay out.
+# A sector fails every read until it is rewritten. That hits one copy of an entry or a commit marker, or on a minority
+# of the nodes both copies, a vote or a snapshot. The rest of the disk works, so the node must treat this as damage.
 name: disk-unreadable
-summary: Sectors cannot be read any more, in one copy or in both
+summary: Sectors become unreadable, in one log copy or both
 nodes: 5
 mix: none
 faults:
   disk-unreadable: on
-  disk-rot-double: on        # so that some nodes are impaired
+  disk-rot-double: on        # so that some nodes may lose data
   power-loss: on
   kill: on
 schedule:

@@ -1,7 +1,6 @@
-# A node comes back with an empty disk, under the same name. It has forgotten its promises, so it has
-# to stay out until it is replaced; the others go on without it.
+# The node has the same ID, but has lost its votes and its log. The others continue without it until it is replaced.
 name: disk-wiped
-summary: A node comes back with an empty disk and stays out
+summary: A node restarts with an empty disk, and must not rejoin
 nodes: 5
 mix: none
 faults:
@@ -15,4 +14,4 @@ schedule:
 require:
   disk-wipe: 1
 ceilings:
-  excused: 100%              # that it stays out is what is asked of it
+  excused: 100%              # the wiped node must stay out

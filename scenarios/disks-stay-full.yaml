@@ -1,7 +1,7 @@
-# The volumes of all nodes fill up at once, as they do where all are alike, and nobody makes room for a long time. Writes
-# are refused; but markers, votes and boots have space of their own: nodes restart, elect, and answer reads.
+# Disks of equal size fill up together. Writes are then refused, but commit markers, votes and boots have reserved
+# space, so nodes restart, elect a leader and serve reads.
 name: disks-stay-full
-summary: All disks stay full, and nodes restart and elect meanwhile
+summary: All disks stay full, through restarts and elections
 nodes: 3
 mix: none
 steps:

@@ -1,8 +1,7 @@
-# Two of five nodes lose entries in both copies of their logs, each its own ones, while the power fails again and again.
-# What stands behind such a loss is given up. Nobody misses it: whatever was committed is whole on one of the other three,
-# and from there both get back what they had promised.
+# Two of five nodes lose entries during repeated power losses, and discard the entries that follow. Every committed
+# entry is intact on one of the other three nodes, from which both recover.
 name: double-losses
-summary: Two nodes lose different entries in both topics, and get them back
+summary: Two nodes lose different entries in both log copies, and recover them
 nodes: 5
 mix: none
 faults:

@@ -1,7 +1,7 @@
-# Four nodes survive no more failures than three do, and people run them all the same, while they replace one. A majority
-# of four is three: with odd clusters alone, whoever takes half of the nodes for one is not found out.
+# Clusters have an even size while a node is being replaced. Odd sizes cannot show a bug that counts half of the nodes
+# as a majority.
 name: even-clusters
-summary: Two, four or six nodes, of which half are no majority
+summary: Two, four or six nodes, where half of them is not a quorum
 nodes: [2, 4, 6]
 operations: 500
 ceilings:

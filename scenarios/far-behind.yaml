@@ -1,7 +1,7 @@
-# A follower returns to a cluster that writes faster than a snapshot travels: before it has one, the leader
-# has taken the next. It gets what it began with, and what was written since from the leader's segments.
+# The leader takes a new snapshot before the follower has received the last. The follower gets the first snapshot, and
+# then the later entries from the leader's log segments.
 name: far-behind
-summary: A follower returns to a cluster that writes faster than a snapshot travels
+summary: A follower catches up while writes outpace the snapshot transfer
 nodes: 3
 operations: 3000
 mix: none

@@ -1,7 +1,7 @@
-# Pre-vote and check-quorum spare a cluster needless elections; no promise rests on them. Without, nodes that come back
-# depose leaders, and who is cut off leads on: nothing may be lost by that.
+# These two extensions avoid needless elections, but safety must not depend on them. Without them, returning nodes
+# depose leaders, and an isolated leader does not step down.
 name: guards-off
-summary: Neither pre-vote nor check-quorum
+summary: Raft without pre-vote and check-quorum
 operations: 500
 consensus:
   pre-vote: off

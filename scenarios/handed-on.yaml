@@ -1,7 +1,7 @@
-# A follower far away has come back, and a part of a snapshot, when its leader stands still. The next leader took
-# one at the same index: it sends what is missing. Messages take their time, are lost and overtake each other.
+# A follower has part of a snapshot when its leader pauses. The next leader has a snapshot at the same index, and sends
+# the rest. Messages are slow, lost and reordered.
 name: handed-on
-summary: Leaders change while they send a snapshot to a follower far away
+summary: The leader changes during a snapshot transfer to a distant follower
 nodes: 3
 operations: 1200
 mix: none

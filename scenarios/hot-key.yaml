@@ -1,7 +1,6 @@
-# Many clients write one and the same key, through crashes and loss: where linearizability is hardest
-# to keep, and to check.
+# Contention under crashes and message loss makes linearizability hardest to keep, and to check.
 name: hot-key
-summary: All clients at one key, mostly writing
+summary: All clients contend for one key, mostly with writes
 mix: none
 faults:
   power-loss: on

@@ -1,7 +1,7 @@
-# The leader is cut off again and again with entries of its own; when it is back, they are replaced,
-# mostly by a snapshot over a log that is longer. Crashes hit nodes in the middle of that.
+# The leader is repeatedly isolated with uncommitted entries. When it returns, they are replaced, usually by a snapshot
+# that ends before its log does. Crashes interrupt that.
 name: install-crashes
-summary: A leader is cut off, and a snapshot replaces its log, among crashes
+summary: Nodes crash while a snapshot replaces the log of a former leader
 nodes: 3
 mix: none
 faults:

@@ -1,7 +1,6 @@
-# 10 % of reads, writes and syncs fail. After a failed sync the pages may be gone, or look well
-# until the power fails; so the power fails as well.
+# After a failed sync, the pages may be dropped, or stay readable without being durable. Only a power loss reveals that.
 name: io-faults-10
-summary: 10 % of reads, writes and syncs fail, and the power as well
+summary: 10 % of reads, writes and syncs fail, with power losses
 mix: none
 faults:
   disk-read-error: 10%

@@ -1,6 +1,6 @@
 # Failing disks and partitions together: the majority that is left may be the one whose disks fail.
 name: io-partition
-summary: Disks fail while the network is cut
+summary: Disks fail during network partitions
 mix: none
 faults:
   disk-read-error: 5%

@@ -1,5 +1,4 @@
-# Values of up to 3 KiB: batches are long, segments short of room, memory full before the log has many
-# entries, and a message carries few of them.
+# Large values make batches long, fill segments and memory with few entries, and leave few entries in each message.
 name: large-values
 summary: Values of up to 3 KiB, and crashes
 mix: none

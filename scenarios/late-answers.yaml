@@ -1,8 +1,7 @@
-# Messages that come seconds late, through a proxy or a full switch, while leaders are cut off one after the other: an
-# answer reaches a node that has lost its lead and won another one since. What it says was true once. In the end one
-# node is gone for good, and the others, after so many elections, must still find a leader in time.
+# Messages arrive seconds late while one leader after another is isolated, so a leader gets responses from its earlier
+# terms. Finally one node fails permanently, and the others must still elect a leader in time.
 name: late-answers
-summary: Answers arrive when their leader leads again, some elections later
+summary: Delayed responses reach a node after it has been elected again
 mix: none
 faults:
   message-delayed: 15%

@@ -1,6 +1,6 @@
-# The disk of a node is full for a long time, its leader's too, while the others have room.
+# One node's disk is full for a long time, while the others have space.
 name: leader-disk-full
-summary: Disks are full for half a minute, a leader's too
+summary: Disks are full for half a minute, including the leader's
 nodes: 3
 operations: 3000
 mix: none

@@ -1,8 +1,7 @@
-# One operation on the volume of a node hangs for seconds, while its process and its network live on.
-# A leader commits through the others until its memory is full, and then serves nobody: it has to give
-# up its lead.
+# The node's process and network keep working. A leader commits through its followers until its memory is full, and must
+# then step down.
 name: leader-disk-hang
-summary: Single disk operations hang for seconds, a leader's too
+summary: Single disk operations hang for seconds, including the leader's
 nodes: 3
 operations: 3000
 mix: none
@@ -14,4 +13,4 @@ clients:
   duration: 60s
   give-up: 10s
 require:
-  stepped-down-disk: 25 in 5 seeds  # now and then no long stall strikes the leader
+  stepped-down-disk: 25 in 5 seeds  # now and then no long stall hits the leader

@@ -1,7 +1,7 @@
-# As lease-reads, but clocks gain and lose many times as much as the nodes were told: leases have to be
-# refused where a clock is seen to break its bound.
+# This is lease-reads with many times the configured drift. A node must refuse a lease if it sees a clock exceed the
+# bound.
 name: lease-reads-drift
-summary: Reads by lease, with clocks that break their bound
+summary: Lease reads, with clock drift beyond the configured bound
 mix: none
 faults:
   clock-drift: 40%

@@ -1,7 +1,6 @@
-# Leaders answer reads by lease, without asking anybody, and followers answer them, too; clocks run as
-# fast and as slowly as the leases allow for, while leaders are cut off, paused and replaced.
+# Clocks drift as much as the leases allow, while leaders are isolated, paused and replaced.
 name: lease-reads
-summary: Reads by lease and at followers, with clocks that keep their bound
+summary: Lease reads and follower reads, with clock drift within the bound
 mix: none
 faults:
   clock-drift: 5%
@@ -17,7 +16,7 @@ schedule:
 consensus:
   lease-drift: 5%
   transfer-each: 900ms
-  pre-vote: off             # who wants to lead asks for votes at once, and has to be refused
+  pre-vote: off             # a candidate asks for votes at once, and has to be refused
 clients:
   follower-reads: 30%
   duration: 8s

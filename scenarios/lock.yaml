@@ -1,6 +1,5 @@
-# Clients take a lock for up to two seconds (SET lock TOKEN NX PX), again and again, while leaders crash
-# or are cut off. The clocks tell the time, so what a client has is its own until the lock's life is
-# over: property lock.
+# Clients repeatedly take a lock for up to two seconds (SET lock TOKEN NX PX). The clocks are accurate, so the property
+# lock requires a single holder until the lock expires.
 name: lock
 summary: Leaders crash or are cut off while clients take locks that expire
 mix: none

@@ -1,7 +1,7 @@
-# Many clients with long commands, and little memory for the log: it is full of entries that wait for a commit
-# whenever the leader changes. Both nodes are needed, so each has to find room for all that the other one holds.
+# Many clients send long commands, and the log has little memory. The quorum needs both nodes, so each must find space
+# for all entries of the other.
 name: log-full
-summary: The leader changes while memory is full of entries that wait
+summary: The leader changes while the in-memory log is full of uncommitted entries
 nodes: 2
 operations: 600
 mix: none

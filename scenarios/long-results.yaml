@@ -1,7 +1,7 @@
-# Long values are read through the log, and the answers get lost or come late: retries ask for results that
-# others have pushed out since. Each is told what it was, or that it is forgotten; never another's.
+# Long values are read through the log, and newer results evict them before a retry arrives. The retry must get its own
+# result or FORGOTTEN, and never that of another command.
 name: long-results
-summary: Long results are asked for again after their answers got lost
+summary: Clients retry commands with long results after the replies were lost
 mix: none
 faults:
   message-lost: 10%

@@ -1,8 +1,7 @@
-# What people do to a cluster in a night's work, and what happens meanwhile: a node is stopped for a new disk, the
-# leader loses its line to another one, a third has its clock corrected, and all are restarted. Each by itself is
-# harmless, and so must be all of them together.
+# A node is stopped for a new disk, the leader loses its link to another, a third has its clock corrected, and all are
+# restarted. Each step is harmless alone, and their combination must be too.
 name: maintenance
-summary: Nodes are stopped, cut off and restarted at named times
+summary: Nodes are stopped, partitioned and restarted at fixed times
 mix: none
 steps:
   - at 1s stop n2

@@ -1,7 +1,7 @@
-# Three nodes vote at first, two join. Who votes, who learns and who belongs to the cluster at all then changes
-# every few hundred milliseconds, under load, while nodes crash and links are cut.
+# The cluster begins with three voters, and two nodes join. Members are then added, promoted, demoted or removed every
+# few hundred milliseconds.
 name: members-change
-summary: Nodes join, vote, learn and leave under load, crashes and partitions
+summary: Membership changes under load, crashes and partitions
 nodes: 5
 mix: none
 faults:

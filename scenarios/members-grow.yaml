@@ -1,5 +1,5 @@
-# A single node becomes a cluster: the others join it one after the other, over links that lose a lot, and then
-# vote, learn and leave. Clusters of one, of two and of four are among them.
+# Nodes join a single node one at a time, and are then promoted, demoted and removed. That covers clusters of one, two
+# and four nodes.
 name: members-grow
 summary: One node becomes a cluster of up to five over lossy links
 nodes: 5

@@ -1,7 +1,7 @@
-# Nine nodes share three slots: each one that joins takes the place of a member that was removed for it. That one runs on, and
-# its answers are still on their way; the new one reads in the log that its slot has voted.
+# Nine nodes share three slots. A removed node's responses are still in flight when its successor joins, and the
+# successor reads in the log that its slot has been a voter.
 name: members-replace
-summary: Nodes are replaced by later ones in their slots, and run on
+summary: New members reuse the slots of removed nodes that keep running
 nodes: 9
 mix: none
 faults:

@@ -1,6 +1,6 @@
-# As members-change, and everything may fail that fails anywhere: each seed draws which kinds of fault are on.
+# This is members-change with any kind of fault.
 name: members-swarm
-summary: Nodes join, vote, learn and leave under every kind of fault
+summary: Membership changes, with faults that each seed chooses
 nodes: 5
 mix: swarm
 storage:

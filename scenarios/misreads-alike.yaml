@@ -1,7 +1,7 @@
-# Reads go astray in both topics, now and then at once and to the same bytes. A boot may then say that it has lost
-# entries; it may not start without them and say nothing.
+# Sometimes both reads return the same wrong bytes. A boot may then report lost entries, but must not silently start
+# without them.
 name: misreads-alike
-summary: Reads of both topics go astray, in boot after boot
+summary: Reads of both log copies are misdirected during recovery
 nodes: 3
 operations: 400
 mix: none

@@ -1,7 +1,6 @@
-# More clients than the table has sessions: who was not heard for long finds its session gone, or no room for
-# another one, and whoever has a session is served.
+# An idle client finds its session expired, or the table full. Every client that has a session is served.
 name: more-clients
-summary: 200 clients, and room for 128 sessions
+summary: 200 clients share a table of 128 sessions
 nodes: 3
 operations: 1500
 clients:

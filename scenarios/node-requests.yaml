@@ -1,8 +1,7 @@
-# Nodes ask each other for things, past the log (kernel/rpc/), while the network loses, doubles and
-# delays what they say, and they crash, pause and are cut off. Every request has to end once, in time,
-# with the answer to it, and its handler has to run once or not at all.
+# Nodes send each other requests outside the log (kernel/rpc/), through message faults, crashes, pauses and partitions.
+# Each request must end once, in time, with its own response, and its handler must run at most once.
 name: node-requests
-summary: Nodes ask each other, and each request ends once, with its own answer
+summary: Remote procedure calls between nodes, under faults
 mix: none
 faults:
   message-lost: 2%

@@ -1,7 +1,7 @@
-# Nodes were formatted with different room, up to half of the most. The log says which limits hold, before the
-# first command, so that all of them apply it alike; who has less room halts, and returns with more.
+# Capacities differ by up to a half. The log sets the limits before the first command, so all nodes apply it alike. A
+# node with less capacity halts, and restarts with more.
 name: nodes-apart
-summary: Nodes with different room, and crashes
+summary: Nodes with different capacities, and crashes
 mix: none
 faults:
   power-loss: on

@@ -1,7 +1,7 @@
 # Every leader loses power as soon as it is elected. Each leaves a no-op, until the logs have no space for another one.
 # When the faults end, the next leader must commit without an entry of its own.
 name: noops-fill-the-log
-summary: More leaders in a row commit nothing than the log has entries
+summary: Short-lived leaders fill the log with uncommitted no-ops
 nodes: [1, 2, 3]
 operations: 50
 mix: none

@@ -1,7 +1,7 @@
 # Nothing fails, so every command of the operator has to succeed: transfers, rolling restarts, snapshots, and the
 # removal of two of five nodes.
 name: operator-maintenance
-summary: An operator transfers, restarts and shrinks a healthy cluster
+summary: An operator transfers leadership, restarts nodes and shrinks a healthy cluster
 host: server
 nodes: 5
 operations: 300

@@ -1,7 +1,7 @@
-# Machines are replaced one after the other, often with the same address and key, and with IDs beyond the slots. The
+# Computers are replaced one after the other, often with the same address and key, and with IDs beyond the slots. The
 # operator also makes mistakes, and the leader is cut off now and then.
 name: operator-replace
-summary: An operator replaces machines, with mistakes and partitions
+summary: An operator replaces nodes, with mistakes and partitions
 host: server
 nodes: 9
 operations: 300

@@ -1,5 +1,5 @@
-# One node grows into a cluster, whose members keep changing. The operator restores backups on the same hosts, without
-# updating their lists of nodes, and on other sets of hosts. All nodes must end up in one cluster.
+# One node grows into a cluster, whose members keep changing. The operator restores backups on the same computers, without
+# updating their lists of nodes, and on other computers. All nodes must end up in one cluster.
 name: operator-restore
 summary: A cluster that has grown from one node is backed up and restored
 host: server

@@ -1,7 +1,7 @@
-# The clock of a node, mostly the leader's, runs many times too fast, or almost stands still, as when a virtual machine
-# counts its ticks wrongly. The others are a majority: nobody may wait for long.
+# This happens when a virtual machine miscounts its ticks. The other nodes form a quorum, so the cluster must stay
+# available.
 name: outage-clock
-summary: A node's clock runs away, mostly the leader's
+summary: One clock, usually the leader's, runs far too fast or too slowly
 mix: none
 faults:
   clock-runs-away: on

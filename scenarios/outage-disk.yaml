@@ -1,7 +1,7 @@
-# The volume of a node, mostly the leader's, hangs, fails or is full, and stays so, while its process and its
-# network live on. The others are a majority: nobody may wait for long.
+# The disk hangs, fails or is full, while the node's process and network keep working. The other nodes form a quorum, so
+# the cluster must stay available.
 name: outage-disk
-summary: A node's disk breaks for good, mostly the leader's
+summary: One disk, usually the leader's, fails permanently
 nodes: 3
 operations: 2000
 mix: none

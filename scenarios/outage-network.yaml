@@ -1,7 +1,7 @@
-# A network card dies by halves, a switch forgets a route: one node, mostly the leader, hears nobody, or nobody
-# hears it, or only clients do, and that stays so. The others are a majority: nobody may wait for long.
+# The node cannot receive, cannot send, or reaches only clients. The other nodes form a quorum, so the cluster must stay
+# available.
 name: outage-network
-summary: A node's network breaks for good, mostly the leader's
+summary: The network of one node, usually the leader, fails permanently
 mix: none
 faults:
   node-deaf: on

@@ -2,7 +2,7 @@
 # one follower, or everywhere). Four clients saturate it and measure its peak. Then 200 write. They must get 80 % of
 # that peak, and each of them a share.
 name: overload
-summary: Fifty times as many clients write as saturate the links, the disks or the processors
+summary: Fifty times the clients that saturate the links, the disks or the processors
 host: server
 nodes: 3
 operations: 6000

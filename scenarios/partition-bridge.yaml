@@ -1,7 +1,6 @@
-# Not everybody sees the same cluster: some see two sides that do not see each other, or each sees
-# only its neighbours. Majorities overlap in single nodes.
+# Some nodes bridge two sides, or each node reaches only its neighbours. Majorities overlap in single nodes.
 name: partition-bridge
-summary: Two sides meet only in some nodes
+summary: Partial partitions, in which some nodes reach both sides
 mix: none
 faults:
   partition-bridge: on

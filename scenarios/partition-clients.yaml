@@ -1,7 +1,6 @@
-# Clients lose some of the nodes, or all, while the nodes see each other well. Retries must not take
-# effect twice.
+# Clients lose their links to some or all nodes, while the nodes stay connected. Retries must not take effect twice.
 name: partition-clients
-summary: Clients cannot reach some nodes, or are not answered
+summary: Partitions separate clients from nodes
 mix: none
 faults:
   partition-clients: on

@@ -1,14 +1,13 @@
-# The network heals and breaks again within a few election timeouts. Elections that are begun on one
-# side end on the other.
+# Partitions come and go within a few election timeouts, so the links change during an election.
 name: partition-flapping
-summary: The network breaks and heals in quick turns
+summary: Partitions begin and heal in quick succession
 mix: none
 faults:
   partition-flapping: on
 schedule:
   window: 600ms
   partition-rate: 90%
-  cut: 1s                    # six cuts in it
+  cut: 1s                    # six partitions in that time
 require:
   partition-flapping: 3
   election-won: 1

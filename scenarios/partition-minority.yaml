@@ -1,6 +1,6 @@
 # A minority is cut off: the majority has to go on, and the minority to catch up afterwards.
 name: partition-minority
-summary: A minority is cut off and comes back
+summary: A minority is isolated, and then catches up
 mix: none
 faults:
   partition-minority: on

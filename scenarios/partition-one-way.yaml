@@ -1,5 +1,4 @@
-# Messages pass in one direction only. A node that hears but is not heard must not bring a working
-# leader down for ever, and a leader that is not heard has to notice.
+# A one-way partition must not keep a working leader from serving, and a leader whose messages are lost has to notice.
 name: partition-one-way
 summary: Messages pass in one direction only
 mix: none

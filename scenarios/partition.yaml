@@ -1,7 +1,6 @@
-# The cluster falls into two parts, of any size, that hear nothing of each other. At most one of
-# them may go on.
+# The two sides may have any size. At most one of them may make progress.
 name: partition
-summary: The cluster falls into two parts
+summary: The network splits the cluster in two
 mix: none
 faults:
   partition-symmetric: on

@@ -1,6 +1,6 @@
-# Every shape of partition after another.
+# Partitions of all kinds follow each other.
 name: partitions
-summary: Every shape of partition, in turn
+summary: Every kind of partition
 mix: none
 faults:
   partition-symmetric: on

@@ -1,7 +1,6 @@
-# Nodes stand still for a while and then go on where they were, as in a long garbage collection: a
-# leader that does not know that it has been replaced.
+# A pause is like a long garbage collection: a leader resumes without knowing that it has been replaced.
 name: pauses
-summary: Nodes stand still and go on, leaders above all
+summary: Processes are paused, especially leaders
 mix: none
 faults:
   pause: 70%                 # chance of each window

@@ -1,7 +1,7 @@
-# Some nodes are the better leaders, and whoever leads crashes now and then. Another one is elected, and gives the lead
-# back when a better one has been up to date for a while.
+# Leaders crash from time to time. The next leader hands over once a node of higher priority has been up to date for a
+# while.
 name: priorities
-summary: The lead returns to nodes of a higher priority after they have crashed
+summary: Leadership returns to nodes of higher priority after they have crashed
 nodes: 5
 mix: none
 faults:

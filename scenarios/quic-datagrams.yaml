@@ -1,7 +1,7 @@
 # Datagrams are lost, reordered, duplicated and corrupted, and the MTU of a path shrinks now and then. Large values make
 # messages span packets, and snapshots travel on the second connection.
 name: quic-datagrams
-summary: QUIC on a network that mistreats datagrams
+summary: QUIC with lost, reordered, duplicated and corrupted datagrams
 host: server
 transport: quic
 nodes: 3

@@ -1,7 +1,7 @@
 # Whole servers over QUIC, with the faults, the clients and the operator of the default seeds. These runs depend on the
 # versions of ngtcp2 and GnuTLS, so the default seeds do not include them.
 name: quic
-summary: Whole servers over QUIC, and each seed draws its faults
+summary: Whole servers over QUIC, and each seed chooses its faults
 host: server
 transport: quic
 nodes: 3

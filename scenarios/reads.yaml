@@ -1,7 +1,6 @@
-# Nine in ten operations read: those that change something are few, and each read has to see the last
-# of them, whoever leads.
+# Each read must see the latest write, whichever node leads.
 name: reads
-summary: Nine in ten operations read
+summary: 90 % of the operations are reads
 mix: none
 faults:
   partition-leader: on

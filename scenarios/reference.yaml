@@ -1,5 +1,4 @@
-# The run that speed is measured by (bench/): every kind of fault at a moderate rate, a usual network
-# and disk, busy clients.
+# The benchmarks in bench/ use this scenario. It has a typical network and disk, and busy clients.
 name: reference
 summary: Every kind of fault at a moderate rate
 mix: all

@@ -1,7 +1,6 @@
-# A bad network: messages are lost, doubled, damaged, and so late that others overtake them; a late
-# one may come from an older term, or from before a crash.
+# A delayed message may come from an earlier term, or from before a crash.
 name: reorder-loss
-summary: Messages are lost, doubled, damaged and overtaken
+summary: Messages are lost, duplicated, corrupted and reordered
 mix: none
 faults:
   message-lost: 10%
@@ -10,7 +9,7 @@ faults:
   message-corrupted: 1%
 network:
   latency: 2ms
-  jitter: 8ms                # neighbours change places
+  jitter: 8ms                # reorders messages
   delay: 300ms
 require:
   message-lost: 100

@@ -1,7 +1,6 @@
-# Clients lose patience before an answer can possibly arrive, and ask again, and again. The copies must not fill the
-# log: what waits there is there once.
+# Retries must not fill the log: a pending command is appended only once.
 name: retry-storm
-summary: Clients ask again sooner than an answer can arrive
+summary: Clients retry before a reply can arrive
 nodes: 3
 mix: none
 clients:

@@ -1,5 +1,4 @@
-# All nodes are restarted in turn, the next one when all are ready again: an upgrade. Every operation
-# has to go through.
+# Each node restarts when all are ready again, as in an upgrade. Every operation must succeed.
 name: rolling-restart
 summary: Nodes are restarted one after the other
 nodes: 5
@@ -12,4 +11,4 @@ schedule:
   crash-target: turn
   down: 100ms
 require:
-  kill: 10                   # twice round
+  kill: 10                   # each node twice

@@ -1,7 +1,7 @@
-# A leader is cut off with entries of its own, replaces them when it comes back, and loses power or
-# both copies of what is newest soon after: what counts then is the newest promise, which is shorter.
+# A former leader replaces its uncommitted entries, and soon loses power or both copies of the newest ones. Its latest
+# acknowledgement counts, although that is of a shorter log.
 name: rot-replaced
-summary: Damage to entries that have just replaced others
+summary: Bit rot hits entries that have just replaced others
 nodes: 3
 mix: none
 faults:

@@ -1,7 +1,7 @@
-# Snapshots rot, and whoever was away needs one: its own, or another's.
-# What a node promised by a snapshot outlives it.
+# A node that restarts needs its own snapshot or a peer's. It must remember what it acknowledged, even if the snapshot
+# is lost.
 name: rot-snapshot
-summary: Snapshots rot, and the others' are needed
+summary: Bit rot damages snapshots, so nodes need those of their peers
 nodes: 3
 mix: none
 faults:

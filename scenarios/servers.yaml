@@ -1,7 +1,7 @@
 # The default seeds of octo-sim that run whole servers. Each seed chooses its faults, its clients and
 # what the operator does. The scenario swarm is the same for bare kernels.
 name: servers
-summary: Whole servers, and each seed draws its faults
+summary: Whole servers, and each seed chooses its faults
 host: server
 mix: swarm
 ceilings:

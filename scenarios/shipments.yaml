@@ -1,7 +1,6 @@
-# Nodes ship to each other while messages are lost, doubled, late and damaged, links are cut, and
-# processes stop, pause and lose power: all arrives whole, and what was there does not come again.
+# Each transfer must arrive intact, and must resume without resending the data that has already arrived.
 name: shipments
-summary: Bulk data between nodes through faults of the network and of processes
+summary: Bulk transfers between nodes, under network faults and crashes
 nodes: [2, 3, 5]
 operations: 300
 mix: none

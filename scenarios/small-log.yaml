@@ -1,7 +1,7 @@
-# A log with hardly any room: a batch is longer than a segment, some failed writes in a row leave a segment empty, and
-# memory and disk run full again and again. Everything that goes by segments comes about all the time.
+# The log has very little capacity. Consecutive failed writes leave a segment empty, and memory and disk fill up
+# repeatedly, so all code that handles segments runs often.
 name: small-log
-summary: Segments shorter than a batch, and a disk that fails
+summary: Log segments smaller than a batch, with disk faults
 nodes: 3
 mix: disk
 storage:

@@ -1,8 +1,7 @@
-# Whoever looks after a cluster asks its nodes for snapshots, to back them up, at any moment: while
-# disks fail, nodes crash, and others are being sent the last one. The cluster itself would hardly
-# take any.
+# An operator requests snapshots at any moment, also while the previous one is being sent. The cluster would take few by
+# itself.
 name: snapshot-asked
-summary: Snapshots when somebody asks for one, under crashes and failing disks
+summary: Snapshots on request, under crashes and disk faults
 mix: swarm
 faults:
   power-loss: on

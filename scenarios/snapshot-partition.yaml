@@ -1,7 +1,6 @@
-# While a part of the cluster is cut off the others take snapshots and give up the log below them:
-# who comes back can only be brought up to date with a snapshot.
+# The isolated nodes can then catch up only from a snapshot.
 name: snapshot-partition
-summary: Snapshots go on while nodes are cut off
+summary: The majority compacts its log during a partition
 mix: none
 faults:
   partition-minority: on

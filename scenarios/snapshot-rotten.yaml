@@ -1,7 +1,7 @@
-# Nodes are away for long, the log is given up for a snapshot meanwhile, and the snapshot that they need rots at the
-# leader after it was verified. Nothing new comes that another one would be taken of.
+# The log is compacted while nodes are down, and the leader's snapshot rots after it was verified. No new writes arrive
+# that would trigger another snapshot.
 name: snapshot-rotten
-summary: The snapshot that somebody needs has rotted
+summary: Bit rot damages the snapshot that a follower needs
 mix: none
 faults:
   disk-rot-double: on

@@ -1,7 +1,7 @@
-# Clients read all the time, without log entries, while leaders are cut off and replaced without
-# knowing it, and while answers to old questions come late and twice: none may confirm a new read.
+# Clients read without log entries, while leaders are replaced without knowing it. A late or duplicated confirmation of
+# leadership must not confirm a new read.
 name: stale-reads
-summary: Reads meet deposed leaders, and answers that come late or twice
+summary: Reads at deposed leaders, with delayed and duplicated messages
 mix: none
 faults:
   partition-leader: on

@@ -1,7 +1,6 @@
-# A long run through every kind of fault: what needs many entries, many snapshots, many segments, or
-# many crashes to come about.
+# This long run finds bugs that need many entries, snapshots, segments or crashes.
 name: stress
-summary: 5,000 operations through every kind of fault
+summary: 5,000 operations under every kind of fault
 operations: 5000
 mix: all
 storage:

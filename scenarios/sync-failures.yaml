@@ -1,6 +1,5 @@
-# Every fourth sync fails, and processes are killed between the crashes. A kill leaves in the page
-# cache what a failed sync dropped, and hides what it did not drop: a name that is durable can be
-# out of sight until the power fails. Nothing may be chosen by what was last seen.
+# After a kill, the page cache still has what a failed sync dropped, and can hide a durable name until the power fails.
+# Recovery must therefore not rely on what it last saw.
 name: sync-failures
 summary: Every fourth sync fails, between kills and power losses
 nodes: 3

@@ -1,8 +1,7 @@
-# The power fails in the middle of writes: of what was not synced some sectors are there, some are
-# old, some are half of each, some are rubbish, and sizes do not fit. Recovery has to tell a torn
-# tail, which nobody was promised, from damage to what was acknowledged.
+# Unsynced sectors are kept, lost, torn or garbage, and file sizes are wrong. Recovery must distinguish a torn tail,
+# which was never acknowledged, from damage to acknowledged data.
 name: torn-writes
-summary: Power fails in the middle of writes, sectors tear
+summary: Power losses tear writes
 mix: none
 faults:
   power-loss: on

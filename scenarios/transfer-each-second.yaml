@@ -1,7 +1,7 @@
-# Each second the leader is asked to hand over, to one node after the other, while nodes are also asked
-# to stand for election, messages are lost, and nodes crash: somebody always leads soon.
+# Leadership goes to each node in turn, among forced elections, lost messages and crashes. The cluster must soon have a
+# leader again.
 name: transfer-each-second
-summary: The lead is handed over each second, under faults
+summary: A leadership transfer every second, under faults
 mix: none
 faults:
   message-lost: 1%

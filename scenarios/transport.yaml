@@ -1,8 +1,7 @@
-# Messages travel as octod sends them: encrypted, between nodes that prove who they are, over byte
-# streams that break. Altered bytes must never reach a node, and whoever was cut off, stopped or came
-# back has to be connected again in time for the next election.
+# Messages use the authenticated transport of octod. Corrupted bytes must never reach a node, and a node must reconnect
+# in time for the next election.
 name: transport
-summary: Real encrypted connections, cut, altered and made again
+summary: Encrypted connections that break, are corrupted and reconnect
 transport: noise
 mix: none
 faults:

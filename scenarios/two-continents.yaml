@@ -1,7 +1,6 @@
-# One node is a continent away, and its line is poor: with time-outs to match, a cluster elects a leader once, and
-# every client is served.
+# With suitable timeouts, the cluster elects a leader once, and serves every client.
 name: two-continents
-summary: A node on another continent, behind a poor line
+summary: One node has slow, lossy links, as on another continent
 nodes: 3
 operations: 500
 mix: none

@@ -1,7 +1,7 @@
-# Damage knows no budget: any node may lose anything, majorities included. The cluster need not make
-# progress and need not keep what all copies lost; but no node may lie, crash, or diverge unnoticed.
+# There is no fault budget, so even a majority may lose data. The cluster need not make progress or keep what all copies
+# have lost, but no node may give a wrong answer, crash, or diverge unnoticed.
 name: unbounded
-summary: Damage is beyond every promise, but no node may lie or crash
+summary: Unlimited damage, under which no node may answer wrongly or crash
 nodes: 5
 mix: disk
 unbounded: on

@@ -1,7 +1,6 @@
-# An upgrade that stops short of the last node, while leaders are asked for other members. The only change that can be
-# made is one that removes that node: it could not read the entry.
+# That node cannot read a membership entry, so the only possible change is its removal.
 name: upgrade-members
-summary: One node stays with the first release, and members are to change
+summary: Membership changes while one node still runs release 0.1.0
 nodes: 5
 mix: none
 consensus:

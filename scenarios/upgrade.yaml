@@ -1,7 +1,7 @@
 # A rolling upgrade from the first release, whose own kernel runs here. Meanwhile either release may lead and send its
 # snapshots to the other. Log time and opened sessions, which the first one cannot read, must wait for the last node.
 name: upgrade
-summary: Nodes of the first release are upgraded one by one, between crashes and partitions
+summary: A rolling upgrade from release 0.1.0, under crashes and partitions
 nodes: 3
 mix: none
 consensus:
