@@ -27,8 +27,6 @@ static const struct command_flag flags[] = {
     COMMAND_HEADING("Input"),
     {"format", 'f', "FORMAT", "octo, edn, json or log; by default detected from the content",
      COMMAND_TEXT, COMMAND_INTO(struct options, format)},
-    {"negative-balances", 0, "", "for a bank: allow overdrawn accounts", COMMAND_SWITCH,
-     COMMAND_INTO(struct options, checks.negative_balances)},
     {"initial", 0, "VALUE",
      "initial value of every key, in the file's syntax; for a bank, its total (default 100) or a "
      "list of its balances",
@@ -54,14 +52,16 @@ static const struct command_flag flags[] = {
     {"consistency", 0, "LEVEL",
      "for a set: eventual (default) counts stale reads; linearizable forbids them", COMMAND_TEXT,
      COMMAND_INTO(struct options, consistency)},
+    {"negative-balances", 0, "", "for a bank: allow overdrawn accounts", COMMAND_SWITCH,
+     COMMAND_INTO(struct options, checks.negative_balances)},
     {"duplicates", 0, "", "for a log or a queue: allow at-least-once delivery", COMMAND_SWITCH,
      COMMAND_INTO(struct options, checks.duplicates)},
 
     COMMAND_HEADING("Limits"),
-    {"steps", 0, "N", "stop a search after N steps", COMMAND_NUMBER,
+    {"steps", 0, "N", "stop a search after N steps (default 1000000000)", COMMAND_NUMBER,
      COMMAND_INTO(struct options, steps), 1, UINT64_MAX},
-    {"memory", 0, "SIZE", "memory limit of the search, not counting the history", COMMAND_SIZE,
-     COMMAND_INTO(struct options, memory_bytes), 1u << 20, 1ull << 44},
+    {"memory", 0, "SIZE", "memory limit of the search, not counting the history (default 2GiB)",
+     COMMAND_SIZE, COMMAND_INTO(struct options, memory_bytes), 1u << 20, 1ull << 44},
 
     COMMAND_HEADING("Output"),
     {"html", 0, "FILE", "write an HTML page that shows the operations and the violation",

@@ -172,9 +172,8 @@ static void print_table(const struct sweep_row *rows, uint32_t count, bool quick
         all.out += row->out;
         all.seconds += row->seconds;
     }
-    printf("%llu points, %llu run, %llu the same as one of those, %s: %llu lost, %llu diverged, "
-           "%llu broken, %llu stay out as they "
-           "may; %.1f s\n",
+    printf("%llu points, %llu run, %llu equivalent, %s: %llu lost, %llu diverged, "
+           "%llu broken, %llu with a node exempt; %.1f s\n",
            (unsigned long long)all.points, (unsigned long long)all.runs,
            (unsigned long long)all.same, quick ? "every 7th, not exhaustive" : "exhaustive",
            (unsigned long long)all.lost, (unsigned long long)all.diverged,

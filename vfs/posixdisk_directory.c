@@ -82,22 +82,22 @@ static const struct {
     {XFS, "xfs", ""},
     {F2FS, "f2fs", ""},
     {BTRFS, "btrfs",
-     "it copies what is written over, so a full disk can refuse an append that has its space: stop "
+     "it is copy-on-write, so a full disk can refuse a write to preallocated space: stop "
      "the node, move its files into a new directory with `chattr +C`, by copying them"},
     {ZFS, "zfs",
-     "it copies what is written over, so a full disk can refuse an append that has its space: give "
+     "it is copy-on-write, so a full disk can refuse a write to preallocated space: give "
      "the node a dataset of its own with a reservation"},
     {BCACHE, "bcachefs",
-     "it copies what is written over, so a full disk can refuse an append that has its space: use "
+     "it is copy-on-write, so a full disk can refuse a write to preallocated space: use "
      "its option `nocow`, or another file system"},
-    {TMPFS, "tmpfs", "it is memory: everything is lost when the machine stops"},
-    {RAMFS, "ramfs", "it is memory: everything is lost when the machine stops"},
+    {TMPFS, "tmpfs", "it is in memory: everything is lost when the computer stops"},
+    {RAMFS, "ramfs", "it is in memory: everything is lost when the computer stops"},
     {NFS, "nfs", "the server decides what a sync means: use a local disk"},
     {CIFS, "cifs", "the server decides what a sync means: use a local disk"},
     {SMB2, "smb2", "the server decides what a sync means: use a local disk"},
     {FUSE, "fuse", "a program decides what a sync means: use a local disk"},
     {OVERLAY, "overlay",
-     "it belongs to a container and goes with it: mount a volume for the node's directory"},
+     "it is deleted with its container: mount a volume for the node's directory"},
 };
 
 /* Disables copy-on-write for new files in the directory, if the file system allows that. Existing

@@ -125,7 +125,7 @@ static enum octo_err from_voters(const struct octo_storage *storage,
             storage, OCTO_ERR_RANGE,
             "nodes: the backup's voters are %s, but the settings list other nodes. Add --founders "
             "%s to restore onto those, and add further nodes afterwards. For other founders, "
-            "restore every host with the same --founders, also those that are restored already",
+            "restore every node with the same --founders, also those that are restored already",
             voters.text, voters.text);
     return from_request(storage, &named, &(struct octo_members){.index = 0}, founders);
 }
@@ -145,7 +145,7 @@ static enum octo_err from_source(const struct octo_storage *storage,
         return octo_storage_fail(storage, OCTO_ERR_RANGE,
                                  "nodes: the backup does not record its members, and the settings "
                                  "list others than it can have had. Add --founders with the voters "
-                                 "of the new cluster, and give the same list on every host");
+                                 "of the new cluster, and give the same list for every node");
     founders->in_snapshot = options->node_count > 1;
     members->outgoing = founders->in_snapshot ? octo_members_find(members, source) : 0;
     return OCTO_ERR_OK;
@@ -163,7 +163,7 @@ static enum octo_err membership_check(const struct octo_storage *storage, octo_n
                                  "founders: this node, %u, is not one of them", id);
     return octo_storage_fail(storage, OCTO_ERR_RANGE,
                              "node-id: %u is not a member in the backup, whose members are %s. "
-                             "Restore on those and add this node afterwards, or restore every host "
+                             "Restore on those and add this node afterwards, or restore every node "
                              "with the same --founders, also those that are restored already",
                              id, ids_of(members, octo_members_all(members)).text);
 }
@@ -216,7 +216,7 @@ enum octo_err octo_founders_choose(const struct octo_storage *storage,
     } else if (options->joins && !changed) {
         err = octo_storage_fail(storage, OCTO_ERR_RANGE,
                                 "joins: a node that is restored begins a new cluster. Add this "
-                                "node afterwards, or give every host the same --founders");
+                                "node afterwards, or give every node the same --founders");
     } else if (saved.voters != 0) {
         err = from_voters(storage, options, &saved, founders);
     } else {

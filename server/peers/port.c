@@ -53,7 +53,7 @@ static void loopback_warn(const struct octo_server *server, const struct octo_ad
         !octo_address_loopback(&name))
         server_log(
             server, OCTO_SHIM_WARNING, "listens-on-loopback",
-            "name=%s address=%s do=\"Other hosts cannot reach this address. Set node-listen, "
+            "name=%s address=%s do=\"Other computers cannot reach this address. Set node-listen, "
             "for example to 0.0.0.0:%u, or correct /etc/hosts.\"",
             name.host, address->host, address->port);
 }

@@ -450,7 +450,7 @@ bool octo_host_sentinel_check(const struct octo_host *host, const struct octo_sh
              clients.port == sentinel.port)
         problem = "must have another port than client-listen";
     else if (options->password == NULL && !octo_address_loopback(&sentinel))
-        problem = "can be reached from other hosts, so a password is needed";
+        problem = "can be reached from other computers, so a password is needed";
     if (problem != NULL)
         (void)snprintf(why, why_bytes, "sentinel-listen: \"%s\" %s", host->sentinel_listen,
                        problem);

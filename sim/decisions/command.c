@@ -120,8 +120,8 @@ bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *mac
 
     if (plan->machine[0] != '\0' && strcmp(plan->machine, machine->name) != 0) {
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                       "the plan is of the machine '%.47s', and this program has '%.47s': the "
-                       "program that made it replays it",
+                       "the plan is for the state machine '%.47s', and this program has '%.47s': "
+                       "replay it with the program that made it",
                        plan->machine, machine->name);
         return false;
     }

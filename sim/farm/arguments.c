@@ -181,8 +181,8 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("What fails the farm"),
     {"known", 0, "FILE",
-     "expect the failures that FILE lists; most seeds of programs go around those of its lines "
-     "'avoid PLAN'",
+     "tolerate the failures that FILE lists; for programs, a line 'avoid PLAN' also steers most "
+     "seeds around that failure",
      COMMAND_CUSTOM, .take = known_take},
     {"require-complete", 0, "",
      "exit with status 3 if runs or shards are missing, or a scenario had no run", COMMAND_SWITCH,
@@ -212,7 +212,7 @@ static const struct command_flag flags[] = {
      "report the coverage of only the source files or programs that match, as in '*/wal/*'",
      COMMAND_TEXT, INTO(coverage_only), .wants = "a shell pattern"},
     {"pairs", 0, "FILE",
-     "list the pairs of features, faults and coverage probes that never occurred in one run",
+     "list the pairs of features, faults and coverage probes that never occurred close together",
      COMMAND_TEXT, INTO(outputs[FARM_PAIRS]), .wants = OUTPUT},
     {"relative-paths", 0, "",
      "keep paths relative in replay commands, so that they work in another checkout",

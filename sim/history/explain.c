@@ -316,7 +316,7 @@ void explain_text(FILE *out, const struct history *history,
                                  : ":");
     for (uint32_t i = hidden; i < explained; i++)
         print_operation(out, history, &lines, judgement->order[i]);
-    (void)fputs("  What must come next cannot:\n", out);
+    (void)fputs("  The next operation does not fit:\n", out);
     print_operation(out, history, &lines, judgement->blocked);
     (void)fprintf(out, "  It needs %s; the %s holds %s.", need.needs, keyed ? "key" : "register",
                   need.holds);

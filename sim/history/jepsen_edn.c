@@ -141,9 +141,9 @@ static bool event_read(struct reading *reading)
     if (event.kind == 0 && !named)
         return events_refuse_kind(history, at, members.function);
     if (event.kind != 0 && event.type == 0)
-        return history_refuse(history, at, "%s is no :type: :invoke, :ok, :fail and :info are",
-                              members.type.size == 0 ? "nothing"
-                                                     : history_shown(history, members.type, shown));
+        return history_refuse(
+            history, at, "%s is not a :type; expected :invoke, :ok, :fail or :info",
+            members.type.size == 0 ? "nothing" : history_shown(history, members.type, shown));
     return events_add(history, &reading->events, &event, members.function);
 }
 
@@ -161,7 +161,7 @@ static bool events_read(struct reading *reading)
         case EDN_LIST:
             if (closing != 0)
                 return history_refuse(reading->history, reading->edn.at,
-                                      "a list where an event should be, which is a map");
+                                      "expected an event, which is a map, but found a list");
             closing = edn_enter(&reading->edn);
             break;
         case EDN_END:

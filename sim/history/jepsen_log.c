@@ -231,7 +231,8 @@ static bool event_read(struct reading *reading, const struct head *head)
         event.kind = 0;
     if (event.type == 0)
         return history_refuse(
-            history, event.at, "after the process stands %s: :invoke, :ok, :fail or :info should",
+            history, event.at,
+            "expected :invoke, :ok, :fail or :info after the process, but found %s",
             head->type.size == 0 ? "nothing" : history_shown(history, head->type, shown));
     if (event.kind == 0 && is_number(history, event.process))
         return events_refuse_kind(history, event.at, head->function);

@@ -77,9 +77,9 @@ bool events_refuse_kind(struct history *history, uint32_t at, struct history_sli
     char shown[HISTORY_SHOWN_BYTES];
 
     return history_refuse(history, at,
-                          "%s is no operation that can be judged: read, write, cas, get, put, "
+                          "the function %s cannot be checked; expected read, write, cas, get, put, "
                           "append, delete, txn, add, send, poll, enqueue, dequeue, drain, "
-                          "abandon, acquire, release and transfer are",
+                          "abandon, acquire, release or transfer",
                           word.size == 0 ? "an event without :f"
                                          : history_shown(history, word, shown));
 }

@@ -164,7 +164,7 @@ static bool refuse_line(const struct line *line)
 
     if (memchr(history->text + line->at, '\n', history->size - line->at) == NULL)
         return history_refuse(history, line->at,
-                              "the last line is not whole: the program that wrote it was stopped");
+                              "the last line is incomplete: the program that wrote it was stopped");
     return history_refuse(history, line->at,
                           "is no operation: CLIENT INVOKED RETURNED get|set|del|append|cas KEY ... "
                           "= ANSWER");
@@ -312,7 +312,7 @@ static bool lines_read(struct reading *reading)
                 continue;
             return history_refuse(
                 history, line.at,
-                "does not begin with \"octo-history 1\", which is what is read here");
+                "does not begin with \"octo-history 1\", the only supported version");
         }
         if (!whole)
             return refuse_line(&line);

@@ -31,11 +31,10 @@ static bool by_index_checked(struct history *history, struct events *events)
     qsort(events->items, events->count, sizeof *events->items, by_index);
     for (uint32_t i = 1; i < events->count; i++) {
         if (events->items[i].index == events->items[i - 1].index)
-            return history_refuse(history, events->items[i].at,
-                                  ":index %" PRIu64 " was there already in line %u: one history a "
-                                  "file",
-                                  events->items[i].index,
-                                  history_line(history, events->items[i - 1].at));
+            return history_refuse(
+                history, events->items[i].at,
+                ":index %" PRIu64 " already occurs in line %u: put each history in its own file",
+                events->items[i].index, history_line(history, events->items[i - 1].at));
     }
     return true;
 }

@@ -103,8 +103,8 @@ static const struct command_flag flags[] = {
      "report the coverage of only the source files or programs that match, as in '*/wal/*'",
      COMMAND_TEXT, INTO(coverage_only), .wants = "a shell pattern"},
     {"known", 0, "FILE",
-     "expect the failures that FILE lists, with --seeds, --verify or a folder of plans; most seeds "
-     "of programs go around those of its lines 'avoid PLAN'",
+     "tolerate the failures that FILE lists, with --seeds, --verify or a folder of plans; for "
+     "programs, a line 'avoid PLAN' also steers most seeds around that failure",
      COMMAND_TEXT, INTO(known)},
     {"fail-on-warning", 0, "", "exit with status 1 if a run has a warning", COMMAND_SWITCH,
      INTO(fail_on_warning)},
@@ -173,6 +173,8 @@ static const struct command_flag flags[] = {
      INTO(history)},
     {"counters", 0, "", "print every counter of a single run, instead of a summary", COMMAND_SWITCH,
      INTO(counters)},
+    {"cost", 0, "", "programs: report where the CPU time went, and how to save some",
+     COMMAND_SWITCH, INTO(cost)},
     {"json", 0, "", "print one line of JSON for each run, instead of the report", COMMAND_SWITCH,
      INTO(json)},
     {"quiet", 'q', "", "print only what went wrong", COMMAND_SWITCH, INTO(quiet)},
@@ -184,8 +186,6 @@ static const struct command_flag flags[] = {
      COMMAND_SWITCH, INTO(check_determinism)},
     {"memory-hash", 0, "", "programs: also report a hash of all their memory", COMMAND_SWITCH,
      INTO(memory_hash)},
-    {"cost", 0, "", "programs: report where the CPU time went, and how to save some",
-     COMMAND_SWITCH, INTO(cost)},
     SIM_CHECKPOINTS_FLAG,
 };
 
@@ -255,7 +255,7 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .name = program->name,
         .usage = strcmp(program->name, "octo-sim") == 0 ? USAGE : usage_with_tools,
         .about = about,
-        .examples = "  %1$s --seed 42 --nodes 5\n"
+        .examples = "  %1$s --seed 42\n"
                     "  %1$s --scenario ./test.yaml --seeds 1..100\n"
                     "  %1$s --replay bug.plan --html bug.html\n",
         .notes = ending,
@@ -381,7 +381,8 @@ static const char *coverage_flaw(const struct sim_arguments *arguments)
         return arguments->coverage_only != NULL ? "--coverage-only is for --coverage FILE" : NULL;
     if (arguments->verify != NULL || arguments->sweep != NULL || arguments->near != 0 ||
         sim_is_folder(arguments->replay))
-        return "--coverage is for seeds or one plan: it goes without --verify, --sweep and --near";
+        return "--coverage is for seeds or one plan, and cannot be combined with --verify, --sweep "
+               "and --near";
     if (strcmp(file, "-") == 0 ||
         (arguments->known != NULL && command_same_file(file, arguments->known)) ||
         (arguments->scenario_name != NULL && command_same_file(file, arguments->scenario_name)))
@@ -447,7 +448,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
              (arguments->many || sim_is_folder(arguments->replay)))
         text = "--history and --keep are for one run: give --seed or --replay PLAN";
     else if (arguments->cost && (arguments->check_determinism || sim_inspects(arguments)))
-        text = "--cost goes without --check-determinism, --exec, --stacks and --gdb";
+        text = "--cost cannot be combined with --check-determinism, --exec, --stacks and --gdb";
     else if (arguments->json && arguments->dump != 0)
         text = "--dump prints text, and cannot be combined with --json";
     if (text != NULL) {

@@ -37,7 +37,8 @@ static bool probes_take(char *value, struct octo_plan *plan, char error[OCTO_PLA
         while (probe < OCTO_MARK_COUNT && strcmp(word, octo_mark_text((enum octo_mark)probe)) != 0)
             probe++;
         if (probe == OCTO_MARK_COUNT)
-            return plan_refuse(error, word, "marks wants names of marks, as octo-sim prints them");
+            return plan_refuse(error, word,
+                               "marks wants names of coverage probes, as octo-sim prints them");
         plan->marks[probe] = true;
     }
     return true;

@@ -211,13 +211,13 @@ static bool decision_check(const struct octo_plan_line *line, const char *text,
                            char error[OCTO_PLAN_ERROR_BYTES])
 {
     if (line->none && !octo_key_strikes(&line->key))
-        return plan_refuse(error, "none", "this decision always comes: bits= say how");
+        return plan_refuse(error, "none", "this decision is always made; set its value with bits=");
     if (fault_fits(line))
         return true;
     if (line->key.purpose == OCTO_DECIDE_STAGE)
-        return plan_refuse(error, text, "a stage wants fault= with what stays broken, or none");
+        return plan_refuse(error, text, "a stage wants fault= with a permanent fault, or none");
     return line->fault == 0
-               ? plan_refuse(error, text, "a window's strike wants fault= with its kind, or none")
+               ? plan_refuse(error, text, "a fault in a window wants fault= with its kind, or none")
                : plan_refuse(error, octo_fault_text((enum octo_fault)line->fault),
                              "fault= wants a kind that goes with the decision");
 }
@@ -233,7 +233,7 @@ static const char *operator_check(const struct octo_plan_line *line)
     const struct octo_key *key = &line->key;
 
     if (key->purpose == OCTO_DECIDE_ACTION && key->actor != 0)
-        return "an action goes without by=; node= names its target";
+        return "an action takes no by=; node= names its target";
     if (key->purpose == OCTO_DECIDE_RELEASE && !is_node(key->actor))
         return "a timed line wants by= with its node";
     if (key->purpose == OCTO_DECIDE_CLIENT_FAULT &&
@@ -241,7 +241,7 @@ static const char *operator_check(const struct octo_plan_line *line)
         return "client-fault wants by= with a client, c1 to c64";
     if (key->target != 0 || key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
         key->identity[0] != 0 || key->identity[1] != 0 || line->fault != 0 || line->none)
-        return "this line goes without to=, fault=, window=, life=, what= and the like";
+        return "this line does not accept to=, fault=, window=, life=, what= and the like";
     return NULL;
 }
 
@@ -282,7 +282,7 @@ static const char *timed_check(struct octo_plan_line *line)
         return "this fault wants file= with a name such as main.3, and sector=";
     if (key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
         (!rot && (key->identity[0] != 0 || key->identity[1] != 0)))
-        return "a timed line goes without window=, life=, what= and the like";
+        return "a timed line does not accept window=, life=, what= and the like";
     return NULL;
 }
 

@@ -129,7 +129,7 @@ const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_
         return "wait, loses= and from= want a plan of programs";
     if (plan_line_floats(line) &&
         (key->identity[0] | key->identity[1] | key->incarnation | key->attempt) != 0)
-        return "from= goes without life=, connection=, nth= and try=";
+        return "from= cannot be combined with life=, connection=, nth= and try=";
     if (!losses_are_valid(plan_line_text(plan->data, line, VALUE_LOSES, text)))
         return "loses= wants kinds of change with their files, such as \"write *.log, any tmp/*\"";
     if (!plan_line_is_wait(line))

@@ -42,9 +42,9 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
         return entries_refuse(entries, 0,
                               "'successors' wants more 'nodes' than 'voters': none joins");
     if (!tuning_ok(tuning))
-        return entries_refuse(entries, 0,
-                              "'from' has to come before 'to', and three heartbeats before an "
-                              "'election-timeout'");
+        return entries_refuse(
+            entries, 0,
+            "'from' has to come before 'to', and 'election-timeout' must exceed three heartbeats");
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
         if (tuning->required_faults[i] > 0 && tuning->kinds[i] == OCTO_SIM_KIND_OFF)
             return entries_refuse(entries, 0, "'%s' is off and required",

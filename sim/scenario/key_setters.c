@@ -290,7 +290,7 @@ static bool links_named(const struct apply *apply, octo_node_id *a, octo_node_id
         return true;
     return entries_refuse(
         apply->entries, apply->entry->line,
-        "'%s' is not a link: n2 is all of node 2, n1-n3 the one between two nodes", key);
+        "'%s' is not a link: write n2 for all links of a node, or n1-n3 for one link", key);
 }
 
 bool key_set_link(const struct apply *apply, bool lossy)
@@ -328,7 +328,7 @@ bool key_set_judged(const struct apply *apply, enum octo_property property)
     if (property == OCTO_PROPERTY_CONSISTENCY && programs_of(&apply->scenario->options) != NULL)
         property = OCTO_PROPERTY_LINEARIZABLE; /* A history has one check, under either name. */
     if (property >= 32 || (vocabulary_optional() >> property & 1) == 0)
-        return on || value_refuse(apply, "on: other oracles rest on it");
+        return on || value_refuse(apply, "on: other checks depend on it");
     *unjudged &= ~(1u << property);
     if (!on)
         *unjudged |= 1u << property;

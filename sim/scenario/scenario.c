@@ -226,8 +226,9 @@ static bool named_load(const char *name, struct octo_scenario *scenario, char *e
     }
     const bool near = least <= 1 + strlen(name) / 3;
     (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES,
-                   "no scenario '%.60s'%s%s%s; --list-scenarios names them, a path is a file", name,
-                   near ? " (did you mean '" : "", near ? scenario_builtins[best].name : "",
+                   "no scenario '%.60s'%s%s%s; --list-scenarios names them, and the name of a file "
+                   "needs a '/' or a '.'",
+                   name, near ? " (did you mean '" : "", near ? scenario_builtins[best].name : "",
                    near ? "'?)" : "");
     return false;
 }

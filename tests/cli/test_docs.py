@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands whose output the README and docs/ show, and checks the pages' links.
+"""Runs the commands whose output the README and docs/ show, and checks the pages' links and each --help.
 
 usage: test_docs.py BUILD [--update] [PAGE]...
 
@@ -159,6 +159,20 @@ def check_page(page, build, update):
     return [f"{page.relative_to(ROOT)}: {problem}" for problem in problems], commands
 
 
+def help_problems(build):
+    """Each program with a manual page needs groups of flags or commands, an example, and no garbled text."""
+    for page in sorted(ROOT.glob("docs/*.1.scd")):
+        name = page.name.removesuffix(".1.scd")
+        text = subprocess.run([build / "tools" / name, "--help"], capture_output=True, text=True, check=True).stdout
+        sections = dict(re.findall(r"(?m)^(\S.*):\n((?:  .*\n)+)", text))
+        if f"  {name} " not in sections.get("For example", ""):
+            yield f"{name} --help has no example"
+        if len(sections.keys() - {"For example", "Exit status"}) < 2:
+            yield f"{name} --help has no groups"
+        if text.count("(") != text.count(")"):
+            yield f"{name} --help has an unmatched parenthesis"
+
+
 def main():
     words = [word for word in sys.argv[1:] if word != "--update"]
     if not words:
@@ -168,7 +182,7 @@ def main():
     pages = [pathlib.Path(word).resolve() for word in words[1:]] or [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda page: check_page(page, build, "--update" in sys.argv), sorted(pages)))
-    problems = [problem for found, _ in results for problem in found]
+    problems = [problem for found, _ in results for problem in found] + list(help_problems(build))
     commands = sum(count for _, count in results)
     print("\n".join([*problems, f"{len(pages)} pages, {commands} commands, {len(problems)} problems"]))
     return 1 if problems or not (commands or words[1:]) else 0

@@ -241,7 +241,7 @@ REFUSED = [
     ("JSON without a function", '[{"process": 0}]', 1, "without :f"),
     ("JSON with a comment", '[{"process": 0}] # end', 1, "JSON"),
     ("another version", "octo-history 2\n", 1, "octo-history 1"),
-    ("a line that was cut off", "octo-history 1\n1 2 3 set k v = ok\n1 2 3 se", 3, "not whole"),
+    ("a line that was cut off", "octo-history 1\n1 2 3 set k v = ok\n1 2 3 se", 3, "is incomplete"),
     ("a wrong word", "octo-history 1\n1 2 3 put k v = ok\n", 2, "get|set"),
     ("a wrong answer", "octo-history 1\n1 2 3 set k v = yes\n", 2, "yes is no answer to set"),
     ("a wrong escape", "octo-history 1\n1 2 3 get k = a%2\n", 2, "hexadecimal"),

@@ -80,7 +80,7 @@ class Usage(FolderCase):
                 (("--connect", "7001"), "HOST:PORT"), (("--connect", "127.0.0.1:1,"), "HOST:PORT"),
                 (("--connect", ",".join(["127.0.0.1:1"] * 17)), "at most 16"),
                 (("--mix", "get=1,get=2"), "once at most"), (("--mix", "incr=1"), "get, set, cas"),
-                (("--mix", "get=0"), "not 0"), (("--rate", "5/m"), "5000/s"),
+                (("--mix", "get=0"), "above 0"), (("--rate", "5/m"), "5000/s"),
                 (("--at", "random"), "leader, spread or first"), (("--read", "old"), "stale"),
                 (("--time", "5"), "a time"), (("--clients", "0"), "1 to 100000"),
                 (("--password-file", "/nowhere"), "/nowhere"), (("more",), "unexpected")):

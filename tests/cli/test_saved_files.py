@@ -101,7 +101,7 @@ class Files(FolderCase):
         (self.home / "run.plan").write_text("octo-plan 1\nmachine lease\nseed 5\n")
         done = self.sim("--replay", "run.plan")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertIn("the plan is of the machine 'lease', and this program has 'kv'", done.stderr)
+        self.assertIn("the plan is for the state machine 'lease', and this program has 'kv'", done.stderr)
 
 
 if __name__ == "__main__":

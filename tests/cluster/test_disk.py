@@ -253,7 +253,7 @@ class FileSystem(Disk):
             if name is None:
                 self.assertNotIn("file-system", self.cluster.log(node))
             else:
-                self.assertIn(f"file-system type={name} advice=\"it copies what is written over",
+                self.assertIn(f"file-system type={name} advice=\"it is copy-on-write",
                               self.cluster.log(node))
 
 

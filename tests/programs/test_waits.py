@@ -109,7 +109,7 @@ class Waits(Plans):
                             ('wait time=1s from=2s trigger="when n1 starts"', "not after"),
                             ('crash by=n1 time=1s fault=kill down=1s loses=""', "does not accept loses="),
                             ('crash by=n1 time=1s fault=power-loss down=1s loses="*.log"', "kinds of change"),
-                            ("message-lost by=n1 nth=2 from=1s", "goes without")):
+                            ("message-lost by=n1 nth=2 from=1s", "cannot be combined with")):
             self.plan(line)
             self.assertIn(words, self.tool("octo-sim", "--replay", "plan", status=2).stderr)
 

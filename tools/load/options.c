@@ -22,7 +22,6 @@
 static const struct command_flag flags[] = {
     COMMAND_HEADING("Servers"),
     ROW("connect", 0, "HOST:PORT,...", COMMAND_LINE_ONLY, connect, 0, 0,
-        "the nodes (default: those of tools/cluster, " CONNECT
         "the addresses of the nodes (default " CONNECT ")"),
     ROW("at", 0, "PLACE", COMMAND_LINE_ONLY, at, 0, 0,
         "where clients connect: leader (default), spread (over all nodes), or first (the first "
@@ -126,7 +125,7 @@ static bool node_take(struct load_options *options, const char *word)
     (void)snprintf(port, sizeof port, "%u", address.port);
     const int error = getaddrinfo(address.host, port, &hints, &found);
     if (error != 0 || found == NULL) {
-        command_complain(&load_command, "--connect: there is no host '%s': %s", address.host,
+        command_complain(&load_command, "--connect: cannot resolve '%s': %s", address.host,
                          gai_strerror(error));
         return false;
     }
@@ -189,7 +188,7 @@ static bool mix_read(struct load_options *options)
                 "mix", options->mix,
                 "each of get, set, cas, append and del once at most, as in get=90,set=10");
     }
-    return options->weights_total > 0 || refuse("mix", options->mix, "one that is not 0");
+    return options->weights_total > 0 || refuse("mix", options->mix, "at least one weight above 0");
 }
 
 static bool rate_read(struct load_options *options)

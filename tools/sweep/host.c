@@ -287,7 +287,7 @@ static bool execute_disk(struct sweep_world *world, struct sweep_host *host,
     host->ops++;
     const struct sweep_injection *injection = injection_due(world, host);
     if (injection != NULL) {
-        sweep_say(world, host->id, "---- strikes at operation %llu ----",
+        sweep_say(world, host->id, "---- fault at operation %llu ----",
                   (unsigned long long)host->ops);
         world->injection_next++;
     }

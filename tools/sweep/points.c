@@ -337,7 +337,7 @@ void sweep_base_end(struct sweep_run *run)
     if (run->world->judge.verdict == SWEEP_HELD)
         return;
     run->row->broken++;
-    tell_failure(run, "the run that nothing strikes");
+    tell_failure(run, "the run without a fault");
 }
 
 /* Calls `injection` for each operation of the affected node. copies[SWEEP_COPY_BEFORE] then holds

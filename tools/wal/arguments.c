@@ -61,7 +61,7 @@ static bool word_parse(struct tool_arguments *arguments, const char *word)
             arguments->command = (enum tool_command)i;
     }
     if (arguments->command == TOOL_NONE)
-        complain("'%s' is no command: dump, verify or explain", quoted(word));
+        complain("unknown command '%s'; expected dump, verify or explain", quoted(word));
     return arguments->command != TOOL_NONE;
 }
 
@@ -71,11 +71,11 @@ static bool together(const struct tool_arguments *arguments)
                        arguments->from != 0 || arguments->limit != UINT64_MAX;
 
     if (arguments->command == TOOL_NONE) {
-        complain("a command is wanted: dump, verify or explain; try --help");
+        complain("expected a command: dump, verify or explain; try --help");
         return false;
     }
     if (arguments->path == NULL || arguments->path[0] == '\0') {
-        complain("a node's directory is wanted; try --help");
+        complain("expected a node's directory; try --help");
         return false;
     }
     if (dumps && arguments->command != TOOL_DUMP) {
@@ -102,7 +102,7 @@ bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv)
         .refusals.unknown_letter = "no such flag: %s; try --help",
         .refusals.no_value = "%s wants a value",
         .refusals.valued = "%s takes no value",
-        .refusals.unexpected = "one directory at a time: what is '%s'?",
+        .refusals.unexpected = "unexpected argument '%s': give one directory",
     };
     const char *words[2] = {NULL, NULL};
     struct command_given given = {.words = words};

@@ -143,7 +143,8 @@ static void tell_log(const struct survey *survey, FILE *out)
              survey->votes.in_use ? " There was one: a node was ready with this directory." : "");
     if (marker->floor_index != 0)
         tell(survey, out, "marker",
-             "It says that the node had lost entries before: its floor is index %llu of term %llu.",
+             "It says that the node had lost entries before: it had acknowledged up to index %llu "
+             "of term %llu.",
              wide(marker->floor_index), wide(marker->floor_term));
     if (survey->tail <= survey->last)
         tell(survey, out, "tail",

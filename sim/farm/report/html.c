@@ -245,7 +245,7 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
         fputs("<a href=\"#checks\">checks</a> ", out);
     fputs("<a href=\"#rate\">speed</a> ", out);
     if (summary->names[FARM_OWN_PROBES].count > 0)
-        fputs("<a href=\"#own_marks\">marks of the machine</a> ", out);
+        fputs("<a href=\"#own_marks\">your coverage probes</a> ", out);
     fputs("<a href=\"#faults\">faults</a> ", out);
     if (!summary->programs)
         fputs("<a href=\"#marks\">marks</a> ", out);
@@ -267,7 +267,7 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
     farm_page_coverage(&page);
     farm_page_slowest(&page);
     farm_page_section(&page, "farm", "This farm",
-                      "The digest is of all results, times left out: equal for equal results.");
+                      "The digest is a hash of all results, without their times.");
     put_facts(&page);
     fputs("</section>\n</main>\n</body>\n</html>\n", out);
 }

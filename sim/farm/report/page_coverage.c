@@ -99,7 +99,7 @@ static void put_never(FILE *out, const struct map *map)
     for (uint32_t i = 0; i < map->names->count; i++) {
         if (all->runs[i] != 0 || map->names->foreign[i])
             continue;
-        fputs(any ? ", " : "<p class=\"names\"><strong>Never, in no scenario:</strong> ", out);
+        fputs(any ? ", " : "<p class=\"names\"><strong>Never in any scenario:</strong> ", out);
         farm_markup(out, map->names->name[i]);
         any = true;
     }
@@ -123,9 +123,9 @@ static struct words words_of(enum farm_kind kind)
                               "runs of each scenario each occurred.",
                               "marks-map", "Marks by scenario"};
     return (struct words){
-        "Marks of the machine",
-        "What the machine's own tests look out for: in how many runs of each scenario it occurred.",
-        "own-marks-map", "Marks of the machine by scenario"};
+        "Your coverage probes",
+        "In how many runs of each scenario each of your own coverage probes was hit.",
+        "own-marks-map", "Your coverage probes by scenario"};
 }
 
 static void put_map(const struct map *map)

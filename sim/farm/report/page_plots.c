@@ -220,12 +220,12 @@ void farm_page_firsts(const struct farm_page *page)
     while (farm_groups_next(&rows, &group))
         count += count < FIRSTS_MAX;
     farm_page_section(page, "firsts", "Time to the first failure",
-                      "When each group of failures showed itself, from the beginning of the farm; "
-                      "the groups that are listed first.");
+                      "The time from the start of the farm to the first failure of each group, for "
+                      "the groups at the top of the list.");
     const uint32_t bottom = count * FIRST_HEIGHT + 6;
     fputs("<div class=\"plot\">\n", page->out);
     farm_page_svg(page, "firsts-plot", WIDTH, bottom + 24, "Time to the first failure",
-                  "A line for each group of failures, as long as it took until its first.");
+                  "A line for each group, whose length is the time to its first failure.");
     put_time_axis(page->out, (double)(page->summary->end_ms - page->summary->begin_ms) + 1, 0,
                   bottom);
     farm_groups_open(&rows, page->store);

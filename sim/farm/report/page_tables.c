@@ -108,8 +108,8 @@ void farm_page_scenarios(const struct farm_page *page)
                                         "hang", "memory", "time",      "a run"};
     const struct farm_summary *summary = page->summary;
     farm_page_section(page, "scenarios", "Scenarios",
-                      "Excused runs held with a liveness excuse: a node that has to stay out was "
-                      "not waited for. Each scenario says how many it allows of these, and of "
+                      "In an excused run, the liveness check did not wait for a node that must not "
+                      "rejoin. Each scenario says how many it allows of these, and of "
                       "undecided checks.");
     fputs("<div class=\"wide\"><table>\n<thead><tr><th scope=\"col\">scenario</th>"
           "<th scope=\"col\">runs</th><th scope=\"col\" class=\"left\">outcome</th>",
@@ -304,8 +304,8 @@ void farm_page_groups(const struct farm_page *page)
     struct farm_group group;
     uint64_t count = 0;
     farm_page_section(page, "failures", "Failures",
-                      "Runs that failed alike, whatever their nodes, numbers and times: one group "
-                      "each, with its smallest seed. A click on a line selects it.");
+                      "Failed runs are grouped by signature, and each group shows its smallest "
+                      "seed. A click on a line selects it.");
     farm_groups_open(&rows, page->store);
     for (; farm_groups_next(&rows, &group); count++) {
         if (count < FARM_GROUPS_SHOWN)
@@ -379,9 +379,9 @@ void farm_page_slowest(const struct farm_page *page)
 {
     struct farm_rows rows;
     struct farm_run run;
-    farm_page_section(page, "slowest", "Slowest runs",
-                      "By the time that they took here; virtual time is what passed in the "
-                      "cluster.");
+    farm_page_section(
+        page, "slowest", "Slowest runs",
+        "The runs are sorted by real time. Virtual time is the time in the simulation.");
     fputs("<div class=\"wide\"><table>\n<thead><tr><th scope=\"col\">scenario</th>"
           "<th scope=\"col\">seed</th><th scope=\"col\" class=\"left\">verdict</th>"
           "<th scope=\"col\">time</th><th scope=\"col\">virtual</th><th scope=\"col\">events</th>"

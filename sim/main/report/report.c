@@ -110,7 +110,7 @@ static void check_rows(const struct sim_program *program, uint32_t used,
     before = "  checks that stayed off, and what they need\n";
     for (uint32_t i = 0; i < count; i++) {
         if ((used >> i & 1) == 0 && properties->of[checks[i].property].broken_runs == 0) {
-            fprintf(program->out, "%s    %-*s %s\n", before, LABEL_COLUMNS - 2, checks[i].name,
+            fprintf(program->out, "%s    %-*s %s\n", before, LABEL_COLUMNS + 2, checks[i].name,
                     checks[i].needs);
             before = "";
         }
@@ -461,7 +461,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         row(program, "runs that differed", sums->different);
     if (!machine_tested(program->machine))
         fprintf(program->out,
-                "  Of '%s' only that all replicas do the same was judged: an invariant or a model "
-                "says\n  what is right (sim/machine_tests.h).\n",
+                "  The only check of '%s' was that its replicas agree. Add an invariant or a "
+                "model\n  to check its results (sim/machine_tests.h).\n",
                 program->machine->name);
 }

@@ -117,7 +117,9 @@ void sim_summary_checks(const struct sim_program *program, const struct sim_outc
     struct list list = {.out = program->out, .label = "checked"};
 
     if (outcome->options.unbounded) {
-        item_add(&list, "only that no node lies, crashes or diverges, because damage is unbounded");
+        item_add(
+            &list,
+            "only that no node answers wrongly, crashes or diverges, because damage is unbounded");
     } else {
         item_add(&list, "no acknowledged write is lost");
         item_add(&list, "Raft's safety properties");

@@ -90,8 +90,9 @@ static void plan_report(const struct sim_program *program, const struct octo_wor
         octo_plan_line_text(&plan->lines[first], text);
         sim_complain(program, "%u of %u lines of the plan never matched; the first: %s%s",
                      unmatched, plan->count, text,
-                     plan->machine[0] != '\0' ? ""
-                                              : " (the plan names no machine: is it of this one?)");
+                     plan->machine[0] != '\0'
+                         ? ""
+                         : " (the plan names no machine, and may be for another state machine)");
     }
     octo_sim_signature(&outcome->result.verdict, signature);
     const bool fine = sim_crash_expected(&outcome->result.verdict, plan->expect) ||

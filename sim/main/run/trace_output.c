@@ -141,7 +141,7 @@ static bool write_page(const struct sim_program *program, const struct sim_watch
         return true;
     if (ferror(watching->page) != 0)
         return true; /* close_file reports the error */
-    sim_complain(program, "no page: the run is too long for one, or there is no memory");
+    sim_complain(program, "cannot write the page: the run is too long, or memory ran out");
     return false;
 }
 
