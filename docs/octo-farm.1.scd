@@ -134,7 +134,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--plans* _FOLDER_
 	Minimize each failure group that is not known, and write its plan into this folder,
 	unless a plan there already fails with that signature. *octo-sim --replay* _FOLDER_
-	runs all of them.
+	runs all of them; for programs, use *octo-sim --verify* _FOLDER_.
 
 *--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_, *--markdown* _FILE_, *--pairs* _FILE_
 	Also write the report in this format. Each format needs its own file. The name -

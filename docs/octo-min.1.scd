@@ -28,7 +28,7 @@ values the plan still fails (@manual@/docs/programs/vary.md).
 
 For a generated workload of programs, the search begins with the operations that
 the verdict cites, and also removes parts of transactions
-(@manual@/docs/programs/workloads.md). Otherwise it has these steps:
+(@manual@/docs/programs/minimizing.md). For linked code, it has these steps:
 
 . If the state machine fails, it sends the commands of the run one after another
   to a single node without faults. If the failure remains, it continues with
@@ -52,7 +52,8 @@ cached. The report counts operations separately from the other lines.
 
 The result lists its commands, so it remains a regression test when the workload
 changes. Replay it with *octo-sim*(1) and its strict flag to detect when it no
-longer does what was recorded. _docs/plans.md_ describes the format.
+longer does what was recorded. For programs, verify it instead
+(@manual@/docs/programs/verifying.md). @manual@/docs/plans.md describes the format.
 
 # FLAGS
 

@@ -43,7 +43,7 @@ The first line of the report is the verdict:
 	the violation, and prints the command that reproduces the run.
 
 *undecided*
-	A check exhausted its budget before it reached a result.
+	The run could not be judged, because a check or a program met a limit.
 
 # FLAGS
 
@@ -114,7 +114,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	one is an error.
 
 *--nodes* _N_
-	Set the number of voters: 1 to 15. The default is 5.
+	Set the number of nodes: 1 to 15. The default is 5, or 3 for programs.
 
 *--ops* _N_
 	Set the number of client operations: 1 to 100000. The default is 1000.
@@ -233,7 +233,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	*4.2s*. Programs also stop at a trigger such as *'n2 prints "TEXT"'*
 	(@manual@/docs/programs/debugging.md). If no property has been violated by then, the
 	verdict is *ok* up to that event. One of Octo's own servers first finishes its
-	turn, which may take a few more events. For an anomaly in the history of programs,
+	event-loop iteration, which may take a few more events. For an anomaly in the history of programs,
 	*failure* is where the wrong operation completes, and the report covers the whole run.
 
 *--exec* '_NODE_: _COMMAND_'
@@ -328,7 +328,7 @@ _seed_, _nodes_, _scenario_, _ops_, _fault_mix_, _machine_, _build_
 	program. Without *--scenario*, _scenario_ is "default".
 
 _host_
-	"server" or "kernel". The summary has "any" if the seeds choose, and counts the
+	The engine, such as "server", "kernel" or "programs". The summary has "any" if the seeds choose, and counts the
 	runs of servers in _server_runs_.
 
 _verdict_
@@ -436,7 +436,7 @@ _differs_at_, _differs_first_ and _differs_second_ describe the first difference
 	The simulator itself failed, or two runs of the same seed differed.
 
 *4*
-	The verdict is undecided, because a check exhausted its budget.
+	The verdict is undecided, or *--verify* cannot tell.
 
 *5*
 	With *--strict*: the plan is stale.
@@ -483,6 +483,13 @@ exceptions.
 	given: 1 to 1000000000. It overrides the count in the scenario.
 
 # EXAMPLES
+
+Search your own programs, and later verify the fix of a minimized failure:
+
+```
+octo-sim --scenario mine.yaml --seeds 1..100
+octo-sim --verify lost.plan
+```
 
 Run one seed, then inspect node 2 after event 9000 of the same run:
 

@@ -95,7 +95,7 @@ follows as the next argument or after *=*.
 
 *--metrics-listen* _HOST:PORT_
 	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
-	that is only a port listens on loopback. The endpoints are disabled by default.
+	alone means loopback. The endpoints are disabled by default.
 	@manual@/docs/kernel/monitoring.md describes the metrics and provides alerting rules.
 
 *--key-file* _FILE_
@@ -270,7 +270,7 @@ _clients_
 
 # EXAMPLE
 
-This is _/etc/octo/octod.yaml_ on the first of three hosts:
+This is _/etc/octo/octod.yaml_ on the first of three computers:
 
 ```
 cluster-id: 7411
