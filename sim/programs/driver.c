@@ -319,6 +319,7 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     const struct generated_op *const op = &client->op;
     const bool ok = answer->type == ANSWER_OK;
 
+    driver->copies_answered[op->function][answer->type] |= client->copied;
     client->busy = false;
     client->lost = lost;
     client->ended = world->now;

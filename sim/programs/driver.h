@@ -15,6 +15,7 @@ enum driver_purpose {
 
 struct driver_client {
     octo_node_id node; /* of its process; 0: it has none */
+    bool copied;       /* That process is a copy. */
     bool busy;         /* `op` is in flight. */
     bool lost;         /* Its process has exited or been killed, in `op`. */
     bool holds;        /* The process holds the lock. */
@@ -38,6 +39,7 @@ struct driver {
     bool planned; /* `lines` replaces the generator. */
     struct op_lines lines;
     uint32_t generated;
+    bool copies_answered[FUNCTION_COUNT][ANSWER_INFO + 1]; /* how operations of copies have ended */
     struct answer answer;
     struct driver_client clients[GENERATOR_CLIENTS_MAX];
 };

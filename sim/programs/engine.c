@@ -206,6 +206,7 @@ static void destroy(struct octo_world *world)
     operations_end(world);
     assertions_end(world);
     driver_destroy(world);
+    run->output_hash = linux_output_hash(run->model);
     linux_destroy(run->model);
     run->model = NULL;
     failure_confirm(world);

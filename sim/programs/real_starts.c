@@ -17,12 +17,15 @@
 #include <unistd.h>
 
 /* A client may use its random bytes for pauses or for the order of its threads. The run with real
- * starts then drifts away, and may miss a real failure, so there are several. */
-static const uint32_t variants[] = {1, 0, 2};
+ * starts then drifts away, and may miss a real failure, so there are several. Their order changes
+ * no verdict. Variant 1 is the closest to the copies, but only 0 can save later confirmations. */
+#define VARIANTS 3u
+static const uint32_t usual_order[VARIANTS] = {1, 0, 2}, order_if_known[VARIANTS] = {0, 1, 2};
 
 /* A child process writes this. */
 struct answer_of_child {
     bool given;
+    uint64_t output_hash;
     struct octo_verdict verdict;
     char evidence[PROGRAMS_EVIDENCE_BYTES];
 };
@@ -33,7 +36,7 @@ static struct {
     struct answer_of_child answer;
 } latest;
 
-void client_started(struct octo_world *world, bool copied, const char *why)
+void client_started(struct octo_world *world, uint32_t computer, bool copied, const char *why)
 {
     char name[OBSERVATION_NAME_BYTES];
 
@@ -44,6 +47,7 @@ void client_started(struct octo_world *world, bool copied, const char *why)
                    why);
     verdict_text_clean(name);
     observations_add(&run_of(world)->reached, OBSERVED_CLIENT_START, name, 1);
+    run_of(world)->driver.clients[computer - FIRST_CLIENT].copied = copied;
     run_of(world)->unconfirmed |= copied;
     real_starts.has_copied |= copied;
 }
@@ -60,6 +64,61 @@ static bool is_wrong_at_any_age(const struct octo_verdict *verdict)
     return verdict->property == OCTO_PROPERTY_CRASH ||
            verdict->property == OCTO_PROPERTY_CONSISTENCY ||
            verdict->property == OCTO_PROPERTY_LINEARIZABLE;
+}
+
+/* ---- Known failures -------------------------------------------------------------------------- */
+
+/* A known failure blames nobody, but one that a repeated ID causes would hide others. So it is
+ * confirmed too, until real starts have left all output of a run unchanged. That shows that the
+ * clients make no use of what their start took, but only for the *cases* of that run: each function
+ * with each type of answer that a copy gave, in one start group with its values of `vary`. */
+#define CASES_MAX (FUNCTION_COUNT * ANSWER_INFO + 1)
+
+/* The first case is the run itself. */
+static size_t cases_list(const struct octo_world *world, uint64_t cases[CASES_MAX])
+{
+    const struct programs_run *const run = run_of(world);
+    const char *const file = run->programs->file != NULL ? run->programs->file : "";
+    const uint64_t setting[] = {programs_start_group(world->start.own_seed),
+                                setup_combination(world)};
+    size_t count = 0;
+
+    cases[count++] = octo_hash(setting, sizeof setting, octo_hash(file, strlen(file), 0));
+    for (uint32_t function = 0; function < FUNCTION_COUNT; function++) {
+        for (uint32_t type = ANSWER_OK; type <= ANSWER_INFO; type++) {
+            if (run->driver.copies_answered[function][type])
+                cases[count++] = octo_mix(cases[0] + (function << 8 | type));
+        }
+    }
+    return count;
+}
+
+static void unchanged_note(const struct octo_world *world)
+{
+    uint64_t cases[CASES_MAX];
+    const size_t count = real_starts.unchanged != NULL ? cases_list(world, cases) : 0;
+
+    for (size_t i = 0; i < count; i++)
+        real_starts.unchanged[cases[i] % REAL_STARTS_CASES] = cases[i];
+}
+
+static bool is_known(const struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    return real_starts.unchanged != NULL && run->verdict.property != OCTO_PROPERTY_NONE &&
+           real_starts.is_known(run->programs, &run->verdict, world->faults);
+}
+
+static bool is_spared(const struct octo_world *world)
+{
+    uint64_t cases[CASES_MAX];
+    const size_t count = cases_list(world, cases);
+    bool spared = is_known(world);
+
+    for (size_t i = 0; spared && i < count; i++)
+        spared = real_starts.unchanged[cases[i] % REAL_STARTS_CASES] == cases[i];
+    return spared;
 }
 
 /* ---- In a child ------------------------------------------------------------------------------ */
@@ -92,6 +151,7 @@ static _Noreturn void real_run(const struct octo_world *original, uint32_t varia
     const struct programs_run *const run = run_of(world_repeat(original, NULL));
     answer->verdict = run->verdict;
     memcpy(answer->evidence, run->evidence, sizeof answer->evidence);
+    answer->output_hash = run->output_hash;
     answer->given = true;
     _exit(0);
 }
@@ -135,8 +195,7 @@ static void child_await(pid_t child)
 
     if (child > 0)
         (void)sim_child_wait(child);
-    if (cost_account != NULL)
-        cost_account->confirmed_ns += cost_total_ns() - before_ns;
+    cost_confirmation_add(before_ns);
 }
 
 /* Any failure with real starts is the program's. Variant 0 comes first, because `client-copies:
@@ -156,7 +215,8 @@ static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    const size_t count = real_starts.makes_no_retry ? 1 : sizeof variants / sizeof variants[0];
+    const uint32_t *const order = is_known(world) ? order_if_known : usual_order;
+    const size_t count = real_starts.makes_no_retry ? 1 : VARIANTS;
     char real[OCTO_SIGNATURE_BYTES] = "";
     uint32_t highest = 0;
 
@@ -167,15 +227,19 @@ static void answer_get(const struct octo_world *world, const char *signature)
     if (shared == MAP_FAILED)
         return;
     for (size_t i = 0; i < count && strcmp(real, signature) != 0; i++) {
+        const uint32_t variant = order[i];
         shared->given = false;
         const pid_t child = sim_child_fork();
         if (child == 0)
-            real_run(world, variants[i], shared);
+            real_run(world, variant, shared);
         child_await(child);
         if (!shared->given)
             break;
         signature_of(&shared->verdict, real);
-        const uint32_t rank = answer_rank(&run_of(world)->verdict, &shared->verdict, variants[i]);
+        if (variant == 0 && strcmp(real, signature) == 0 &&
+            shared->output_hash == run_of(world)->output_hash)
+            unchanged_note(world);
+        const uint32_t rank = answer_rank(&run_of(world)->verdict, &shared->verdict, variant);
         if (rank >= highest || strcmp(real, signature) == 0) {
             latest.answer = *shared;
             highest = rank;
@@ -204,7 +268,9 @@ static bool is_confirmed(const struct octo_world *world, const char *signature)
 {
     if (real_starts.confirms != CONFIRM_NEW)
         return real_starts.confirms == CONFIRM_NONE;
-    return world->plan != NULL && world->hash == real_starts.confirmed &&
+    if (world->plan == NULL)
+        return is_spared(world);
+    return world->hash == real_starts.confirmed &&
            strcmp(world->plan->source.expect, signature) == 0 &&
            run_of(world)->programs->changes == NULL && environment_given.count == 0;
 }

@@ -31,8 +31,7 @@ static uint64_t offset_of(const struct octo_world *world, octo_node_id id)
     return (run_of(world)->programs->region * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
 }
 
-/* Returns a hash of what the images depend on, which is not 0. */
-static uint64_t combination_of(const struct octo_world *world)
+uint64_t setup_combination(const struct octo_world *world)
 {
     uint64_t hash = octo_mix(world->options.node_count);
 
@@ -113,7 +112,7 @@ static void images_make(const struct octo_world *asker)
     octo_world_run(world, UINT64_MAX);
     (void)assertions_judge(world);
     octo_world_destroy(world);
-    const struct header header = {combination_of(asker), true, run_of(world)->verdict,
+    const struct header header = {setup_combination(asker), true, run_of(world)->verdict,
                                   run_of(world)->reached.assertions,
                                   programs->inputs != NULL ? strlen(programs->inputs) : 0};
     const uint64_t at = offset_of(world, 0);
@@ -172,7 +171,7 @@ static bool inputs_take(const struct octo_world *world, const struct header *hea
 void setup_begin(struct octo_world *world)
 {
     uint64_t *const region = &run_of(world)->programs->region;
-    const uint64_t combination = combination_of(world);
+    const uint64_t combination = setup_combination(world);
     struct header header;
 
     /* If another combination has got the region first, the next one is tried. */

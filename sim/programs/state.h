@@ -108,7 +108,8 @@ struct programs_run {
     struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
     struct octo_verdict verdict;
-    bool unconfirmed; /* A client has been copied, so a failure has yet to be confirmed. */
+    bool unconfirmed;     /* A client has been copied, so a failure has yet to be confirmed. */
+    uint64_t output_hash; /* of the model, once that has been destroyed */
     uint32_t clients;
     enum phase phase;
     octo_time_ns phase_since;
@@ -305,6 +306,8 @@ void check_judged(struct octo_world *world, enum programs_check check, uint64_t 
 /* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 
 bool setup_prepare(struct programs *programs);
+/* setup_combination hashes the number of nodes and the values of `vary`. It never returns 0. */
+uint64_t setup_combination(const struct octo_world *world);
 /* setup_begin makes the images unless they exist, and ends the run if the command fails. setup_load
  * returns false if it has ended the run. setup_save is for the world that makes them. */
 void setup_begin(struct octo_world *world);
@@ -319,7 +322,7 @@ void run_repeat(const struct octo_world *original);
  * `recording` may be NULL. */
 struct octo_world *world_again(const struct octo_world *original, struct octo_plan *recording);
 /* These are the observer's `started`, and `confirm` of struct programs_support. */
-void client_started(struct octo_world *world, bool copied, const char *why);
+void client_started(struct octo_world *world, uint32_t computer, bool copied, const char *why);
 void failure_confirm(const struct octo_world *world);
 
 /* ---- output.c -------------------------------------------------------------------------------- */

@@ -66,3 +66,11 @@ uint64_t cost_total_ns(void)
         return 0;
     return usage_ns(&own) + usage_ns(&children);
 }
+
+void cost_confirmation_add(uint64_t before_ns)
+{
+    if (cost_account == NULL)
+        return;
+    cost_account->confirmed_ns += cost_total_ns() - before_ns;
+    cost_account->confirmations++;
+}

@@ -27,9 +27,10 @@ struct cost_row {
 };
 
 struct cost_account {
-    uint64_t opened_ns;            /* cost_total_ns at that moment */
-    _Atomic uint64_t programs_ns;  /* the part of the commands' time in their own processes */
-    _Atomic uint64_t confirmed_ns; /* of the processes that have repeated failures */
+    uint64_t opened_ns;             /* cost_total_ns at that moment */
+    _Atomic uint64_t programs_ns;   /* the part of the commands' time in their own processes */
+    _Atomic uint64_t confirmed_ns;  /* of the processes that have repeated failures */
+    _Atomic uint64_t confirmations; /* their number */
     struct cost_row rows[COST_TABLES][COST_ROWS + 1];
 };
 
@@ -47,5 +48,7 @@ struct cost_row *cost_row(enum cost_table table, uint64_t key);
  * of the descendants that have been waited for. */
 uint64_t cost_own_ns(void);
 uint64_t cost_total_ns(void);
+/* If there is an account, this books a run that has repeated a failure since that total. */
+void cost_confirmation_add(uint64_t before_ns);
 
 #endif

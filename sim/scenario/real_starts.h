@@ -6,9 +6,12 @@
 #define OCTO_SIM_SCENARIO_REAL_STARTS_H
 
 #include "sim/results/observations.h"
+#include "sim/scenario/programs.h"
 
 /* Such names of OBSERVED_CLIENT_START count copies. */
 #define START_COPIED "copied"
+
+#define REAL_STARTS_CASES 4096u
 
 struct real_starts {
     enum {
@@ -21,6 +24,12 @@ struct real_starts {
     uint64_t confirmed;
     bool is_silent; /* A failure that vanishes leaves neither a plan nor a warning. */
     bool makes_no_retry;
+    /* A search with known failures sets both. Such a failure is not confirmed if real starts have
+     * changed nothing in like runs. The engine notes those in `unchanged`, which has
+     * REAL_STARTS_CASES zeroed words of shared memory. `faults` has OCTO_FAULT_COUNT counts. */
+    bool (*is_known)(const struct programs *programs, const struct octo_verdict *verdict,
+                     const uint64_t *faults);
+    uint64_t *unchanged;
     /* These are for the run that confirms. Each variant gives real starts other random bytes. In
      * all but 0, they may see the monotonic clock of the first start, as copies have. */
     uint32_t variant;

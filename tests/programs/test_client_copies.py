@@ -101,6 +101,15 @@ class Starts(CopiesCase):
         self.assertEqual(len(set(runs[0][1])), len(runs[0][1]))
         self.assertGreater(len(set(self.printed("id"))), 3)
 
+    def test_real_starts_leave_the_order_of_dns_answers(self):
+        orders = []
+        for copies in ("on", "off"):
+            self.client(drops="! getent ahosts n1 >/dev/null", **{"client-copies": copies})
+            self.run_seed("--trace", "trace", "--calls")
+            orders.append(re.findall(r"getent\S* recvfrom\(.*\) = (\d+)", (self.folder / "trace").read_text()))
+        self.assertEqual(len(set(orders[0])), 2)
+        self.assertEqual(*orders)
+
     def test_threads_and_open_files_are_copied(self):
         (self.folder / "client.py").write_text(THREADS)
         self.scenario(workload="set", functions="read", clients=1, time="300ms", invoke="python3 -S $OCTO_FILES/client.py")
@@ -221,6 +230,23 @@ class Verdicts(CopiesCase):
                 break
         self.assertEqual([run["verdict"] for run in runs], ["broken", "ok"])
         self.assertIn(f"vanished-{runs[1]['seed']}-", self.assert_warns("octo-farm", *words, "--jobs", 1))
+
+    def confirmations(self, known, seeds):
+        (self.folder / "known").write_text(known)
+        said = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", seeds, "--keep-going", "--known", "known",
+                         "--cost", "--json").stdout
+        return [json.loads(line) for line in said.splitlines()][-1]["cost"]["confirming_runs"]
+
+    def test_a_known_failure_is_confirmed_until_real_starts_have_changed_nothing(self):
+        self.client(start=RANDOM + "; id=unused", drops="[ $number = 3 ]")
+        self.assertLess(self.confirmations("consistency: lost", "1..5"), 5)
+        self.assertEqual(self.confirmations("consistency: lost", "16..17"), 2)
+        self.assertEqual(self.confirmations("consistency: lost; faults kill", "1..3"), 3)
+
+    def test_any_use_of_an_id_keeps_known_failures_confirmed(self):
+        for use in ("echo $mine >&2", "echo $mine >file", ": >$mine"):
+            self.client(start=RANDOM + "; mine=$id; id=", drops=f"{{ {use}; [ $number = 3 ]; }}")
+            self.assertEqual(self.confirmations("consistency: lost", "1..3"), 3, use)
 
     def test_a_plan_vouches_only_for_its_own_run(self):
         self.client(key=REPEATED, drops="[ $1 = $number ]", invoke="sh $OCTO_FILES/client.sh 3")

@@ -136,8 +136,9 @@ static uint64_t remedy_amount(const struct summary *summary, const struct remedy
 static void summarize(struct summary *summary)
 {
     static const struct remedy known = {.cause = "confirming failures",
-                                        .advice = "list those that you know in a file for --known; "
-                                                  "if most seeds fail, set 'client-copies: off'"};
+                                        .advice =
+                                            "list those that you know in a file for --known; "
+                                            "if that does not help, set 'client-copies: off'"};
     const uint64_t total_ns = cost_total_ns() - cost_account->opened_ns;
 
     for (size_t table = 0; table < COST_TABLES; table++)
@@ -175,8 +176,9 @@ static void commands_print(FILE *out, const struct summary *summary)
         names_print(out, &row->names);
     }
     if (cost_account->confirmed_ns != 0)
-        fprintf(out, "%14u %%%10s  (confirming failures)\n",
-                percent(cost_account->confirmed_ns, total_ns), "");
+        fprintf(out, "%14u %%%10" PRIu64 "  (confirming failures)\n",
+                percent(cost_account->confirmed_ns, total_ns),
+                (uint64_t)cost_account->confirmations);
     fprintf(out, "%14u %%%10s  (creating and ending processes, checkpoints, verdicts)\n",
             percent(summary->rest_ns, total_ns), "");
 }
@@ -237,6 +239,7 @@ static void json_print(FILE *out, const struct summary *summary)
     octo_json_number(&cost, "cpu_ns", summary->total_ns);
     octo_json_number(&cost, "programs_ns", cost_account->programs_ns);
     octo_json_number(&cost, "confirming_ns", cost_account->confirmed_ns);
+    octo_json_number(&cost, "confirming_runs", cost_account->confirmations);
     octo_json_number(&cost, "rest_ns", summary->rest_ns);
     octo_json_number(&cost, "stops", summary->stops);
     for (enum cost_table table = COST_COMMANDS; table < COST_TABLES; table++) {

@@ -59,6 +59,13 @@ void sim_known_avoid(const struct sim_known *known, const char *path,
 bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario,
                           const char *teller, char error[SIM_KNOWN_ERROR_BYTES]) OCTO_MUST_USE;
 
+/* sim_known_spare (known_spare.c) lets the seeds of these scenarios, in this process and its forks,
+ * save runs that would confirm a known failure (sim/scenario/real_starts.h). Its arguments must
+ * last until sim_known_spare_end. */
+void sim_known_spare(const struct sim_known *known, const struct octo_scenario *scenarios,
+                     uint32_t count);
+void sim_known_spare_end(void);
+
 /* This is what the limits of an entry ask about. */
 struct sim_known_run {
     const char *scenario;   /* its name, or "" */

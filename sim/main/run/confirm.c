@@ -75,8 +75,7 @@ enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_
     (void)close(ends[0]);
     if (child > 0)
         (void)(answered ? sim_child_wait : sim_child_kill)(child);
-    if (cost_account != NULL)
-        cost_account->confirmed_ns += cost_total_ns() - before_ns;
+    cost_confirmation_add(before_ns);
     if (!answered)
         return SIM_REPEATS_UNKNOWN;
     if (answer[0] == '\0')

@@ -286,10 +286,12 @@ static enum sim_exit run_and_sum(void *context)
     }
     if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */
         (void)sim_crash_settle(&many->outcome);
+    sim_known_spare(&many->groups.known, &program->arguments.scenario, 1);
     kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
     const bool good = run_all(many);
     kinds_watch(NULL);
     sim_progress_clear(&many->progress);
+    sim_known_spare_end();
     checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     const bool saved = sim_coverage_save(program, many->sums.runs);

@@ -125,8 +125,12 @@ static struct dns_answer *query_take(struct computer *computer, const uint8_t *b
     answer->size = dns_answer_write(&query, answer->bytes + LENGTH_BYTES);
     answer->bytes[0] = (uint8_t)(answer->size >> 8);
     answer->bytes[1] = (uint8_t)answer->size;
+    /* The order of two answers must not depend on how much other computers have done. */
+    const uint64_t order = programs_rules(&model->world->options) >= 3
+                               ? computer->dns_answers++ * LINUX_COMPUTERS + computer->number
+                               : model->serial++;
     world_at_named(model->world, leaves + ANSWER_NS, ITEM_DNS, 0, (uintptr_t)answer,
-                   octo_mix(model->serial++) | 1);
+                   octo_mix(order) | 1);
     return answer;
 }
 

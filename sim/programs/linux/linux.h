@@ -90,7 +90,7 @@ struct linux_observer {
     void (*event)(struct octo_world *world, const struct node_event *event);
     /* This follows linux_start_piped. It says why the start is real, or why a copy still has a part
      * of it to do, or is "". */
-    void (*started)(struct octo_world *world, bool copied, const char *why);
+    void (*started)(struct octo_world *world, uint32_t computer, bool copied, const char *why);
 };
 
 /* This is how linux_start_piped starts a command again; see starts.h. */
@@ -232,6 +232,9 @@ bool linux_lacked(const struct linux_model *model, uint32_t number, uint32_t age
 /* linux_memory_hash hashes the memory of all processes that have exited or that linux_kill has
  * ended, and of those that run. It needs settings.hashes_memory. */
 uint64_t linux_memory_hash(const struct linux_model *model);
+/* linux_output_hash hashes all data that programs have written and all paths that they have used,
+ * with their times. It leaves out the starts of clients, which copies do not repeat. */
+uint64_t linux_output_hash(const struct linux_model *model);
 /* linux_deadlock writes a sentence about threads of a computer that wait for each other, or returns
  * false. linux_stacks writes indented lines about all of its threads. */
 bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size);

@@ -142,6 +142,34 @@ void model_hash(struct linux_model *model, const void *bytes, size_t size)
     model->world->hash = record_chain(model->world->hash, octo_hash(bytes, size, 0), size);
 }
 
+static uint64_t unordered_hash(const uint8_t *bytes, size_t size)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < size; i++)
+        sum += octo_mix(bytes[i]);
+    return sum;
+}
+
+/* A client may print a set in the order of a hash table, whose seed it took in its start. */
+void output_hash_add(const struct thread *thread, const void *bytes, size_t size, bool printed)
+{
+    struct linux_model *const model = model_of(thread);
+    const uint64_t hash = octo_hash(bytes, size, 0);
+
+    model->world->hash = record_chain(model->world->hash, hash, size);
+    if (thread->computer->starting)
+        return;
+    const bool unordered = printed && thread->computer->start != NULL;
+    model->output_hash = record_chain(
+        model->output_hash, unordered ? unordered_hash(bytes, size) : hash, model->world->now);
+}
+
+uint64_t linux_output_hash(const struct linux_model *model)
+{
+    return model->output_hash;
+}
+
 int guest_read(const struct thread *thread, uint64_t address, void *bytes, size_t size)
 {
     return tracer_read(thread->tracee, address, bytes, size) ? 0 : -EFAULT;
@@ -166,7 +194,7 @@ int guest_string(const struct thread *thread, uint64_t address, char *text, size
         if (guest_read(thread, address + have, text + have, piece) != 0)
             return -EFAULT;
         if (memchr(text + have, '\0', piece) != NULL) {
-            model_hash(model_of(thread), text, strlen(text));
+            output_hash_add(thread, text, strlen(text), false);
             return 0;
         }
         have += piece;

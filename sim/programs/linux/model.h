@@ -139,6 +139,7 @@ struct computer {
     uint32_t renames;           /* the latest cookie of their events */
     struct pidfd *pidfds;
     struct pty *ptys;
+    uint64_t dns_answers;          /* so far */
     octo_time_ns dns_faulty_until; /* Its queries fail or wait until then. */
     bool dns_fails;
     struct file *input; /* It holds the writing end of linux_start_piped, or NULL. */
@@ -333,7 +334,7 @@ struct linux_model {
     struct shared_volume *shared_volumes;
     struct disk *shared_disks;
     uint64_t file_numbers; /* the latest of struct file */
-    uint64_t memory_hash;
+    uint64_t memory_hash, output_hash;
     struct loops *loops; /* NULL: no thread has computed for too long */
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */
@@ -385,6 +386,8 @@ int guest_write(const struct thread *thread, uint64_t address, const void *bytes
 int guest_write_if(const struct thread *thread, uint64_t address, const void *bytes, size_t size);
 int guest_string(const struct thread *thread, uint64_t address, char *text, size_t size);
 void model_hash(struct linux_model *model, const void *bytes, size_t size);
+/* This replaces model_hash for what a program writes or names; see linux_output_hash. */
+void output_hash_add(const struct thread *thread, const void *bytes, size_t size, bool printed);
 
 /* ---- refusals.c ------------------------------------------------------------------------------ */
 

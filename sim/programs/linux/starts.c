@@ -271,7 +271,8 @@ bool start_begin(struct computer *computer)
     const bool is_on = model->settings.starts == LINUX_STARTS_COPIED;
 
     if (model->settings.starts == LINUX_STARTS_PLAIN) {
-        model->settings.observer->started(model->world, false, "the plan has earlier rules");
+        model->settings.observer->started(model->world, computer->number, false,
+                                          "the plan has earlier rules");
         return false;
     }
     if (computer->start == NULL)
@@ -288,7 +289,7 @@ bool start_begin(struct computer *computer)
     computer->starting = start->state != TEMPLATE_REFUSED;
     const bool fits = threads_have_space(model, start->template.thread_count);
     const bool copies = is_on && fits && start->state == TEMPLATE_READY;
-    model->settings.observer->started(model->world, copies,
+    model->settings.observer->started(model->world, computer->number, copies,
                                       !is_on  ? "'client-copies' is off"
                                       : !fits ? "the run has too many threads"
                                               : start->why);

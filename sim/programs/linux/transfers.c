@@ -55,7 +55,7 @@ void transfer_wrote(const struct file *file, const struct transfer *transfer, in
     struct thread *const thread = transfer->thread;
 
     if (result > 0) {
-        model_hash(model_of(thread), transfer->bytes, (size_t)result);
+        output_hash_add(thread, transfer->bytes, (size_t)result, file->kind == &terminal_kind);
         disk_acknowledge(file);
     } else if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0) {
         const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);

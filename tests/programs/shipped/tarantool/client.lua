@@ -2,6 +2,7 @@
 local json = require('json')
 local server
 for line in io.lines() do
+    require('fiber').yield() -- This updates the clock of the event loop, from which timeouts count.
     local op = json.decode(line)
     server = server or require('net.box').connect(op.node, 3301)
     local ok, result = pcall(function()

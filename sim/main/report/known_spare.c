@@ -1,0 +1,43 @@
+/* This tells the engine of programs which failures are known. */
+#include "sim/main/report/known.h"
+
+#include "oracle/verdict/verdict.h"
+#include "sim/main/run/world_memory.h"
+#include "sim/scenario/real_starts.h"
+
+#define TABLE_BYTES (REAL_STARTS_CASES * sizeof *real_starts.unchanged)
+
+static struct search {
+    const struct sim_known *known;
+    const struct octo_scenario *scenarios;
+    uint32_t count;
+} search;
+
+static bool is_known(const struct programs *programs, const struct octo_verdict *verdict,
+                     const uint64_t *faults)
+{
+    const struct verdict_finding finding = verdict_finding(verdict);
+
+    for (uint32_t i = 0; i < search.count; i++) {
+        const struct sim_known_run run = {search.scenarios[i].name, faults};
+        if (programs_of(&search.scenarios[i].options) == programs)
+            return sim_known_lists(search.known, finding.signature, &run) ||
+                   sim_known_lists(search.known, finding.former, NULL);
+    }
+    return false;
+}
+
+void sim_known_spare(const struct sim_known *known, const struct octo_scenario *scenarios,
+                     uint32_t count)
+{
+    search = (struct search){known, scenarios, count};
+    real_starts.is_known = is_known;
+    real_starts.unchanged = known->size > 0 ? sim_shared_map(TABLE_BYTES) : NULL;
+}
+
+void sim_known_spare_end(void)
+{
+    if (real_starts.unchanged != NULL)
+        sim_shared_unmap(real_starts.unchanged, TABLE_BYTES);
+    real_starts.unchanged = NULL;
+}
