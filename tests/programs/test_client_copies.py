@@ -104,7 +104,7 @@ class Starts(CopiesCase):
     def test_real_starts_leave_the_order_of_dns_answers(self):
         orders = []
         for copies in ("on", "off"):
-            self.client(drops="! getent ahosts n1 >/dev/null", **{"client-copies": copies})
+            self.client(drops="! getent -A ahosts n1 >/dev/null", **{"client-copies": copies})
             self.run_seed("--trace", "trace", "--calls")
             orders.append(re.findall(r"getent\S* recvfrom\(.*\) = (\d+)", (self.folder / "trace").read_text()))
         self.assertEqual(len(set(orders[0])), 2)
