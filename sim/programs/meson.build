@@ -12,7 +12,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/polling.c', 'linux/processes.c', 'linux/queue.c', 'linux/regular.c', 'linux/root.c', 'linux/scheduler.c',
     'linux/signals.c', 'linux/sockets.c', 'linux/timers.c', 'linux/transfers.c', 'linux/tree.c',
     'linux/advice.c', 'linux/maps.c', 'linux/pages.c', 'linux/segments.c',
-    'linux/aio.c', 'linux/inotify.c',
+    'linux/aio.c', 'linux/inotify.c', 'linux/inputs.c',
     'linux/file_events.c', 'linux/open.c', 'linux/paths.c',
     'linux/splice.c', 'linux/ipc.c', 'linux/pidfds.c', 'linux/semaphores.c', 'linux/xattrs.c',
     'linux/accounts.c', 'linux/container.c', 'linux/credentials.c', 'linux/disk_power.c', 'linux/overlay.c',

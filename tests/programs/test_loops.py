@@ -1,9 +1,10 @@
 """Threads that wait by computing or polling. Each loop that changes its state costs seconds, so most are in Long."""
 import json
 import resource
+import subprocess
 import unittest
 
-from scenario import BUILD, Case, execute
+from scenario import BUILD, TOOLS, Case, execute
 
 LOOPS = BUILD / "tests/thread-loops"
 SOON = {"OCTO_PROBE_MICROSECONDS": "300"}
@@ -28,8 +29,27 @@ class Loops(Case):
         self.scenario(check=f"TURNS={int(5e7 * 3.5 / seconds)} {LOOPS} {way}", time="100ms", recovery="1s")
         self.assertIn("round 3", self.output())
 
+    def disturbed(self, change, before=""):
+        """Returns the report of a run whose folder changes after a program has read it, and before a loop. The trace
+        fills its buffer of 1 MiB and a pipe in between, so the run waits for the change."""
+        for name in "read", "listed":
+            (self.folder / name).write_text("old")
+        self.scenario(check=f"{before} (cd $OCTO_FILES; ls -l . absent; cat read) 2>&1 | cksum >sum; "
+                            f"seq -f 'line %0100g' 10000; {LOOPS} counting", time="100ms")
+        command = [TOOLS / "octo-sim", "--scenario", "test.yaml", "--seed", "1", "--trace", "-"]
+        with subprocess.Popen(command, cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run:
+            self.assertTrue(any("line 000" in line for line in run.stdout))
+            change()
+            return " ".join(run.stdout.read().rpartition("seed 1: ")[2].split())
+
+    def names_change(self):
+        (self.folder / "listed").rename(self.folder / "absent")
+
 
 class Short(Loops):
+    def test_names_on_the_host_may_change_before_a_discovery(self):
+        self.assertRegex(self.disturbed(self.names_change), "^ok")
+
     def test_polling_lets_time_pass_quickly(self):
         for way in ("reading", "stamping", "yielding", "spinning", "calibrating", "measuring"):
             with self.subTest(way):
@@ -81,6 +101,16 @@ class Long(Loops):
     def test_other_work_in_the_code_of_a_known_loop_is_no_wait(self):
         self.scenario(check=f"{LOOPS} ambiguous; TURNS=1000000 {LOOPS} ambiguous", time="100ms")
         self.assertEqual(self.output().count(": 1000000\n"), 3)
+
+    def test_names_on_the_host_may_change_between_discoveries(self):
+        self.assertRegex(self.disturbed(self.names_change, before=f"{LOOPS} ambiguous;"), "^ok")
+
+    def test_a_changed_file_is_named_and_the_loop_is_not_blamed(self):
+        self.assertRegex(self.disturbed(lambda: (self.folder / "read").write_text("new")),
+                         "^undecided.* cannot be repeated up to that loop: /octo/files/read has changed")
+
+    def test_a_stride_that_registers_show_only_in_a_part_of_the_turn_is_no_wait(self):
+        self.computes_with_steady_flags("hiding")
 
     def test_a_wide_stride_is_no_wait(self):
         self.computes_with_steady_flags("striding")

@@ -39,12 +39,19 @@ struct container {
 __attribute__((format(printf, 2, 3))) bool container_fails(const struct computer *computer,
                                                            const char *format, ...);
 
-/* ---- tree.c ---- */
+/* ---- inputs.c ---- */
 
 /* These are as in inputs/inputs.h, but a lack of the answer makes the run undecided. input_examine
- * returns whether the key exists. input_number returns the inode number for a name. */
+ * returns whether the key exists. The model owns the names of input_list, which may be sorted. */
 bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts);
+int input_list(struct linux_model *model, const char *key, char ***names, size_t *count);
 int input_open(struct linux_model *model, const char *key);
+/* input_changed returns the key of a file that has changed since the run opened it, or NULL. */
+const char *input_changed(const struct linux_model *model);
+
+/* ---- tree.c ---- */
+
+/* input_number returns the inode number for a name. */
 uint64_t input_number(const struct inode *directory, const void *name, size_t size);
 
 /* ---- overlay.c ---- */

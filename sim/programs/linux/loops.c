@@ -10,6 +10,7 @@
  * A discovery costs seconds, and a repetition of the run. So a loop that only waits is *shared*:
  * all processes with its code get the breakpoint, and a thread that keeps passing it is examined at
  * once. If that thread does other work, as in an interpreter, the loop is shared no longer. */
+#include "sim/programs/linux/container.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/scenario/programs.h"
@@ -51,6 +52,7 @@ void linux_repeats(struct linux_model *model, const struct linux_model *original
     *loops_of(model) = *original->loops;
     model->loops->known = model->loops->withdrawn = model->loops->recognized_count = 0;
     model->loops->repeats = true;
+    model->answers = original->answers;
 }
 
 /* ---- Shared loops ---------------------------------------------------------------------------- */
@@ -220,6 +222,21 @@ static void repeat(void *context)
     model->settings.observer->repeat(model->world);
 }
 
+static void rewind_report(const struct thread *thread)
+{
+    const char *const changed = input_changed(model_of(thread));
+    char place[PLACE_BYTES];
+
+    (void)model_undecided(thread,
+                          "computes without a system call in %s, and the run cannot be repeated up "
+                          "to that loop: %.160s%s",
+                          place_name(thread->process, thread->call.loop.address, place),
+                          changed != NULL ? changed : "",
+                          changed != NULL ? " has changed meanwhile; run it again"
+                                          : "the host lacks resources, the program has a "
+                                            "sanitizer, or the run is not deterministic");
+}
+
 bool loop_learn(struct thread *thread)
 {
     struct linux_model *const model = model_of(thread);
@@ -236,8 +253,10 @@ bool loop_learn(struct thread *thread)
     if (found->loop.only_waits && programs_rules(&model->world->options) >= 3)
         found->code = code_hash(thread->process->space, found->loop.address);
     if (!tracer_rewind(thread->tracee,
-                       &(struct rewind){model->world->hash, repeat, model, found, sizeof *found}))
+                       &(struct rewind){model->world->hash, repeat, model, found, sizeof *found})) {
+        rewind_report(thread);
         return false;
+    }
     loops_begin(thread);
     return true;
 }

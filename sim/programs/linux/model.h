@@ -333,7 +333,8 @@ struct linux_model {
     uint64_t own_inodes, stored_bytes;
     struct shared_volume *shared_volumes;
     struct disk *shared_disks;
-    uint64_t file_numbers; /* the latest of struct file */
+    uint64_t file_numbers;         /* the latest of struct file */
+    struct input_answers *answers; /* of inputs.c, or NULL */
     uint64_t memory_hash, output_hash;
     struct loops *loops; /* NULL: no thread has computed for too long */
     struct block *blocks, *freed;

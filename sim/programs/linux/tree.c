@@ -184,38 +184,6 @@ void inode_report(struct linux_model *model, struct inode *inode)
     inode->reported = true;
 }
 
-/* Returns the negative errno of a call that is never answered. */
-static int input_lacks(const struct linux_model *model, const char *verb, const char *key)
-{
-    char why[OCTO_WHY_BYTES];
-
-    (void)snprintf(why, sizeof why,
-                   "the run %s %.160s, which the bundle lacks, because its own run never did", verb,
-                   key[0] != '\0' ? key : "/");
-    model->world->engine->checks->undecided(model->world, why);
-    return -EIO;
-}
-
-bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts)
-{
-    const int error = inputs_examine(model->settings.inputs, key, facts);
-
-    if (error == INPUTS_UNKNOWN)
-        (void)input_lacks(model, "looks for", key);
-    return error == 0;
-}
-
-int input_open(struct linux_model *model, const char *key)
-{
-    const int handle = inputs_open(model->settings.inputs, key);
-
-    if (handle != INPUTS_DAMAGED)
-        return handle == INPUTS_UNKNOWN ? input_lacks(model, "opens", key) : handle;
-    model->world->engine->checks->undecided(
-        model->world, "the cache of images has lost a file; the next command unpacks it again");
-    return -EIO;
-}
-
 uint64_t input_number(const struct inode *directory, const void *name, size_t size)
 {
     return HOST_NUMBER | (octo_hash(name, size, directory->number) & (HOST_NUMBER - 1));
@@ -426,19 +394,6 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
                                : input_add(model, directory, key, &facts);
 }
 
-struct completion {
-    struct linux_model *model;
-    struct byte_string names; /* an array of pointers */
-};
-
-static void name_collect(void *context, const char *name)
-{
-    struct completion *const completion = context;
-    const char *const copy = model_string(completion->model, name);
-
-    string_append(completion->model, &completion->names, &copy, sizeof copy);
-}
-
 static int name_compare(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
@@ -447,25 +402,19 @@ static int name_compare(const void *a, const void *b)
 /* The faults of a disk depend on the order of its inodes, which must not be that of the host. */
 int directory_complete(struct linux_model *model, struct inode *directory)
 {
-    struct completion completion = {.model = model};
+    char **names;
+    size_t count;
 
     if (directory->input == NULL || directory->listed)
         return 0;
-    const int error =
-        inputs_list(model->settings.inputs, directory->input, name_collect, &completion);
-    if (error == INPUTS_UNKNOWN)
-        return input_lacks(model, "lists", directory->input);
-    char **const names = (void *)completion.names.bytes;
-    const size_t count = completion.names.size / sizeof *names;
+    const int error = input_list(model, directory->input, &names, &count);
     if (directory->writable && count > 0)
         qsort(names, count, sizeof *names, name_compare);
     for (size_t i = 0; i < count; i++) {
         struct inode *const inode = directory_find(model, directory, names[i]);
         if (inode != NULL)
             inode->hidden = false;
-        model_free(model, names[i]);
     }
-    model_free(model, names);
     inputs_note_listing(model->settings.inputs, directory->input);
     directory->listed = error == 0;
     return error;

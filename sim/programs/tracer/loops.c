@@ -254,12 +254,20 @@ static bool turn_state_read(const struct tracee *tracee, struct turn_state *stat
     return ptrace(PTRACE_GETFPREGS, tracee->tid, NULL, &state->floats) == 0;
 }
 
-/* The flags do not show the progress of a floating-point counter, a wide stride or a scan. */
+/* The flags do not show the progress of a floating-point counter, a wide stride or a scan. A
+ * register may hold that in only a part of the turn, so real time must not choose the place. */
 bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples)
 {
     struct turn_state before, after;
 
-    if (samples == NULL || samples->periodic == NULL || !turn_state_read(tracee, &before))
+    if (samples == NULL || samples->periodic == NULL)
+        return false;
+    const uint64_t address = address_of_period(samples->periodic->steps, samples->periodic->period);
+    for (uint32_t i = 0; tracee->registers.rip != address; i++) {
+        if (i == samples->periodic->period || !tracee_step(tracee))
+            return false;
+    }
+    if (!turn_state_read(tracee, &before))
         return false;
     for (uint32_t i = 0; i < samples->periodic->period; i++) {
         if (!tracee_step(tracee))

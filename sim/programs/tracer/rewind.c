@@ -82,7 +82,7 @@ void rewinds_end(void)
     copy = 0;
 }
 
-bool tracer_rewind(struct tracee *tracee, const struct rewind *rewind)
+static bool rewind_try(struct tracee *tracee, const struct rewind *rewind)
 {
     struct earlier_state state;
     const bool asked =
@@ -96,4 +96,12 @@ bool tracer_rewind(struct tracee *tracee, const struct rewind *rewind)
     if (!taken)
         rewinds_end();
     return taken;
+}
+
+/* A copy that has waited knows only the earlier answers about the host's files. */
+bool tracer_rewind(struct tracee *tracee, const struct rewind *rewind)
+{
+    if (copy != 0 && rewind_try(tracee, rewind))
+        return true;
+    return rewind_try(tracee, rewind);
 }

@@ -175,6 +175,19 @@ static unsigned long striding(int round)
     return sum;
 }
 
+/* During the slow part of a turn, where a timer mostly stops it, only memory has its progress. */
+static unsigned long hiding(int round)
+{
+    unsigned long left = round == 1 ? strtoul(getenv("TURNS"), NULL, 10) * 256 : 256;
+
+    __asm__ volatile("1: xor %%eax, %%eax; .rept 100; nop; .endr;"
+                     "subq $256, %0; mov %0, %%rax; jnz 1b"
+                     : "+m"(left)
+                     :
+                     : "rax", "cc");
+    return left;
+}
+
 /* Without TURNS this waits. With it, the same instructions count down and end by themselves. */
 static unsigned long ambiguous(int round)
 {
@@ -195,7 +208,7 @@ int main(int count, char **words)
                 {"spinning", spinning},   {"reading", reading},         {"stamping", stamping},
                 {"yielding", yielding},   {"calibrating", calibrating}, {"measuring", measuring},
                 {"computing", computing}, {"overworking", overworking}, {"floating", floating},
-                {"striding", striding},   {"ambiguous", ambiguous}};
+                {"striding", striding},   {"ambiguous", ambiguous},     {"hiding", hiding}};
     pthread_t other;
 
     for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {
