@@ -263,7 +263,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--sweep* _FOLDER_
 	For programs: cut the power at each file operation in turn, and write a plan for
 	each signature that fails into this folder. The scenario needs *crash-at-io: on*.
-	It takes *--seed* or *--seeds*, *--keep-going* and *--known*.
+	It takes *--seed* or *--seeds*, *--keep-going*, *--known* and *--fail-on-warning*.
 
 *--calls*
 	For programs: add a line to the trace for each system call.

@@ -431,8 +431,6 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = "--branch is for one run: give --seed or --replay PLAN, without --check-determinism";
     else if (arguments->many && looks)
         text = "--until and --dump are for one run: give --seed, not --seeds";
-    else if (arguments->fail_on_warning && arguments->sweep != NULL)
-        text = "--sweep reports no warnings: use --fail-on-warning with --seed or --seeds";
     else if (arguments->known != NULL && !several && arguments->verify == NULL &&
              !sim_is_folder(arguments->replay) && programs_of(&arguments->options) == NULL)
         text = "--known is for many runs: give --seeds A..B, or --replay FOLDER";

@@ -240,3 +240,29 @@ const char *plan_folder_note(const struct octo_plan *plan)
 
     return programs != NULL ? programs->place.note : NULL;
 }
+
+static char *source_of(const char *name)
+{
+    char *const composed = compose_source(name);
+
+    return composed != NULL ? composed : octo_scenario_source(name);
+}
+
+char *plan_scenario_changed(const struct octo_plan *plan)
+{
+    const struct programs *const programs = programs_of(&plan->options);
+    const char *const slash = strrchr(plan->scenario, '/');
+    char path[PATH_MAX + OCTO_PLAN_SCENARIO_BYTES], error[OCTO_SCENARIO_ERROR_BYTES];
+    struct octo_scenario scenario;
+
+    if (!programs->place.embedded || programs->folder == NULL)
+        return NULL;
+    (void)snprintf(path, sizeof path, "%s/%s", programs->folder,
+                   slash != NULL ? slash + 1 : plan->scenario);
+    char *const copy = source_of(plan->scenario);
+    char *const current = octo_scenario_load(path, &scenario, error) ? source_of(path) : NULL;
+    const bool differs = copy != NULL && current != NULL && strcmp(copy, current) != 0;
+    free(copy);
+    free(current);
+    return differs ? strdup(path) : NULL;
+}

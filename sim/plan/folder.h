@@ -9,6 +9,11 @@
  * otherwise NULL. It accepts any plan that has been read. */
 const char *plan_folder_note(const struct octo_plan *plan);
 
+/* plan_scenario_changed returns the path of the scenario's file if that is valid, and differs from
+ * the copy in a plan of programs by more than comments and layout. The caller frees it. Otherwise
+ * it returns NULL. It loads that file, so the plan must not be run or written afterwards. */
+char *plan_scenario_changed(const struct octo_plan *plan) OCTO_MUST_USE;
+
 /* plan_scenario_name (read.c) returns the `name` in the scenario of the plan that was read last, or
  * "". The released struct octo_plan has only its path. */
 const char *plan_scenario_name(void);

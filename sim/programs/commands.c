@@ -149,6 +149,8 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
         return;
     }
     follow_exit(world, exit);
+    if (exit->last && exit->status == 0)
+        promises_end(world, exit->computer);
     if (!world->over && (exit->computer <= LINUX_CLIENT  ? node_exited
                          : exit->computer < FIRST_ACTION ? client_exited
                                                          : action_exited)(world, exit))

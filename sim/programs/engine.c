@@ -143,9 +143,11 @@ static void input(struct octo_world *world, const char *path)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,     command_exited,    input,           node_power_fails, service_received,
-        service_refused, service_unwatched, assertions_line, run_repeat,       events_heard,
-        event_tell,      client_started};
+        output_line,        command_exited,   input,
+        node_power_fails,   service_received, service_refused,
+        service_unwatched,  assertions_line,  run_repeat,
+        events_heard,       event_tell,       client_started,
+        promises_unfinished};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,

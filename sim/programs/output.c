@@ -162,6 +162,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     if (computer <= LINUX_CLIENT && node_has(world, computer, PROGRAMS_CHECK_NODE) &&
         run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
+    promises_line(world, computer);
     size = line_clean(text, size);
     const bool answers = run->computers[computer].command == PROGRAMS_INVOKE && !errors;
     if (size == 0 || (answers && driver_line(world, computer, text, size)) ||

@@ -85,6 +85,7 @@ static bool nodes_checked(struct octo_world *world)
         if (!works_alone(world, id) || world->hosts[id].held)
             continue;
         run->last_check = true;
+        promises_warn(world, id);
         node_check_last(world, id);
     }
     return run->last_check == checked;

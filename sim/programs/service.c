@@ -209,6 +209,9 @@ void service_observe(const struct octo_world *world, struct observations *out)
         return;
     census_observe(world, out);
     volumes_observe(world, out);
+    if (run->programs->texts[PROGRAMS_LEADER] != NULL && world->elections == 0)
+        observations_add(out, OBSERVED_MISSING_EVIDENCE, "a node that prints the text of 'leader'",
+                         1);
     for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
         if (!run->computers[i].served && run->computers[i].operates)
             computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);

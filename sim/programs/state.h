@@ -8,6 +8,7 @@
 #include "sim/programs/faults/node.h"
 #include "sim/programs/faults/policies.h"
 #include "sim/programs/driver.h"
+#include "sim/programs/promises.h"
 #include "sim/programs/recovery.h"
 #include "sim/programs/fatal_line.h"
 #include "sim/programs/sanitizers.h"
@@ -145,6 +146,7 @@ struct programs_run {
     octo_time_ns wakes[SLOT_COUNT]; /* Items are queued for the intents of these times. */
     struct printed_history history;
     struct census census;
+    struct promises promises;
     struct deliveries deliveries;
     struct recovery recovery; /* with `workload` */
     struct sdk_state sdk;

@@ -171,6 +171,34 @@ class Disks(Case):
         self.assertEqual(summary["points"], 11)
         self.assertGreater(summary["broken"], 1)
 
+    def forgets_to_sync(self, then):
+        self.scenario(node=f"echo text >file; {then}", time="100ms", more="faults:\n  crash-at-io: on\n",
+                      **{"check-node": "if grep -q saved; then test -s file; fi"})
+
+    def test_a_promise_in_several_writes_is_tested(self):
+        self.forgets_to_sync("printf saved; echo")
+        self.assertEqual(self.sweep(status=1)[0]["property"], "always")
+
+    def test_a_sweep_warns_of_promises_that_it_cannot_test(self):
+        sweep = "octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "-q"
+        for then, missing in (("sleep 9; echo saved", "a promise"), ("sleep 0.101; echo saved", "a promise"),
+                              ("echo begun; sleep 9; echo saved", "the end of 'node'"),
+                              ("printf saved; sleep 9", "a promise"), ("printf saved", "the newline")):
+            with self.subTest(then):
+                self.forgets_to_sync(then)
+                self.assertRegex(self.tool(*sweep, status=0).stderr, f"^octo-sim: warning: .* missing: {missing}.*\n$")
+        self.assertEqual(self.tool(*sweep, "--seeds", "1..2", "--fail-on-warning", status=1).stderr.count("newline"), 1)
+        for then in "sync file .; echo saved", ":":
+            self.forgets_to_sync(then)
+            self.assertEqual(self.tool(*sweep, "--fail-on-warning", status=0).stderr, "")
+
+    def test_a_seed_warns_of_promises_that_it_cannot_test(self):
+        for node, missing in (("sleep 9; echo saved", "a promise.*"), ("printf saved", "the newline.*"),
+                              ("echo saved; sleep 9", ""), (":", "")):
+            self.scenario(node=node, time="100ms", **{"check-node": ":"})
+            run = self.run_seed()
+            self.assertRegex(f"{run['verdict']}:{''.join(run['missing_evidence'])}", f"^ok:{missing}$")
+
     def test_a_sweep_that_can_test_nothing_is_refused(self):
         for more, why in (POWER, "nothing to sweep"), ("", "'crash-at-io: on'"):
             self.scenario(node="true", time="100ms", more=more, **{"check-node": "true"})

@@ -73,6 +73,11 @@ class Untested(Reports):
         self.echo()
         self.assertNotIn("warning", self.report())
 
+    def test_a_text_of_leader_that_no_node_prints(self):
+        for leader, warns in ("elected", False), ("Elected", True):
+            self.scenario(node="echo elected; exec sleep 999", check="echo Elected", leader=leader)
+            self.assertEqual("missing: a node that prints the text of 'leader'" in self.report(), warns)
+
     def test_a_fault_with_a_rate_is_forced(self):
         for kind in "connection-reset", "message-lost", "message-delayed":
             with self.subTest(kind):

@@ -227,6 +227,21 @@ class Verify(Case):
         self.tool("octo-sim", "--seed", 1, "--ops", 10, "--record", "plans/0.plan", status=0)
         self.verify(2, "0.plan: invalid: --verify is for plans of programs", "--tries", 1, plan="plans")
 
+    def test_a_fix_in_the_scenario_gets_a_hint(self):
+        self.scenario(node=BUGGY, check=":", time="500ms", more=STEP)
+        self.minimize("step of=1\n")
+        self.scenario(node=BUGGY, check=":", time="500ms", more=STEP + "# a comment\n")
+        self.assertNotIn("hint", self.verify(1, "still fails"))
+        self.scenario(node=FIXED, check=":", time="500ms", more=STEP)
+        self.verify(1, r"still fails.*\n  hint .* differs from /.*/test.yaml; .* begin with '\|'")
+        self.verify(1, '"hint":"the plan ran its own copy', "--json")
+        self.edit("exit 1", ": >busy")
+        self.verify(0, "^a.plan: fixed: .*\n$")
+
+    def test_an_empty_folder_gets_a_warning(self):
+        (self.folder / "plans").mkdir()
+        self.assertIn("warning: nothing was verified", self.tool("octo-sim", "--verify", "plans", "-q", status=0).stderr)
+
     def test_progress_and_an_interruption_are_reported(self):
         self.scenario(check=":")
         self.plan()

@@ -56,6 +56,7 @@ struct sweep {
     struct octo_plan points; /* a line that cuts the power, for each point */
     struct trial trial;
     const struct octo_world *world; /* that lists the points */
+    struct observations missing;    /* the evidence that the runs without faults have lacked */
     uint64_t swept, runs, broken, undecided;
     enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
 };
@@ -318,6 +319,23 @@ static void point_try(struct sweep *sweep, const struct octo_plan_line *point)
         state_try(sweep, true, &changes.keys[i], FS_LOST);
 }
 
+/* This follows the run without faults, whose other warnings say nothing about the trials. */
+static void evidence_warn(struct sweep *sweep)
+{
+    const enum observation_kind kind = OBSERVED_MISSING_EVIDENCE;
+    uint32_t count;
+    const struct observation *const items =
+        observations_of(&sweep->trial.outcome.observations, kind, &count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t reported = sweep->missing.count;
+        observations_add(&sweep->missing, kind, items[i].name, 1);
+        if (sweep->missing.count > reported)
+            sim_complain(sweep->program, "warning: %s: %s", observation_heading(kind),
+                         items[i].name);
+    }
+}
+
 static void seed_sweep(struct sweep *sweep, uint64_t seed)
 {
     const struct sim_program *const program = sweep->program;
@@ -332,6 +350,8 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     const enum sim_exit listed = trial_run(sweep);
     if (listed == SIM_EXIT_UNDECIDED)
         return;
+    if (listed == SIM_EXIT_OK)
+        evidence_warn(sweep);
     if (listed == SIM_EXIT_OK && sweep->points.count == 0) {
         sim_complain(program, "nothing to sweep: within the programs' 'time', no node changes or "
                               "syncs a file in its working directory");
@@ -354,7 +374,9 @@ static enum sim_exit sums_report(const struct sweep *sweep)
     if (sweep->broken > sweep->groups.known_runs)
         return SIM_EXIT_BROKEN;
     /* A known failure before the first file operation leaves nothing swept. */
-    return sweep->undecided > 0 || sweep->swept == 0 ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
+    if (sweep->undecided > 0 || sweep->swept == 0)
+        return SIM_EXIT_UNDECIDED;
+    return sim_exit_warned(sweep->program, SIM_EXIT_OK, sweep->missing.count > 0);
 }
 
 static enum sim_exit seeds_sweep(struct sweep *sweep)

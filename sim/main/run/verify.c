@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #define UNRATED_TRIES 10u
@@ -181,6 +182,19 @@ static bool expects(const struct octo_plan *plan, const char *signature)
              strcmp(plan->expect + size, " without a message") == 0));
 }
 
+static void scenario_compare(const struct octo_plan *plan, struct verification *result)
+{
+    char *const changed = plan_scenario_changed(plan);
+
+    if (changed != NULL)
+        (void)snprintf(
+            result->hint, sizeof result->hint,
+            "the plan ran its own copy of the scenario, which differs from %.300s; if your "
+            "fix is in that file, make it in the plan's lines that begin with '|' too",
+            changed);
+    free(changed);
+}
+
 static void child_verify(const struct verify_request *request, struct verification *result)
 {
     struct verifier verifier = {.request = request, .result = result};
@@ -201,6 +215,8 @@ static void child_verify(const struct verify_request *request, struct verificati
         (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
         (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name());
         tries_make(&verifier);
+        if (result->answer != VERIFY_FIXED)
+            scenario_compare(plan, result);
     }
     octo_plan_free(plan);
 }

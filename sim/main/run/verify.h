@@ -42,6 +42,7 @@ struct verification {
     uint32_t failed_before, tries_before;    /* the plan's rate; 0 of 0: it has none */
     uint32_t tries, survived, needed;        /* without the plan's own run and the wide tries */
     char note[2 * OCTO_WHY_BYTES];           /* for standard error, or "" */
+    char hint[2 * OCTO_WHY_BYTES];           /* why a fix may have had no effect, or "" */
     char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" if no try was made */
 };
 

@@ -43,6 +43,7 @@ static void json_print(FILE *out, const struct verify_request *request,
     octo_json_text(&object, "why", failed ? result->failure.why : result->summary);
     octo_json_text(&object, "signature", failed ? result->failure.signature : NULL);
     octo_json_text(&object, "saved", result->saved ? request->saves : NULL);
+    octo_json_text(&object, "hint", result->hint[0] != '\0' ? result->hint : NULL);
     octo_json_number(&object, "failed_before", result->failed_before);
     octo_json_number(&object, "tries_before", result->tries_before);
     octo_json_number(&object, "tries", result->tries);
@@ -60,6 +61,8 @@ static void text_print(const struct sim_program *program, const struct verify_re
     (void)snprintf(text, sizeof text, "%.*s: %s: %s", PATH_MAX, request->path,
                    answers[result->answer].text, result->summary);
     sim_line_print(program->out, "", text);
+    if (result->hint[0] != '\0')
+        sim_line_print(program->out, "  hint", result->hint);
     if (result->failure.signature[0] == '\0')
         return;
     sim_line_print(program->out, "  failure", result->failure.signature);
@@ -182,6 +185,9 @@ static enum sim_exit plans_verify(struct course *course)
         sim_plans_free(&plans);
         return SIM_EXIT_USAGE;
     }
+    if (plans.count == 0) /* This is no error: a project's CI begins without plans. */
+        sim_complain(program, "warning: nothing was verified: '%s' has no plan or bundle",
+                     arguments->verify);
     for (course->plans = plans.count; course->done < plans.count; course->done++) {
         const enum verify_answer answer = plan_verify(course, &known, plans.paths[course->done]);
         course->counts[answer]++;

@@ -62,9 +62,13 @@ static void line_end(struct process *process, bool errors)
 
 void terminal_flush(struct process *process)
 {
+    struct linux_model *const model = process->computer->model;
+
     for (int errors = 0; errors < 2; errors++) {
-        if (process->lines[errors].size > 0)
-            line_end(process, errors);
+        if (process->lines[errors].size == 0)
+            continue;
+        model->settings.observer->unfinished(model->world, process->owner);
+        line_end(process, errors);
     }
 }
 

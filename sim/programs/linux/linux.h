@@ -91,6 +91,8 @@ struct linux_observer {
     /* This follows linux_start_piped. It says why the start is real, or why a copy still has a part
      * of it to do, or is "". */
     void (*started)(struct octo_world *world, uint32_t computer, bool copied, const char *why);
+    /* A process ends in the middle of a line, which `line` gets next. */
+    void (*unfinished)(struct octo_world *world, uint32_t computer);
 };
 
 /* This is how linux_start_piped starts a command again; see starts.h. */

@@ -1,6 +1,7 @@
 /* read and write in all their forms. This copies between the program and the kind of file, and
  * waits where the kind would. */
 #include "sim/programs/linux/calls.h"
+#include "sim/scenario/programs.h"
 
 #include <sys/uio.h>
 
@@ -50,13 +51,21 @@ static int spans_copy(const struct transfer *transfer, const struct spans *spans
     return 0;
 }
 
+/* A line becomes a promise with its newline, which unbuffered output writes separately. */
+static bool is_part_of_line(const struct file *file, const struct transfer *transfer, size_t size)
+{
+    return file->kind == &terminal_kind && memchr(transfer->bytes, '\n', size) == NULL &&
+           programs_rules(&file->computer->model->world->options) >= 3;
+}
+
 void transfer_wrote(const struct file *file, const struct transfer *transfer, int64_t result)
 {
     struct thread *const thread = transfer->thread;
 
     if (result > 0) {
         output_hash_add(thread, transfer->bytes, (size_t)result, file->kind == &terminal_kind);
-        disk_acknowledge(file);
+        if (!is_part_of_line(file, transfer, (size_t)result))
+            disk_acknowledge(file);
     } else if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0) {
         const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);
         signal_thread(thread, &info);
