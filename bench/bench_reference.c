@@ -242,7 +242,7 @@ static bool number(const char *flag, const char *word, uint64_t minimum, uint64_
     }
     good = good && *value >= minimum;
     if (!good)
-        fprintf(stderr, "octo-bench: %s wants a whole number from %llu to %llu\n", flag,
+        fprintf(stderr, "octo-bench: %s needs a whole number from %llu to %llu\n", flag,
                 (unsigned long long)minimum, (unsigned long long)maximum);
     return good;
 }

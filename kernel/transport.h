@@ -55,22 +55,22 @@ enum octo_lane octo_lane_of(const uint8_t *message, uint32_t size);
 
 /* The table lists the reasons for rejecting a connection or data received on it, as (name, word,
  * text). */
-#define OCTO_REFUSALS(R)                                                                           \
-    R(FLOOD, "flood", "too many connections that have not shown who they are")                     \
-    R(GREETING, "greeting", "does not speak this protocol")                                        \
-    R(VERSION, "version", "speaks no version of the protocol that this node speaks")               \
-    R(SLOW, "slow", "took too long to show who it is")                                             \
-    R(STRANGER, "stranger", "its key is not in the list of peers")                                 \
-    R(WRONG_KEY, "wrong-key", "another node's key, or an unknown one, where this node was called") \
-    R(CLUSTER, "cluster", "belongs to another cluster")                                            \
-    R(IDENTITY, "identity", "says it is another node than its key stands for")                     \
-    R(ALTERED, "altered", "a record was altered, repeated, left out or forged")                    \
-    R(OVERSIZED, "oversized", "a record or a message is longer than allowed")                      \
-    R(TRUNCATED, "truncated", "the connection ended within a record")                              \
-    R(MALFORMED, "malformed", "a record is authentic, but makes no sense")                         \
-    R(SENDER, "sender", "a message names another sender or receiver than its connection")          \
-    R(UNWELCOME, "unwelcome",                                                                      \
-      "closed the connection during the handshake: it ended, or its list lacks this node's key")   \
+#define OCTO_REFUSALS(R)                                                                         \
+    R(FLOOD, "flood", "too many unauthenticated connections")                                    \
+    R(GREETING, "greeting", "does not speak this protocol")                                      \
+    R(VERSION, "version", "speaks no version of the protocol that this node speaks")             \
+    R(SLOW, "slow", "took too long to show who it is")                                           \
+    R(STRANGER, "stranger", "its key is not in the list of peers")                               \
+    R(WRONG_KEY, "wrong-key", "the key at this address is unknown, or belongs to another node")  \
+    R(CLUSTER, "cluster", "belongs to another cluster")                                          \
+    R(IDENTITY, "identity", "its node ID does not match its key")                                \
+    R(ALTERED, "altered", "a record was altered, repeated, left out or forged")                  \
+    R(OVERSIZED, "oversized", "a record or a message is longer than allowed")                    \
+    R(TRUNCATED, "truncated", "the connection ended within a record")                            \
+    R(MALFORMED, "malformed", "a record is authentic, but makes no sense")                       \
+    R(SENDER, "sender", "a message names another sender or receiver than its connection")        \
+    R(UNWELCOME, "unwelcome",                                                                    \
+      "closed the connection during the handshake: it ended, or its list lacks this node's key") \
     R(SILENT, "silent", "said nothing for too long")
 
 enum octo_refusal {

@@ -25,11 +25,11 @@ OCTO_C_BEGIN
     P(ELECTION_SAFETY,        "election-safety",        "at most one leader per term, elected by a majority") \
     P(VOTE_ONCE,              "vote-once",              "one vote per term per node, across crashes") \
     P(LEADER_APPEND_ONLY,     "leader-append-only",     "a leader never removes or replaces entries of its log") \
-    P(LOG_MATCHING,           "log-matching",           "same index and term: same entry and same prefix") \
+    P(LOG_MATCHING,           "log-matching",           "logs with the same term at an index are identical up to that index") \
     P(LEADER_COMPLETENESS,    "leader-completeness",    "a leader holds every entry committed in earlier terms") \
     P(STATE_MACHINE_SAFETY,   "state-machine-safety",   "no two nodes commit or apply different entries at one index") \
-    P(COMMIT_MONOTONE,        "commit-monotone",        "commit never goes back and never passes the verified prefix") \
-    P(DURABLE_ACK,            "durable-ack",            "what a node acknowledged is in its durable image") \
+    P(COMMIT_MONOTONE,        "commit-monotone",        "the commit index never decreases or passes the verified prefix") \
+    P(DURABLE_ACK,            "durable-ack",            "whatever a node has acknowledged is durable on its disk") \
     P(NO_LOST_WRITE,          "no-lost-write",          "every acknowledged command is committed, and its replay explains every state") \
     P(LINEARIZABLE,           "linearizable",           "clients see one register per key, in real time") \
     P(EXACTLY_ONCE,           "exactly-once",           "a session's command takes effect at most once") \
@@ -39,19 +39,19 @@ OCTO_C_BEGIN
     P(LIVENESS,               "liveness",               "once faults stop, a leader exists and every operation finishes") \
     P(BOUNDED,                "bounded",                "queues and memory stay within their limits") \
     P(NON_VACUOUS,            "non-vacuous",            "the run did what its configuration asks for") \
-    P(LOG_TIME,               "log-time",               "log time never falls and keeps to what a majority's clocks say") \
+    P(LOG_TIME,               "log-time",               "log time never decreases, and follows the clocks of a majority") \
     P(LOCK,                   "lock",                   "a lock that expires is held by one client at a time") \
-    P(AVAILABILITY,           "availability",           "a sound majority answers in time, whatever the others do") \
-    P(REPLIES,                "replies",                "every answer is what the committed sequence gives, late or not") \
-    P(STEADY_LEAD,            "steady-lead",            "nobody replaces a leader that it hears, and none gives up without cause") \
-    P(MACHINE,                "machine",                "the machine does what kernel/machine.h says, and what its own tests do") \
+    P(AVAILABILITY,           "availability",           "a healthy majority answers in time, whatever the other nodes do") \
+    P(REPLIES,                "replies",                "every reply, even a late one, matches the committed log") \
+    P(STEADY_LEAD,            "steady-lead",            "a reachable leader is not replaced, and does not step down without cause") \
+    P(MACHINE,                "machine",                "the state machine follows kernel/machine.h, and passes its own tests") \
     P(SHIPMENT,               "shipment",               "bulk data arrives as it was sent, once, and every shipment ends") \
-    P(REQUESTS,               "requests",               "what nodes ask each other runs once at most, and ends once, with its answer") \
-    P(CONFIG_SAFETY,          "config-safety",          "members change one at a time, and majorities before and after meet") \
+    P(REQUESTS,               "requests",               "a request between nodes runs at most once, and completes once with its own reply") \
+    P(CONFIG_SAFETY,          "config-safety",          "members change one at a time, and the old and new majorities overlap") \
     P(OUTCOME,                "outcome",                "a request takes effect as its client was told, and in the order of its connection") \
     P(ADMINISTRATION,         "administration",         "the answer to an administration command is true and comes in time") \
     P(BACKUP,                 "backup",                 "a backup holds all that was acknowledged, and a restore starts one cluster from it") \
-    P(TRANSPORT,              "transport",              "only peers are let in, and their messages arrive once, whole and in order") \
+    P(TRANSPORT,              "transport",              "only peers are accepted, and their messages arrive once, whole and in order") \
     P(ALWAYS,                 "always",                 "the assertions of an engine or a program hold") \
     P(AGREEMENT,              "agreement",              "all nodes of an engine decide the same values") \
     P(CRASH,                  "crash",                  "an engine or a program neither crashes nor loops") \

@@ -456,7 +456,7 @@ int main(int argc, char **argv)
     if (verdict == COMMAND_SHOWN)
         status = EXIT_VALID;
     else if (verdict == COMMAND_RUN && given.word_count == 0)
-        command_complain(&command, "wants the file of a history, or '-'; see --help");
+        command_complain(&command, "needs the file of a history, or '-'; see --help");
     else if (verdict == COMMAND_RUN && options.html != NULL && given.word_count > 1)
         command_complain(&command, "--html is for one history: name one file");
     else if (verdict == COMMAND_RUN && options.html != NULL &&

@@ -98,10 +98,10 @@ static const struct command command = {
     .flag_count = sizeof flags / sizeof flags[0],
     .refusals.unknown = "unknown flag %s" SEE_HELP,
     .refusals.unknown_letter = "unknown flag %s" SEE_HELP,
-    .refusals.no_value = "%s wants a value" SEE_HELP,
+    .refusals.no_value = "%s needs a value" SEE_HELP,
     .refusals.valued = "%s takes no value" SEE_HELP,
     .refusals.unexpected = "unexpected \"%s\"" SEE_HELP,
-    .refusals.bad_value = "--%s wants %s, not \"%s\"" SEE_HELP,
+    .refusals.bad_value = "--%s needs %s, not \"%s\"" SEE_HELP,
 };
 
 static int usage(const char *text)
@@ -137,9 +137,9 @@ static void print_counts(const struct sweep_row *row)
             printf(" %s %llu", octo_disk_chance_text((enum octo_disk_chance_kind)kind),
                    (unsigned long long)row->faults[kind]);
     }
-    printf(
-        " power-loss %llu kill %llu damage %llu\n  marks:", (unsigned long long)row->power_losses,
-        (unsigned long long)row->kills, (unsigned long long)row->damaged);
+    printf(" power-loss %llu kill %llu damage %llu\n  coverage probes:",
+           (unsigned long long)row->power_losses, (unsigned long long)row->kills,
+           (unsigned long long)row->damaged);
     for (uint32_t probe = OCTO_MARK_FLUSH_FAILED; probe < OCTO_MARK_COUNT; probe++) {
         if (row->probes[probe] > 0)
             printf(" %s %llu", octo_mark_text((enum octo_mark)probe),

@@ -184,7 +184,7 @@ int main(int argc, char **argv)
         return EXIT_INPUT;
     }
     if (given.word_count == 0) {
-        command_complain(&command, "wants the file of a trace, or '-'; see --help");
+        command_complain(&command, "needs the file of a trace, or '-'; see --help");
         return EXIT_INPUT;
     }
     struct view *const view = load(words[0]);

@@ -58,7 +58,7 @@ bool directories_parse(const struct command *command, int argc, char **argv, voi
 
     *status = verdict == COMMAND_REFUSED ? EXIT_USAGE : EXIT_DONE;
     if (verdict == COMMAND_RUN && given->word_count == 0) {
-        command_complain(command, "wants the directory of a node; see --help");
+        command_complain(command, "needs the directory of a node; see --help");
         *status = EXIT_USAGE;
     }
     return verdict == COMMAND_RUN && given->word_count > 0;
@@ -86,7 +86,7 @@ static int keygen(int argc, char **argv)
     if (verdict != COMMAND_RUN)
         return verdict == COMMAND_SHOWN ? EXIT_DONE : EXIT_USAGE;
     if (file == NULL || (size_t)snprintf(path, sizeof path, "%s.pub", file) >= sizeof path) {
-        command_complain(&command, "wants the name of a file; see --help");
+        command_complain(&command, "needs the name of a file; see --help");
         return EXIT_USAGE;
     }
     octo_key_random(random, sizeof random);

@@ -320,7 +320,7 @@ static bool rounds_take(struct bench *bench, const char *word)
     const bool good = rounds >= 1 && rounds <= (long)ROUNDS_MAX && *end == '\0';
 
     if (!good)
-        fprintf(stderr, "octo-bench-wal: --rounds wants a whole number from 1 to %u\n", ROUNDS_MAX);
+        fprintf(stderr, "octo-bench-wal: --rounds needs a whole number from 1 to %u\n", ROUNDS_MAX);
     bench->rounds = good ? (uint32_t)rounds : 0;
     return good;
 }
@@ -346,7 +346,7 @@ static int take(struct bench *bench, char **words)
         bench->only = words[1];
         if (part_is(bench, "appends") || part_is(bench, "recovery") || part_is(bench, "encode"))
             return 2;
-        fprintf(stderr, "octo-bench-wal: --only wants appends, recovery or encode\n");
+        fprintf(stderr, "octo-bench-wal: --only needs appends, recovery or encode\n");
         return 0;
     }
     fprintf(stderr, "octo-bench-wal: unknown flag '%s', or no value; see --help\n", words[0]);

@@ -75,7 +75,7 @@ static bool alias_resolve(struct expansion *all, uint32_t at)
     }
     return entries_refuse(
         all->entries, line_at(all, at),
-        "no anchor &%.40s comes before this alias (a value that begins with '*' wants quotes)",
+        "no anchor &%.40s comes before this alias (a value that begins with '*' needs quotes)",
         name);
 }
 
@@ -176,7 +176,7 @@ static bool merge_emit(struct expansion *all, uint32_t at, uint32_t first_key, u
         return pairs_emit(all, all->nodes[at].target, first_key, depth);
     if (event_at(all, at)->type != YAML_SEQUENCE_START_EVENT)
         return entries_refuse(all->entries, line_at(all, at),
-                              "'<<' wants a section, as in '<<: *name', or a list of them");
+                              "'<<' needs a section, as in '<<: *name', or a list of them");
     for (at = all->nodes[at].target + 1; is_member(all, at); at = after(all, at)) {
         if (!merge_emit(all, at, first_key, depth + 1))
             return false;

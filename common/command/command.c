@@ -94,7 +94,7 @@ static enum command_unit unit_of(enum command_flag_kind kind)
                                     : COMMAND_COUNT;
 }
 
-/* Describes the flag's valid values, for "wants ..., not '...'". */
+/* Describes the flag's valid values, for "needs ..., not '...'". */
 static void wants_text(const struct command_flag *flag, char *out, size_t bytes)
 {
     char low[32];
@@ -210,7 +210,7 @@ static enum command_verdict refuse(const struct command *command, enum line_foun
     } else if (found == LINE_UNKNOWN) {
         format = either(own->unknown_letter, "unknown flag '%s'; see --help");
     } else if (found == LINE_NO_VALUE) {
-        format = either(own->no_value, "%s wants a value; see --help");
+        format = either(own->no_value, "%s needs a value; see --help");
     } else if (found == LINE_VALUED && own->valued_flag != NULL) {
         format = own->valued_flag;
         quoted[strcspn(quoted, "=")] = '\0';
@@ -234,9 +234,9 @@ static enum command_verdict flag_take(const struct command *command,
         return COMMAND_RUN;
     wants_text(flag, wants, sizeof wants);
     if (flag->kind == COMMAND_TEXT && flag->wants != NULL)
-        command_complain(command, "--%s wants %s", flag->name, wants);
+        command_complain(command, "--%s needs %s", flag->name, wants);
     else if (flag->kind != COMMAND_CUSTOM || flag->wants != NULL)
-        command_complain(command, either(command->refusals.bad_value, "--%s wants %s, not '%s'"),
+        command_complain(command, either(command->refusals.bad_value, "--%s needs %s, not '%s'"),
                          flag->name, wants, command_quote(value, quoted, sizeof quoted));
     return COMMAND_REFUSED;
 }
@@ -373,7 +373,7 @@ bool command_settle(const struct command *command, const struct entries *entries
         if (value_set(flag, entry->value, values))
             continue;
         wants_text(flag, wants, sizeof wants);
-        command_complain(command, "%s:%u: '%s' wants %s, not '%s'", entries->file, entry->line,
+        command_complain(command, "%s:%u: '%s' needs %s, not '%s'", entries->file, entry->line,
                          flag->name, wants, command_quote(entry->value, quoted, sizeof quoted));
         return false;
     }

@@ -39,7 +39,7 @@ struct command_flag {
     uint64_t scale; /* a number is multiplied by this when stored; 0: unscaled */
     /* This returns false for a bad value. If `wants` is NULL, it must also print the reason. */
     bool (*take)(void *member, const char *value);
-    const char *wants; /* for "--name wants ..."; NULL: it follows from the kind and the range */
+    const char *wants; /* for "--name needs ..."; NULL: it follows from the kind and the range */
     uint32_t groups;   /* bits of the program's choice: see struct command_given */
 };
 

@@ -224,7 +224,7 @@ static bool take_item(struct reader *reader, const yaml_event_t *event)
     }
     if (event->type != YAML_SCALAR_EVENT)
         return entries_refuse(reader->entries, line_of(event),
-                              "'%s' holds only texts; one with ': ' or '[' in it wants quotes",
+                              "'%s' holds only texts; one with ': ' or '[' in it needs quotes",
                               reader->next.key);
     if (reader->items == ITEMS_KEY) {
         reader->items = ITEMS_VALUE;
@@ -279,7 +279,7 @@ static bool take_joined(struct reader *reader, const yaml_event_t *event)
     if (event->type != YAML_SCALAR_EVENT || event->data.scalar.length == 0)
         return entries_refuse(
             reader->entries, line_of(event),
-            "'%s' wants a list of one or more texts; one with ': ' in it wants quotes",
+            "'%s' needs a list of one or more texts; one with ': ' in it needs quotes",
             reader->next.key);
     if (!scalar_copy(reader, event, item, sizeof item, "list's item"))
         return false;
@@ -318,7 +318,7 @@ static bool take_list(struct reader *reader, const yaml_event_t *event)
     if (reader->entries->lists && reader->depth > 1 && !inner && reader->has_key)
         return entries_refuse(
             reader->entries, line,
-            "lists are not used here: '%s' wants one value, in quotes if it begins with '['",
+            "lists are not used here: '%s' needs one value, in quotes if it begins with '['",
             reader->next.key);
     if (inner && reader->in_list)
         return entries_refuse(reader->entries, line,
@@ -408,10 +408,10 @@ static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)
 
     return entries_refuse(
         reader->entries, (uint32_t)parser->problem_mark.line + 1, "this is not YAML: %s%s", problem,
-        colon     ? " (is it indented as the lines above? a value with ': ' in it wants "
+        colon     ? " (is it indented as the lines above? a value with ': ' in it needs "
                     "quotes)"
-        : token   ? " (tabs do not indent: use blanks; '@', '`' and '%' want quotes)"
-        : alias   ? " (a value that begins with '*' wants quotes)"
+        : token   ? " (tabs do not indent: use blanks; '@', '`' and '%' need quotes)"
+        : alias   ? " (a value that begins with '*' needs quotes)"
         : address ? ADDRESS_HINT
                   : "");
 }

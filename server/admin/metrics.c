@@ -55,24 +55,25 @@ static void histogram(struct octo_buffer *out, const char *name,
 static void put_role(struct octo_buffer *out, const struct octo_node_view *view)
 {
     octo_put_metric_header(out, "octo_role", "gauge",
-                           "1 for the role that the node has in the cluster, else 0.");
+                           "1 for the node's current role, otherwise 0.");
     for (uint32_t role = OCTO_ROLE_STARTING; role <= OCTO_ROLE_HALTED; role++)
         labelled(out, "octo_role", "role", octo_role_text((enum octo_role)role),
                  view->role == (enum octo_role)role);
     octo_put_gauge(out, "octo_leader_node", view->leader,
-                   "The node that leads, as this one knows; 0: none.");
-    octo_put_gauge(out, "octo_term", view->term, "The term: it rises with each election.");
-    octo_put_gauge(out, "octo_log_last_index", view->last, "The last entry in the node's log.");
+                   "ID of the leader known to this node, or 0.");
+    octo_put_gauge(out, "octo_term", view->term, "Current Raft term.");
+    octo_put_gauge(out, "octo_log_last_index", view->last,
+                   "Index of the last entry in the node's log.");
     octo_put_gauge(out, "octo_log_durable_index", view->durable,
-                   "The last entry that is safe on the node's disk.");
+                   "Index of the last entry that is durable on this node.");
     octo_put_gauge(out, "octo_commit_index", view->commit,
-                   "The last entry that the node knows to be safe on a majority's disks.");
+                   "Index of the last entry that this node knows to be committed.");
     octo_put_gauge(out, "octo_applied_index", view->applied,
-                   "The last entry that the node's data hold.");
+                   "Index of the last entry applied to the state machine.");
     octo_put_gauge(out, "octo_snapshot_index", view->snapshot,
-                   "The last entry in the newest snapshot.");
+                   "Index of the last entry in the newest snapshot.");
     octo_put_gauge(out, "octo_recovering", view->floor_index != 0,
-                   "1 while the node fetches entries from others that its disk has lost.");
+                   "1 while the node recovers lost entries from its peers.");
 }
 
 static void put_elections(struct octo_buffer *out, const struct octo_server *server,
@@ -82,13 +83,14 @@ static void put_elections(struct octo_buffer *out, const struct octo_server *ser
 
     counter(out, "octo_elections_started_total",
             octo_meter_probe(meter, probes, OCTO_MARK_ELECTION_STARTED),
-            "Elections that this node began.");
-    octo_put_metric_header(out, "octo_election_causes_total", "counter", "Why it began them.");
+            "Elections started by this node.");
+    octo_put_metric_header(out, "octo_election_causes_total", "counter",
+                           "Elections started by this node, by cause.");
     for (uint32_t cause = 0; cause < OCTO_CAUSE_COUNT; cause++)
         labelled(out, "octo_election_causes_total", "cause",
                  octo_cause_text((enum octo_cause)cause), meter->elections[cause]);
     counter(out, "octo_elections_won_total",
-            octo_meter_probe(meter, probes, OCTO_MARK_ELECTION_WON), "Elections that it won.");
+            octo_meter_probe(meter, probes, OCTO_MARK_ELECTION_WON), "Elections won by this node.");
     octo_put_metric_header(out, "octo_leads_lost_total", "counter",
                            "How often this node stopped leading, by reason.");
     for (uint32_t i = 0; i < SERVER_STEP_DOWN_CAUSES; i++)
@@ -114,13 +116,13 @@ static void put_peers(struct octo_buffer *out, const struct octo_server *server,
     if (server->kernel.view.role != OCTO_ROLE_LEADER)
         return;
     octo_put_metric_header(out, "octo_peer_match_index", "gauge",
-                           "The last entry that is safe on a follower's disk; the leader knows.");
+                           "Index of a follower's last durable entry (leader only).");
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
         if (ids[i] != 0)
             of_peer(out, "octo_peer_match_index", ids[i], report->nodes[i].match);
     octo_put_metric_header(
         out, "octo_peer_inflight", "gauge",
-        "Messages with entries that a follower has not acknowledged; the leader knows.");
+        "Messages with entries that a follower has not acknowledged (leader only).");
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
         if (ids[i] != 0)
             of_peer(out, "octo_peer_inflight", ids[i], report->nodes[i].inflight);
@@ -132,15 +134,14 @@ static void put_transport(struct octo_buffer *out, const struct octo_server *ser
         return;
     struct octo_transport_counts sum;
     const struct octo_transport_counts *counts = server_peers_counts(server, &sum);
-    counter(out, "octo_peer_messages_sent_total", counts->messages_sent,
-            "Messages to other nodes.");
+    counter(out, "octo_peer_messages_sent_total", counts->messages_sent, "Messages sent to peers.");
     counter(out, "octo_peer_messages_received_total", counts->messages_received,
-            "Messages from other nodes.");
+            "Messages received from peers.");
     counter(out, "octo_peer_messages_dropped_total", counts->messages_dropped,
             "Messages to other nodes that did not fit into the queue; they are sent again.");
-    counter(out, "octo_peer_sent_bytes_total", counts->bytes_sent, "Bytes to other nodes.");
+    counter(out, "octo_peer_sent_bytes_total", counts->bytes_sent, "Bytes sent to peers.");
     counter(out, "octo_peer_received_bytes_total", counts->bytes_received,
-            "Bytes from other nodes.");
+            "Bytes received from peers.");
     octo_put_metric_header(out, "octo_peer_refusals_total", "counter",
                            "Connections between nodes that one of them refused, by reason.");
     for (uint32_t i = 1; i < OCTO_REFUSAL_COUNT; i++)
@@ -153,13 +154,13 @@ static void put_transport(struct octo_buffer *out, const struct octo_server *ser
 static void put_connections(struct octo_buffer *out, const struct octo_resp_facts *facts,
                             uint32_t connections)
 {
-    octo_put_gauge(out, "octo_client_connections", connections, "Connections of clients.");
+    octo_put_gauge(out, "octo_client_connections", connections, "Open client connections.");
     octo_put_gauge(out, "octo_client_connections_max", facts->clients_max,
-                   "How many connections of clients the node takes.");
+                   "Maximum number of client connections.");
     counter(out, "octo_client_connections_accepted_total", facts->connections_total,
-            "Connections of clients since the start.");
+            "Client connections since the node started.");
     counter(out, "octo_client_connections_refused_total", facts->connections_refused,
-            "Clients that were turned away because there were too many.");
+            "Client connections rejected at the limit.");
 }
 
 static void put_clients(struct octo_buffer *out, const struct octo_server *server)
@@ -189,32 +190,31 @@ static void put_state(struct octo_buffer *out, const struct octo_server *server,
 
     if (server->kernel.node != NULL)
         octo_node_limits(server->kernel.node, &limits); /* those in force, which may be lower */
-    octo_put_gauge(out, "octo_keys", report->things, "Keys.");
+    octo_put_gauge(out, "octo_keys", report->things, "Number of keys.");
     octo_put_gauge(out, "octo_memory_used_bytes", report->things_bytes,
-                   "Memory that keys and values take.");
+                   "Memory used by keys and values.");
     octo_put_gauge(out, "octo_memory_max_bytes", octo_limits_memory(&limits),
-                   "Memory that they may take: the least memory-bytes of all nodes.");
+                   "Memory limit for keys and values: the lowest memory-bytes of all nodes.");
     octo_put_gauge(out, "octo_sessions", report->sessions,
-                   "Connections that write, in the whole cluster.");
+                   "Client sessions in the cluster, one for each connection that writes.");
     octo_put_gauge(out, "octo_sessions_max", limits.sessions_max,
-                   "How many of them there may be: the least sessions-max of all nodes.");
+                   "Maximum number of sessions: the lowest sessions-max of all nodes.");
 }
 
 static void put_disk(struct octo_buffer *out, const struct octo_server *server,
                      const struct octo_node_report *report)
 {
     octo_put_metric_header(out, "octo_disk_state", "gauge",
-                           "1 for the state that the node's disk is in, else 0.");
+                           "1 for the disk's current state, otherwise 0.");
     for (uint8_t state = 0; state < 4; state++)
         labelled(out, "octo_disk_state", "state", admin_disk_text(state), report->disk == state);
     octo_put_gauge(out, "octo_disk_operations_waiting", server->kernel.disk_pending,
                    "Disk operations in flight.");
-    counter(out, "octo_disk_errors_total", server->meter.disk_errors,
-            "Operations of the disk that failed.");
+    counter(out, "octo_disk_errors_total", server->meter.disk_errors, "Failed disk operations.");
     histogram(out, "octo_disk_sync_seconds", &server->meter.syncs,
-              "How long the disk takes to write something and make it durable.");
+              "Latency of durable disk writes.");
     histogram(out, "octo_commit_seconds", &server->meter.commits,
-              "How long an entry takes from the leader's log to a majority's disks; leaders know.");
+              "Latency from appending an entry to committing it (leader only).");
 }
 
 void octo_server_metrics_page(const struct octo_server *server, struct octo_buffer *out)
@@ -225,11 +225,11 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
 
     server_kernel_report(server, &report);
     octo_put_metric_header(out, "octo_build_info", "gauge",
-                           "1; the version and the cluster are in the labels.");
+                           "Always 1; the labels give the version, cluster and node.");
     octo_put(out, "octo_build_info{version=\"%s\",cluster=\"%" PRIu64 "\",node=\"%u\"} 1\n",
              OCTO_VERSION, server->options.cluster_id, server->options.node_id);
     octo_put_gauge(out, "octo_machine_version", admin_versions(server).in_force,
-                   "The state machine's version in force.");
+                   "Active version of the state machine.");
     octo_put_gauge(out, "octo_machine_code_version", server->machine->version,
                    "The newest version of the state machine that this program can run.");
     put_role(out, &server->kernel.view);

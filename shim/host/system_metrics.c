@@ -46,19 +46,20 @@ static void put_process(struct octo_buffer *out, const struct octo_host *host)
     (void)getrusage(RUSAGE_SELF, &usage);
     (void)getrlimit(RLIMIT_NOFILE, &limit);
     octo_put_metric_header(out, "process_cpu_seconds_total", "counter",
-                           "Processor time of the process.");
+                           "CPU time used by the process.");
     octo_put(out, "process_cpu_seconds_total ");
     octo_put_seconds(out, time_of(usage.ru_utime) + time_of(usage.ru_stime));
     octo_put(out, "\n");
     octo_put_metric_header(out, "process_start_time_seconds", "gauge",
-                           "When the process began, since 1970.");
+                           "Start time of the process, in seconds since the Unix epoch.");
     octo_put(out, "process_start_time_seconds ");
     octo_put_seconds(out, octo_clock_wall() - (octo_clock() - host->started));
     octo_put(out, "\n");
     octo_put_gauge(out, "process_resident_memory_bytes", resident_bytes(),
-                   "Memory of the process.");
+                   "Resident memory of the process.");
     octo_put_gauge(out, "process_open_fds", descriptors_open(), "Open files and sockets.");
-    octo_put_gauge(out, "process_max_fds", limit.rlim_cur, "How many there may be.");
+    octo_put_gauge(out, "process_max_fds", limit.rlim_cur,
+                   "Maximum number of open file descriptors.");
 }
 
 void octo_host_system_metrics(const struct octo_host *host, struct octo_buffer *out)
@@ -69,7 +70,7 @@ void octo_host_system_metrics(const struct octo_host *host, struct octo_buffer *
         octo_put_gauge(out, "octo_disk_free_bytes", (uint64_t)system.f_bavail * system.f_frsize,
                        "Free space on the file system of the node's directory.");
         octo_put_gauge(out, "octo_disk_size_bytes", (uint64_t)system.f_blocks * system.f_frsize,
-                       "Its size.");
+                       "Size of the file system of the node's directory.");
     }
     put_process(out, host);
 }

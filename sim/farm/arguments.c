@@ -121,14 +121,14 @@ static bool baseline_take(void *values, const char *path)
     }
     arguments->baselines[arguments->baseline_count++] = path;
     if (path[0] == '\0')
-        farm_complain("--baseline wants " FILE_NAME);
+        farm_complain("--baseline needs " FILE_NAME);
     return path[0] != '\0';
 }
 
 static bool known_take(void *values, const char *path)
 {
     struct farm_arguments *arguments = values;
-    char error[SIM_KNOWN_ERROR_BYTES] = "--known wants " FILE_NAME;
+    char error[SIM_KNOWN_ERROR_BYTES] = "--known needs " FILE_NAME;
 
     if (arguments->known_path != NULL) {
         farm_complain("--known takes one file");
@@ -332,18 +332,18 @@ static bool outputs_differ(const struct farm_arguments *arguments)
     for (int i = 0; i < FARM_FORM_COUNT; i++) {
         const char *output = arguments->outputs[i];
         if (same_output(output, arguments->known_path)) {
-            farm_complain("%s has the known failures: an output wants a file of its own", output);
+            farm_complain("%s has the known failures: an output needs a file of its own", output);
             return false;
         }
         if (is_of_database(output, database) || is_of_baseline(arguments, output)) {
             farm_complain(
-                "%s is the database or one of its files: an output wants a file of its own",
+                "%s is the database or one of its files: an output needs a file of its own",
                 output);
             return false;
         }
         for (int j = 0; j < i; j++) {
             if (same_output(output, arguments->outputs[j])) {
-                farm_complain("two outputs go to '%.60s': each wants a file of its own", output);
+                farm_complain("two outputs go to '%.60s': each needs a file of its own", output);
                 return false;
             }
         }
@@ -367,7 +367,7 @@ static bool finish(struct farm_arguments *arguments)
     if (!outputs_differ(arguments))
         return false;
     if (arguments->pictures && (page == NULL || strcmp(page, "-") == 0)) {
-        farm_complain("--pictures wants --html FILE: the pictures are written beside the page");
+        farm_complain("--pictures needs --html FILE: the pictures are written beside the page");
         return false;
     }
     if (arguments->command == FARM_MERGE && has_outputs(arguments)) {
@@ -388,11 +388,11 @@ static bool finish(struct farm_arguments *arguments)
         return false;
     }
     if (arguments->command == FARM_REPORT && files != 1) {
-        farm_complain("report wants the name of one database");
+        farm_complain("report needs the name of one database");
         return false;
     }
     if (arguments->command == FARM_MERGE && files < 2) {
-        farm_complain("merge wants the name of the new database and of those to join");
+        farm_complain("merge needs the name of the new database and of those to join");
         return false;
     }
     if (arguments->command == FARM_RUN && files != 0) {

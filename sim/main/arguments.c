@@ -304,7 +304,7 @@ static bool files_differ(const struct sim_program *program)
                 !command_same_file(files[i], files[j]))
                 continue;
             sim_complain(program,
-                         "'%s' is named twice: --replay, --record, --trace and --html want a "
+                         "'%s' is named twice: --replay, --record, --trace and --html need a "
                          "file each",
                          quote(files[i]).text);
             return false;
@@ -365,10 +365,10 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
         arguments->pack != NULL)
         return "--verify makes many runs: to inspect or pack one, replay the plan that it saves";
     if (strcmp(arguments->verify, "-") == 0)
-        return "--verify wants a file or a folder, not standard input";
+        return "--verify needs a file or a folder, not standard input";
     if (record != NULL && (sim_is_folder(arguments->verify) || strcmp(record, "-") == 0 ||
                            command_same_file(record, arguments->verify)))
-        return "with --verify, --record is for one plan, and wants another file";
+        return "with --verify, --record is for one plan, and needs another file";
     return NULL;
 }
 
@@ -386,7 +386,7 @@ static const char *coverage_flaw(const struct sim_arguments *arguments)
     if (strcmp(file, "-") == 0 ||
         (arguments->known != NULL && command_same_file(file, arguments->known)) ||
         (arguments->scenario_name != NULL && command_same_file(file, arguments->scenario_name)))
-        return "--coverage wants a file of its own";
+        return "--coverage needs a file of its own";
     return NULL;
 }
 
@@ -464,7 +464,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         return false;
     }
     if (arguments->dump > arguments->options.node_count) {
-        sim_complain(program, "--dump wants a node of the cluster, 1 to %u, not '%u'",
+        sim_complain(program, "--dump needs a node of the cluster, 1 to %u, not '%u'",
                      arguments->options.node_count, arguments->dump);
         return false;
     }
@@ -528,7 +528,7 @@ bool sim_inspection_fits(const struct sim_program *program)
         return false;
     }
     if (wanted->keep != NULL && mkdir(wanted->keep, 0777) != 0) {
-        sim_complain(program, "cannot make the folder '%s': %s; --keep wants a new one",
+        sim_complain(program, "cannot make the folder '%s': %s; --keep needs a new one",
                      quote(wanted->keep).text, strerror(errno));
         return false;
     }

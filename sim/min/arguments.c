@@ -133,11 +133,11 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
     if (arguments->html != NULL &&
         ((arguments->output != NULL && command_same_file(arguments->html, arguments->output)) ||
          (arguments->plan != NULL && command_same_file(arguments->html, arguments->plan))))
-        refuse("--html wants a file of its own, not '%.60s'", arguments->html);
+        refuse("--html needs a file of its own, not '%.60s'", arguments->html);
     if (arguments->pack != NULL &&
         ((arguments->output != NULL && command_same_file(arguments->pack, arguments->output)) ||
          (arguments->html != NULL && command_same_file(arguments->pack, arguments->html))))
-        refuse("--pack wants a file of its own, not '%.60s'", arguments->pack);
+        refuse("--pack needs a file of its own, not '%.60s'", arguments->pack);
     char error[OCTO_SCENARIO_ERROR_BYTES];
     if (arguments->scenario != NULL) {
         struct octo_scenario scenario;

@@ -8,11 +8,13 @@
 bool min_picture(const struct min_search *search, struct view *view, struct min_output *page)
 {
     const struct octo_plan *const plan = &search->best;
+    const uint32_t lines = min_lines(plan) + plan_operations(plan);
+    const uint32_t nodes = plan->options.node_count;
     char title[96];
     const struct view_about about = {.title = title, .whole = true};
 
-    (void)snprintf(title, sizeof title, "A minimized plan: %u lines, %u nodes",
-                   min_lines(plan) + plan_operations(plan), plan->options.node_count);
+    (void)snprintf(title, sizeof title, "A minimized plan: %u line%s, %u node%s", lines,
+                   lines == 1 ? "" : "s", nodes, nodes == 1 ? "" : "s");
     errno = ENOMEM;
     return min_output_close(page, view != NULL && view_page(view, &about, page->file));
 }

@@ -38,7 +38,7 @@ static bool probes_take(char *value, struct octo_plan *plan, char error[OCTO_PLA
             probe++;
         if (probe == OCTO_MARK_COUNT)
             return plan_refuse(error, word,
-                               "marks wants names of coverage probes, as octo-sim prints them");
+                               "marks needs names of coverage probes, as octo-sim prints them");
         plan->marks[probe] = true;
     }
     return true;
@@ -88,7 +88,7 @@ int plan_header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no
             continue;
         if (!plan_number(value, 10, numbers[i].most, &number) || number < numbers[i].least) {
             (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                           "%s wants a whole number from %" PRIu64 " to %" PRIu64 ", not '%.40s'",
+                           "%s needs a whole number from %" PRIu64 " to %" PRIu64 ", not '%.40s'",
                            numbers[i].name, numbers[i].least, numbers[i].most, value);
             return -1;
         }
@@ -104,36 +104,36 @@ int plan_header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no
         return text_take(value, plan->scenario, sizeof plan->scenario)
                    ? 1
                    : (plan_refuse(error, value,
-                                  "scenario wants a name or a path of less than 128 bytes"),
+                                  "scenario needs a name or a path of less than 128 bytes"),
                       -1);
     if (strncmp(text, "faults ", 7) == 0)
         return octo_sim_faults_parse(value, &options->faults)
                    ? 1
-                   : (plan_refuse(error, value, "faults wants swarm, none, all or disk"), -1);
+                   : (plan_refuse(error, value, "faults needs swarm, none, all or disk"), -1);
     if (plan_is_header(text, "host"))
         return octo_sim_host_parse(value, &options->host) && options->host != OCTO_SIM_HOST_DRAWN
                    ? 1
-                   : (plan_refuse(error, value, "host wants kernel, server or programs"), -1);
+                   : (plan_refuse(error, value, "host needs kernel, server or programs"), -1);
     if (plan_is_header(text, "file-system"))
         return octo_fs_profile_parse(value, &options->tuning.file_system)
                    ? 1
-                   : (plan_refuse(error, value, "file-system wants " OCTO_FS_PROFILE_NAMES), -1);
+                   : (plan_refuse(error, value, "file-system needs " OCTO_FS_PROFILE_NAMES), -1);
     if (plan_is_header(text, "unbounded")) {
         options->unbounded = strcmp(value, "1") == 0;
-        return options->unbounded ? 1 : (plan_refuse(error, value, "unbounded wants 1"), -1);
+        return options->unbounded ? 1 : (plan_refuse(error, value, "unbounded needs 1"), -1);
     }
     if (strncmp(text, "base ", 5) == 0)
         return base_parse(value, plan)
                    ? 1
-                   : (plan_refuse(error, value, "base wants seeded, calm or steady"), -1);
+                   : (plan_refuse(error, value, "base needs seeded, calm or steady"), -1);
     if (strncmp(text, "bug ", 4) == 0)
         return text_take(value, plan->bug, sizeof plan->bug)
                    ? 1
-                   : (plan_refuse(error, value, "bug wants a name of less than 64 bytes"), -1);
+                   : (plan_refuse(error, value, "bug needs a name of less than 64 bytes"), -1);
     if (strncmp(text, "machine ", 8) == 0)
         return text_take(value, plan->machine, sizeof plan->machine)
                    ? 1
-                   : (plan_refuse(error, value, "machine wants a name of less than 48 bytes"), -1);
+                   : (plan_refuse(error, value, "machine needs a name of less than 48 bytes"), -1);
     if (strncmp(text, "marks ", 6) == 0) {
         char words[PLAN_TEXT_LINE_BYTES];
         (void)text_take(value, words, sizeof words);
@@ -142,6 +142,6 @@ int plan_header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no
     if (plan_is_header(text, "expect"))
         return value[0] != '\0' && text_take(value, plan->expect, sizeof plan->expect)
                    ? 1
-                   : (plan_refuse(error, value, "expect wants a text of less than 192 bytes"), -1);
+                   : (plan_refuse(error, value, "expect needs a text of less than 192 bytes"), -1);
     return plan_programs_header(text, plan, error);
 }

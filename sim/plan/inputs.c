@@ -140,34 +140,34 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         return 0;
     if (strncmp(text, "clients ", 8) == 0) {
         if (!plan_number(value, 10, PROGRAMS_CLIENTS_MAX, clients) || *clients == 0)
-            wants = "clients wants a whole number from 1 to 64";
+            wants = "clients needs a whole number from 1 to 64";
     } else if (strncmp(text, "vary ", 5) == 0) {
         if (!setting_pin(&plan->options, value))
-            wants = "vary wants NAME=VALUE, with a variable and a value that the scenario lists";
+            wants = "vary needs NAME=VALUE, with a variable and a value that the scenario lists";
     } else if (strncmp(text, "env ", 4) == 0) {
         if (!setting_inherit(programs, value))
-            wants = "env wants " ENVIRONMENT_WANTS;
+            wants = "env needs " ENVIRONMENT_WANTS;
     } else if (strncmp(text, "start ", 6) == 0) {
         if (!start_read(&plan->options, value))
-            wants = "start wants own, shared or faulty";
+            wants = "start needs own, shared or faulty";
     } else if (strncmp(text, "rules ", 6) == 0) {
         if (value[0] >= '1' && value[0] <= '0' + PROGRAMS_NEWEST_RULES && value[1] == '\0')
             plan->options.tuning.engine_values[PROGRAMS_RULES] = (uint64_t)(value[0] - '1');
         else
-            wants = "rules wants 1, 2 or 3";
+            wants = "rules needs 1, 2 or 3";
     } else if (strncmp(text, "folder ", 7) == 0) {
         plan_folder_recorded(plan, value);
     } else if (strncmp(text, "confirmed ", 10) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &real_starts.confirmed))
-            wants = "confirmed wants a hexadecimal trace hash";
+            wants = "confirmed needs a hexadecimal trace hash";
     } else if (strncmp(text, "processor ", 10) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &processor))
-            wants = "processor wants a hexadecimal digest";
+            wants = "processor needs a hexadecimal digest";
         else if (processor != programs_support()->processor())
             programs_add_line(&programs->changes, "the processor's model or features have changed");
     } else if (strncmp(text, "input ", 6) == 0) {
         if (!input_compare(programs, value))
-            wants = "input wants a digest of 16 hexadecimal digits and an absolute path";
+            wants = "input needs a digest of 16 hexadecimal digits and an absolute path";
     } else {
         return plan_rate_header(text, plan, error);
     }

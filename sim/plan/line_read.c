@@ -146,25 +146,25 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
         return (line->timed = plan_duration_parse(text, PLAN_TIME_MAX, &line->at_ns)) ||
                plan_refuse(
                    error, text,
-                   "time= wants a virtual time such as 250ms or 1.5s, up to " PLAN_TIME_MAX_TEXT);
+                   "time= needs a virtual time such as 250ms or 1.5s, up to " PLAN_TIME_MAX_TEXT);
     if (strcmp(word, "by") == 0)
         return actor_parse(text, &key->actor) ||
-               plan_refuse(error, text, "by= wants n1 .. n15, c0 .. or operator");
+               plan_refuse(error, text, "by= needs n1 .. n15, c0 .. or operator");
     if (strcmp(word, "to") == 0)
         return actor_parse(text, &key->target) ||
-               plan_refuse(error, text, "to= wants n1 .. n15, c0 .. or operator");
+               plan_refuse(error, text, "to= needs n1 .. n15, c0 .. or operator");
     if (strcmp(word, "op") == 0)
         return op_parse(text, &key->target) ||
-               plan_refuse(error, text, "op= wants a disk operation");
+               plan_refuse(error, text, "op= needs a disk operation");
     if (strcmp(word, "what") == 0)
         return detail_parse(text, key) ||
-               plan_refuse(error, text, "what= wants a word of this decision, or 0 to 255");
+               plan_refuse(error, text, "what= needs a word of this decision, or 0 to 255");
     if (strcmp(word, "fault") == 0)
         return fault_parse(text, &line->fault) ||
-               plan_refuse(error, text, "fault= wants a fault kind");
+               plan_refuse(error, text, "fault= needs a fault kind");
     if (strcmp(word, "bits") == 0)
         return (fields->bits = plan_number(text, 16, UINT64_MAX, &line->bits)) ||
-               plan_refuse(error, text, "bits= wants up to 16 hex digits, lowercase letters");
+               plan_refuse(error, text, "bits= needs up to 16 hex digits, lowercase letters");
     if (identity_parse(word, text, key, &known))
         return true;
     if (!known && strcmp(word, "life") != 0 && strcmp(word, "try") != 0) {
@@ -215,11 +215,11 @@ static bool decision_check(const struct octo_plan_line *line, const char *text,
     if (fault_fits(line))
         return true;
     if (line->key.purpose == OCTO_DECIDE_STAGE)
-        return plan_refuse(error, text, "a stage wants fault= with a permanent fault, or none");
+        return plan_refuse(error, text, "a stage needs fault= with a permanent fault, or none");
     return line->fault == 0
-               ? plan_refuse(error, text, "a fault in a window wants fault= with its kind, or none")
+               ? plan_refuse(error, text, "a fault in a window needs fault= with its kind, or none")
                : plan_refuse(error, octo_fault_text((enum octo_fault)line->fault),
-                             "fault= wants a kind that goes with the decision");
+                             "fault= needs a kind that goes with the decision");
 }
 
 static bool is_node(uint8_t actor)
@@ -235,10 +235,10 @@ static const char *operator_check(const struct octo_plan_line *line)
     if (key->purpose == OCTO_DECIDE_ACTION && key->actor != 0)
         return "an action takes no by=; node= names its target";
     if (key->purpose == OCTO_DECIDE_RELEASE && !is_node(key->actor))
-        return "a timed line wants by= with its node";
+        return "a timed line needs by= with its node";
     if (key->purpose == OCTO_DECIDE_CLIENT_FAULT &&
         (key->actor <= OCTO_ACTOR_CLIENT || key->actor > OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX))
-        return "client-fault wants by= with a client, c1 to c64";
+        return "client-fault needs by= with a client, c1 to c64";
     if (key->target != 0 || key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
         key->identity[0] != 0 || key->identity[1] != 0 || line->fault != 0 || line->none)
         return "this line does not accept to=, fault=, window=, life=, what= and the like";
@@ -265,21 +265,21 @@ static const char *timed_check(struct octo_plan_line *line)
     const bool fits = crash && line->fault > OCTO_FAULT_KILL ? line->fault == OCTO_FAULT_TERMINATE
                                                              : fault_fits(&window);
     if (!fits || (line->none && line->fault != 0))
-        return crash ? "a timed crash wants fault=kill or fault=power-loss, or for programs "
+        return crash ? "a timed crash needs fault=kill or fault=power-loss, or for programs "
                        "fault=terminate"
-                     : "a timed line wants fault= with a kind that goes with the decision";
+                     : "a timed line needs fault= with a kind that goes with the decision";
     const bool rot = line->fault == OCTO_FAULT_DISK_ROT ||
                      line->fault == OCTO_FAULT_DISK_ROT_DOUBLE ||
                      line->fault == OCTO_FAULT_DISK_UNREADABLE;
     const uint64_t file = key->identity[0] >> 32;
     if (!is_node(key->actor) && (key->actor != 0 || !(partition || line->none)))
-        return "a timed line wants by= with its node";
+        return "a timed line needs by= with its node";
     if (line->fault == OCTO_FAULT_DISK_SWAP ? !is_node(key->target) : key->target != 0)
-        return "a disk swap, and no other timed line, wants to= with the second node";
+        return "a disk swap, and no other timed line, needs to= with the second node";
     if (rot && (key->identity[0] & FS_TAG_BIT) == 0 &&
         (file == 0 || file >= DETAILS_MAX || key->identity[1] > UINT32_MAX ||
          strcmp(vocabulary_file((uint32_t)file), "unknown") == 0))
-        return "this fault wants file= with a name such as main.3, and sector=";
+        return "this fault needs file= with a name such as main.3, and sector=";
     if (key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
         (!rot && (key->identity[0] != 0 || key->identity[1] != 0)))
         return "a timed line does not accept window=, life=, what= and the like";
@@ -294,13 +294,13 @@ static const char *operation_check(struct octo_plan_line *line, const struct fie
     if (key->actor == 0)
         key->actor = OCTO_ACTOR_CLIENT;
     if (key->actor < OCTO_ACTOR_CLIENT || key->actor >= OCTO_ACTOR_CLIENT + PLAN_CLIENTS_MAX)
-        return "op wants by= with a client, c0 to c199";
+        return "op needs by= with a client, c0 to c199";
     if (key->target != 0 || key->incarnation != 0 || key->attempt != 0 || key->identity[0] != 0 ||
         key->identity[1] != 0 || key->detail > OCTO_COMMAND_REDIS || line->fault != 0 || line->none)
-        return "op wants only by=, time=, node=, read=, command=, bytes=, result= and repeat=";
+        return "op needs only by=, time=, node=, read=, command=, bytes=, result= and repeat=";
     if (fields->values[VALUE_COMMAND] == NULL && fields->values[VALUE_BYTES] == NULL &&
         !fields->bits)
-        return "op wants command= or bytes=";
+        return "op needs command= or bytes=";
     return NULL;
 }
 
@@ -315,7 +315,7 @@ static bool values_parse(const struct fields *fields, struct octo_plan *plan,
         if (text == NULL ? (form.required >> name & 1) != 0
                          : (form.accepted >> name & 1) == 0 && !seed) {
             (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                           "this line %s %s=", text == NULL ? "wants" : "does not accept",
+                           "this line %s %s=", text == NULL ? "needs" : "does not accept",
                            plan_value_info(name)->name);
             return false;
         }
@@ -374,7 +374,7 @@ bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *l
     else if (line->timed)
         wrong = timed_check(line);
     else if (plan_line_is_wait(line))
-        wrong = "a wait wants time=";
+        wrong = "a wait needs time=";
     else if (!decision_check(line, shown, error))
         return false;
     return wrong != NULL ? plan_refuse(error, shown, wrong)

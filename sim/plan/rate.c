@@ -216,7 +216,7 @@ static bool window_read(const char *text, const struct octo_plan *plan,
     struct trigger window;
 
     if (trigger_parse(&plan->options, &rest, &window) != NULL || *rest != '\0')
-        return plan_refuse(error, text, "window wants a trigger");
+        return plan_refuse(error, text, "window needs a trigger");
     if (rate != NULL) /* Without the digest, it may be that of other lines. */
         rate->window = window;
     return true;
@@ -237,9 +237,9 @@ int plan_rate_header(const char *text, const struct octo_plan *plan,
         (is_rate ? rate_read(words, plan) : cited_read(words, rate_kept(plan))))
         return 1;
     (void)plan_refuse(error, value,
-                      is_rate ? "rate wants FAILED/TRIES, with 1 to 1000 tries, and then "
+                      is_rate ? "rate needs FAILED/TRIES, with 1 to 1000 tries, and then "
                                 "succeeded=, assertion= or plan="
-                              : "cites follows 'rate' at most 32 times, and wants the number of an "
+                              : "cites follows 'rate' at most 32 times, and needs the number of an "
                                 "operation and then begun, on-time, delivered or written");
     return -1;
 }

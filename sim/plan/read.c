@@ -295,13 +295,13 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     if (plan_is_header(text, "bundle"))
         return plan->scenario[0] == '\0' && reading->origin->bundle == NULL && text[6] == ' '
                    ? plan_bundle_open(reading->origin, text + 7, named->folder, reason)
-                   : plan_refuse(reason, text, "bundle wants a file, once, and before 'scenario'");
+                   : plan_refuse(reason, text, "bundle needs a file, once, and before 'scenario'");
     if (strncmp(text, "routine ", 8) == 0)
         return (text[8 + strspn(text + 8, "0123456789abcdef ")] == '\0' &&
                 (size_t)snprintf(reading->routine, sizeof reading->routine, "%s", text + 8) <
                     sizeof reading->routine) ||
                plan_refuse(reason, text + 8,
-                           "routine wants up to 64 words of six hexadecimal digits");
+                           "routine needs up to 64 words of six hexadecimal digits");
     const int header =
         plan->count == 0 ? plan_header_parse(text, plan, &reading->no_return, reason) : 0;
     named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;

@@ -370,7 +370,7 @@ static bool value_refuse(const char *text, const struct plan_value_info *info, c
     char expected[160];
     struct plan_text out = {expected, sizeof expected, 0};
 
-    plan_put(&out, "%s= wants %s", info->name, wanted[info->type]);
+    plan_put(&out, "%s= needs %s", info->name, wanted[info->type]);
     if (info->type == PLAN_TYPE_WORD)
         plan_put(&out, "%s", words);
     else if (info->type <= PLAN_TYPE_SHIFT)

@@ -107,10 +107,10 @@ static const char *function_flaw(const struct octo_plan *plan, const struct octo
 {
     if (line->key.actor != 0 || line->key.incarnation != 0 || line->none ||
         !plan_line_has(line, VALUE_IN) || !plan_line_has(line, VALUE_DELAY))
-        return "a preemption in a function wants in= and delay=, and no by=, life= or none";
+        return "a preemption in a function needs in= and delay=, and no by=, life= or none";
     for (uint32_t i = 0; i < plan->count; i++) {
         if (octo_key_hash(0, &plan->lines[i].key) == octo_key_hash(0, &line->key))
-            return "preemptions with equal what=, site= and nth= want different numbers in try=";
+            return "preemptions with equal what=, site= and nth= need different numbers in try=";
     }
     return NULL;
 }
@@ -126,15 +126,15 @@ const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_
     if (!plan_line_is_wait(line) && !plan_line_floats(line) && !plan_line_has(line, VALUE_LOSES))
         return NULL;
     if (programs_of(&plan->options) == NULL)
-        return "wait, loses= and from= want a plan of programs";
+        return "wait, loses= and from= need a plan of programs";
     if (plan_line_floats(line) &&
         (key->identity[0] | key->identity[1] | key->incarnation | key->attempt) != 0)
         return "from= cannot be combined with life=, connection=, nth= and try=";
     if (!losses_are_valid(plan_line_text(plan->data, line, VALUE_LOSES, text)))
-        return "loses= wants kinds of change with their files, such as \"write *.log, any tmp/*\"";
+        return "loses= needs kinds of change with their files, such as \"write *.log, any tmp/*\"";
     if (!plan_line_is_wait(line))
         return NULL;
     if (plan_line_from(line) > line->at_ns)
-        return "a wait wants a from= that is not after its time=";
+        return "a wait needs a from= that is not after its time=";
     return plan_line_trigger(&plan->options, plan->data, line, &trigger);
 }

@@ -114,7 +114,7 @@ bool actions_name(const struct entries *entries, struct octo_scenario *scenario)
         if (strcmp(entry->section, "actions") != 0 || entry->group[0] != '\0')
             continue;
         if (entry->is_item)
-            return entries_refuse(entries, entry->line, "'actions' wants lines of 'name: command'");
+            return entries_refuse(entries, entry->line, "'actions' needs lines of 'name: command'");
         if (!name_fits(entry->key, PROGRAMS_NAME_BYTES - 1))
             return entries_refuse(entries, entry->line,
                                   "the name of an action begins with a lowercase letter, and has "

@@ -24,9 +24,9 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
     const struct octo_sim_tuning *tuning = &scenario->options.tuning;
 
     if (scenario->name[0] == '\0')
-        return entries_refuse(entries, 0, "the scenario wants a 'name'");
+        return entries_refuse(entries, 0, "the scenario needs a 'name'");
     if (scenario->summary[0] == '\0')
-        return entries_refuse(entries, 0, "the scenario wants a 'summary' of one line");
+        return entries_refuse(entries, 0, "the scenario needs a 'summary' of one line");
     if (scenario->options.crash_cycles > 0 && tuning->crash_target != OCTO_SIM_TARGET_DRAWN)
         return entries_refuse(entries, 0,
                               "'crash-cycles' chooses the nodes to crash, so it cannot be combined "
@@ -36,11 +36,11 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
     if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
         (!tuning_has(tuning, OCTO_TUNE_VOTERS) || scenario->options.transport))
         return entries_refuse(
-            entries, 0, "'successors' wants 'voters', and cannot be combined with 'transport'");
+            entries, 0, "'successors' needs 'voters', and cannot be combined with 'transport'");
     if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
         tuning->values[OCTO_TUNE_VOTERS] >= scenario->options.node_count)
         return entries_refuse(entries, 0,
-                              "'successors' wants more 'nodes' than 'voters': none joins");
+                              "'successors' needs more 'nodes' than 'voters': none joins");
     if (!tuning_ok(tuning))
         return entries_refuse(
             entries, 0,

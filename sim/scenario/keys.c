@@ -175,7 +175,7 @@ bool scenario_key_apply(const struct apply *apply)
         return key_add_operations(apply);
     if (entry->is_item)
         return entries_refuse(apply->entries, entry->line,
-                              "lists are not used here: '%s' wants lines of 'key: value'",
+                              "lists are not used here: '%s' needs lines of 'key: value'",
                               entry->section);
 
     for (size_t i = 0; i < COUNT_OF(sections); i++) {
@@ -191,12 +191,12 @@ bool scenario_key_apply(const struct apply *apply)
         const struct entry *end = apply->entries->items + apply->entries->count;
         return (entry + 1 < end && entry[1].is_item) ||
                entries_refuse(apply->entries, entry->line,
-                              "'%s' wants one value, or a list of some", entry->key);
+                              "'%s' needs one value, or a list of some", entry->key);
     }
     for (size_t i = 0; plain_keys[i].key != NULL; i++) {
         if (plain_keys[i].section[0] == '\0' && strcmp(plain_keys[i].key, entry->key) == 0)
             return entries_refuse(apply->entries, entry->line,
-                                  "'%s' wants one value, not a section or a list", entry->key);
+                                  "'%s' needs one value, not a section or a list", entry->key);
     }
     return refuse_unknown(apply);
 }

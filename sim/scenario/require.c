@@ -75,7 +75,7 @@ bool require_read(const struct entries *entries, const struct entry *entry, uint
 
     if (rest == NULL || (*rest != '\0' && !seeds_read(rest, &seeds)))
         return entries_refuse(entries, entry->line,
-                              "'%s' wants a whole number from 1 to 1000000, or a range such as "
+                              "'%s' needs a whole number from 1 to 1000000, or a range such as "
                               "3..10 or ..10, and for many runs together '5 in 20 seeds', not '%s'",
                               entry->key, entry->value);
     if (seeds == 0) {

@@ -199,7 +199,7 @@ static bool role_add(const struct apply *apply, struct programs_cluster *cluster
             "a role cannot be called '%s', because steps and targets use that name", name);
     if (!entry->is_section)
         return entries_refuse(apply->entries, entry->line,
-                              "the role '%s' wants indented lines with 'count' and 'node'", name);
+                              "the role '%s' needs indented lines with 'count' and 'node'", name);
     if (cluster->role_count == OCTO_SIM_NODES_MAX)
         return entries_refuse(apply->entries, entry->line,
                               "all roles together have at most %u nodes", OCTO_SIM_NODES_MAX);
@@ -334,7 +334,7 @@ bool roles_read(const struct entries *entries, struct octo_scenario *scenario)
         return false;
     return cluster->role_count > 0 ||
            entries_refuse(entries, section->line,
-                          "'roles' wants a name for each role, and below it 'count' and 'node'");
+                          "'roles' needs a name for each role, and below it 'count' and 'node'");
 }
 
 bool roles_fit(const struct entries *entries, const struct octo_scenario *scenario)

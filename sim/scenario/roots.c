@@ -33,7 +33,7 @@ bool programs_root_exists(const struct programs *programs, const char *root,
     if (path != NULL)
         problem = stat(path, &status) != 0 ? errno : S_ISDIR(status.st_mode) ? 0 : ENOTDIR;
     (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES,
-                   "'root' wants a folder, absolute or beside the scenario; '%.100s': %s",
+                   "'root' needs a folder, absolute or beside the scenario; '%.100s': %s",
                    path != NULL ? path : root, strerror(problem));
     free(path);
     return problem == 0;

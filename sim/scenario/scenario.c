@@ -272,7 +272,7 @@ bool octo_scenario_seeds(uint32_t default_count, uint32_t *count,
     if (*at != '\0' || value == 0 || value > OCTO_SCENARIO_SEEDS_MAX) {
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES,
                        OCTO_SCENARIO_SEEDS_VARIABLE
-                       " wants a whole number from 1 to %u, not '%.60s'",
+                       " needs a whole number from 1 to %u, not '%.60s'",
                        OCTO_SCENARIO_SEEDS_MAX, text);
         return one_line(error);
     }

@@ -216,18 +216,18 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
     }
     if (sentence->programs != NULL)
         return refuse(sentence,
-                      "a step wants stop, terminate, power off, start, restart, upgrade, "
+                      "a step needs stop, terminate, power off, start, restart, upgrade, "
                       "roll back, run, pause, cut, heal, fill disk, fail disk, slow disk, "
                       "corrupt, truncate, erase log or step clock");
     return refuse(sentence,
-                  "a step wants stop, power off, start, restart, upgrade, pause, cut, heal, fill "
+                  "a step needs stop, power off, start, restart, upgrade, pause, cut, heal, fill "
                   "disk, hang disk, fail disk, slow disk, erase log or step clock");
 }
 
 static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
 {
     static const char wants[] =
-        "'cut' wants the other side: 'cut n1 from n3', 'from the others', 'from clients'";
+        "'cut' needs the other side: 'cut n1 from n3', 'from the others', 'from clients'";
 
     if (take(sentence, "to"))
         step->action = OCTO_SIM_MUTE;
@@ -241,7 +241,7 @@ static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
 static bool take_clock(struct sentence *sentence, struct octo_sim_step *step)
 {
     octo_time_ns by = 0;
-    static const char wants[] = "'step clock' wants an amount, up to a day: 'by 5s', 'by -5s'";
+    static const char wants[] = "'step clock' needs an amount, up to a day: 'by 5s', 'by -5s'";
 
     if (!take(sentence, "by") || next(sentence) == NULL)
         return refuse(sentence, wants);
@@ -263,7 +263,7 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
 
     if (!length && !take(sentence, "until"))
         return step->action != OCTO_SIM_PAUSE ||
-               refuse(sentence, "'pause' wants an end: 'for 2s' or 'until 9s'");
+               refuse(sentence, "'pause' needs an end: 'for 2s' or 'until 9s'");
     if (step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN)
         return entries_refuse(sentence->entries, sentence->line,
                               "roll back and run take no 'for' or 'until'");
@@ -278,7 +278,7 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
         return entries_refuse(sentence->entries, sentence->line,
                               "a step with a trigger ends with 'for', not 'until'");
     if (!take_time(sentence, OCTO_SIM_STEP_MAX_NS, &step->until))
-        return refuse(sentence, "'for' and 'until' want a time up to 10m, as '2s' or '500ms'");
+        return refuse(sentence, "'for' and 'until' need a time up to 10m, as '2s' or '500ms'");
     step->until += length ? step->at : 0;
     if (step->until > step->at && step->until <= OCTO_SIM_STEP_MAX_NS)
         return true;
@@ -295,7 +295,7 @@ static bool take_action(struct sentence *sentence)
         if (take(sentence, cluster->actions[i].name))
             return true;
     }
-    return refuse(sentence, "'run' wants a name from the section 'actions'");
+    return refuse(sentence, "'run' needs a name from the section 'actions'");
 }
 
 /* This follows the verb at once. */
@@ -307,7 +307,7 @@ static bool take_files(struct sentence *sentence)
     sentence->step.size = UINT64_MAX;
     if (pattern == NULL || sentence->words[sentence->at + 1] == NULL)
         return entries_refuse(sentence->entries, sentence->line,
-                              "corrupt and truncate want files and a node: 'corrupt *.log of n2'");
+                              "corrupt and truncate need files and a node: 'corrupt *.log of n2'");
     const char *const flaw = damage_pattern_flaw(pattern, strlen(pattern));
     if (flaw != NULL)
         return refuse(sentence, flaw);
@@ -327,7 +327,7 @@ static bool take_size(struct sentence *sentence)
         !(command_measure(word, COMMAND_COUNT, size) ||
           command_measure(word, COMMAND_BYTES, size)) ||
         *size == UINT64_MAX)
-        return refuse(sentence, "'to' wants the size that is left, as 0, 100 or 4KiB");
+        return refuse(sentence, "'to' needs the size that is left, as 0, 100 or 4KiB");
     sentence->at++;
     return true;
 }
@@ -384,9 +384,9 @@ static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
     else if (!take_whom(
                  sentence, OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER | OCTO_SIM_ALL,
                  sentence->programs != NULL
-                     ? "a step wants a node of the scenario (n1, n2 ...), a role, a client "
+                     ? "a step needs a node of the scenario (n1, n2 ...), a role, a client "
                        "(c1 ...), leader, follower or all"
-                     : "a step wants a node of the scenario (n1, n2 ...), leader, follower or all",
+                     : "a step needs a node of the scenario (n1, n2 ...), leader, follower or all",
                  step))
         return false;
     if (step->action == OCTO_SIM_CUT && !take_from(sentence, step))
@@ -448,7 +448,7 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         if (step.action == OCTO_SIM_UPGRADE && !tuning_has(tuning, OCTO_TUNE_RELEASE) &&
             options->host != OCTO_SIM_HOST_PROGRAMS)
             return entries_refuse(entries, entry->line,
-                                  "'upgrade' wants older nodes: 'release: 1' under 'consensus'");
+                                  "'upgrade' needs older nodes: 'release: 1' under 'consensus'");
         if (tuning->step_count == OCTO_SIM_STEPS_MAX)
             return entries_refuse(entries, entry->line, "a scenario has at most %u steps",
                                   OCTO_SIM_STEPS_MAX);

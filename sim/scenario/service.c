@@ -47,7 +47,7 @@ const struct service *programs_service(const struct programs *programs, octo_nod
 
 static bool item_refuse(const struct apply *apply, const char *wants, const char *item)
 {
-    return entries_refuse(apply->entries, apply->entry->line, "'%s' of '%s' wants %s, not '%.60s'",
+    return entries_refuse(apply->entries, apply->entry->line, "'%s' of '%s' needs %s, not '%.60s'",
                           apply->entry->key, apply->entry->group, wants, item);
 }
 

@@ -58,7 +58,7 @@ bool computers_read(const struct apply *apply, bool clients, struct programs_com
     }
     return (*text == '\0' && word[0] != '\0') ||
            entries_refuse(apply->entries, apply->entry->line,
-                          "'%s' wants a list of %s, and '%s' is not in this scenario",
+                          "'%s' needs a list of %s, and '%s' is not in this scenario",
                           apply->entry->key, clients ? "roles, nodes or clients" : "roles or nodes",
                           word);
 }

@@ -124,7 +124,7 @@ const char *trigger_parse(const struct octo_sim_options *options, const char **t
         return NULL;
     }
     if (!subject_take(options, text, trigger))
-        return "a trigger wants a node of the scenario, a role, 'any node', 'the leader' or 'a "
+        return "a trigger needs a node of the scenario, a role, 'any node', 'the leader' or 'a "
                "follower'";
     if (trigger->before)
         trigger->kind = EVENT_CREATE;
@@ -132,15 +132,15 @@ const char *trigger_parse(const struct octo_sim_options *options, const char **t
     while (!take(text, KINDS[trigger->kind].verb)) {
         if (trigger->kind++ == last)
             return trigger->before
-                       ? "'before' wants creates, renames, deletes or syncs"
-                       : "a trigger wants prints, creates, renames, deletes, syncs, writes, "
+                       ? "'before' needs creates, renames, deletes or syncs"
+                       : "a trigger needs prints, creates, renames, deletes, syncs, writes, "
                          "extends, shrinks, accepts, starts, exits, answers, gets, leads, reaches "
                          "or rots";
     }
     if (KINDS[trigger->kind].object != OBJECT_NOTHING) {
         const char *const rest = word_peek(*text, trigger->text);
         if (trigger->text[0] == '\0')
-            return "this verb wants a word, or a text in quotes, of 1 to 127 bytes";
+            return "this verb needs a word, or a text in quotes, of 1 to 127 bytes";
         *text = rest;
     }
     if (take(text, "for") && !count_take(text, trigger))

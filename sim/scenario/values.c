@@ -7,7 +7,7 @@
 
 bool value_refuse(const struct apply *apply, const char *wants)
 {
-    return entries_refuse(apply->entries, apply->entry->line, "'%s' wants %s, not '%s'",
+    return entries_refuse(apply->entries, apply->entry->line, "'%s' needs %s, not '%s'",
                           apply->entry->key, wants, apply->entry->value);
 }
 

@@ -100,12 +100,12 @@ static bool functions_read(const struct entries *entries, struct programs *progr
     }
     if (programs->functions == 0 ||
         (programs->workload == GENERATED_LOCK && programs->functions != all))
-        return entries_refuse(entries, line_of(entries, "functions"), "'functions' wants %s",
+        return entries_refuse(entries, line_of(entries, "functions"), "'functions' needs %s",
                               programs->functions == 0 ? "names such as 'read, write'"
                                                        : "both acquire and release for a lock");
     if ((programs->functions & ~all) != 0 && (programs->functions & all) != all)
         return entries_refuse(entries, line_of(entries, "functions"),
-                              "'functions' wants enqueue and dequeue with abandon");
+                              "'functions' needs enqueue and dequeue with abandon");
     return true;
 }
 

@@ -45,7 +45,7 @@ def main() -> None:
     out, index, *files = map(pathlib.Path, sys.argv[1:])
     head, run, tail = joined(index, {file.name: file for file in files}).partition(RUN)
     if not run or RUN in tail:
-        sys.exit(f"{index}: wants one {RUN}")
+        sys.exit(f"{index}: needs one {RUN}")
     lines = ["/* Made by sim/view/embed.py. */", '#include "sim/view/page.h"', "",
              *array("view_page_head", head + run), *array("view_page_tail", tail), ""]
     out.write_text("\n".join(lines))

@@ -217,7 +217,7 @@ bool vacuous_judge_asked(struct octo_world *world)
     else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->fault_free.over)
         world_break(
             world, OCTO_PROPERTY_NON_VACUOUS,
-            "the scenario wants a " SAY_REWORDED(
+            "the scenario " SAY_REWORDED("needs", "wants") " a " SAY_REWORDED(
                 "fault-free interval, and there was none: liveness is not checked",
                 "lull, and there was none: liveness is not judged") ", or there is one operation");
     else if (!schedule_cycles_over(world))
@@ -226,7 +226,7 @@ bool vacuous_judge_asked(struct octo_world *world)
                     world->options.crash_cycles);
     else if (required_judge(world, false, &missing))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "the scenario requires %s; it wants %llu, and there were %llu", missing.name,
+                    "the scenario requires %s; it needs %llu, and there were %llu", missing.name,
                     (unsigned long long)missing.required, (unsigned long long)missing.count);
     else if (required_judge(world, true, &missing))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
@@ -236,8 +236,9 @@ bool vacuous_judge_asked(struct octo_world *world)
              world->clients->slowest > world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN])
         world_break(
             world, OCTO_PROPERTY_NON_VACUOUS,
-            "the scenario wants operations answered within %llu ms, and one took "
-            "%llu ms",
+            "the scenario " SAY_REWORDED(
+                "needs", "wants") " operations answered within %llu ms, and one took "
+                                  "%llu ms",
             (unsigned long long)(world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN] / OCTO_MS),
             (unsigned long long)(world->clients->slowest / OCTO_MS));
     else

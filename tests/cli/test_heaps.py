@@ -92,7 +92,7 @@ class Malformed(Case):
         for value in "truncate", "truncate:0", "truncate:-1", "extend:4097", "extend:1:00", "set:1", "set:1:f", "set:1:fff":
             done = self.run_with("", *edit(value))
             self.assertEqual(done.returncode, 2, value)
-            self.assertIn("malformed= wants truncate:SIZE", done.stderr)
+            self.assertIn("malformed= needs truncate:SIZE", done.stderr)
 
 
 class Memory(Case):

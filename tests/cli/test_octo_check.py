@@ -18,7 +18,7 @@ from harness import ROOT, execute, take_paths
 
 PROGRAM, = take_paths(1)
 BAD_USAGE = [
-    ([], "wants the file"),
+    ([], "needs the file"),
     (["--frobnicate"], "--frobnicate"),
     (["--format", "csv", "x"], "csv"),
     (["--model", "stack", "x"], "stack"),

@@ -25,7 +25,7 @@ BAD_USAGE = [
     (["--frobnicate"], "--frobnicate"),
     (["x"], "unexpected argument 'x'"),
     (["--seed", "1"], "--seed"),
-    (["--seeds"], "wants a value"),
+    (["--seeds"], "needs a value"),
     (["--seeds", "5..1"], "A <= B"),
     (["--seeds", "1..9223372036854775808"], "9223372036854775807"),
     (["--for", "10"], "90s, 10m or 2h"),

@@ -17,11 +17,11 @@ PROGRAM, = take_paths(1)
 BAD_USAGE = [
     (["--frobnicate"], "unknown flag"),
     (["--see", "1"], "never abbreviated"),
-    (["--seed"], "--seed wants a value"),
-    (["--seed", "x"], "--seed wants a whole number"),
+    (["--seed"], "--seed needs a value"),
+    (["--seed", "x"], "--seed needs a whole number"),
     (["--nodes", "16"], "from 1 to 15"),
     (["--jobs", "0"], "from 1 to 64"),
-    (["--for", "1e3"], "--for wants"),
+    (["--for", "1e3"], "--for needs"),
     (["--faults", "some"], "swarm, none, all or disk"),
     (["a.plan", "b.plan"], "unexpected argument"),
     (["a.plan", "--seed", "3"], "the plan says which run"),
@@ -130,7 +130,7 @@ class Usage(unittest.TestCase):
             plan.write_text("octo-plan 1\nnodes none\n")
             done = octo_min(plan)
             self.assertEqual(done.returncode, 2)
-            self.assertIn(f"{plan}:2: nodes wants", done.stderr)
+            self.assertIn(f"{plan}:2: nodes needs", done.stderr)
 
 
 if __name__ == "__main__":

@@ -38,9 +38,9 @@ BAD_USAGE = [
     (["--js"], "--js"),
     (["--check"], "--check"),
     (["--keep-go", "--seeds", "1..2"], "--keep-go"),
-    (["--seed"], "--seed wants a value"),
-    (["--nodes"], "--nodes wants a value"),
-    (["--trace"], "--trace wants a value"),
+    (["--seed"], "--seed needs a value"),
+    (["--nodes"], "--nodes needs a value"),
+    (["--trace"], "--trace needs a value"),
     (["--json=1"], "--json takes no value"),
     (["--quiet=yes"], "--quiet takes no value"),
     (["--nodes", "0"], "1 to 15"),
@@ -74,7 +74,7 @@ BAD_USAGE = [
     (["--seeds", "1..2", "--html", "x"], "--html"),
     (["--seeds", "1..2", "--until", "5"], "--until"),
     (["--seeds", "1..2", "--dump", "1"], "--dump"),
-    (["--record", ""], "--record wants the name of a file"),
+    (["--record", ""], "--record needs the name of a file"),
     (["--seeds", "1..2", "--record", "x"], "--record"),
     (["--replay", "x", "--seed", "1"], "--replay"),
     (["--replay", "x", "--nodes", "3"], "--replay"),
@@ -432,7 +432,7 @@ class Many(unittest.TestCase):
     def test_report(self):
         done = sim("--seeds", "1..5", *SMALL, "--keep-going")
         self.assertRegex(done.stdout, r"(?m)^seeds 1\.\.5: 5 runs, \d+ ok, ")
-        for label in ("marks", "liveness excuses", "runs per second", "acknowledged"):
+        for label in ("coverage probes", "liveness excuses", "runs per second", "acknowledged"):
             self.assertIn(label, done.stdout)
         self.assertEqual(done.stderr, "")
 
@@ -477,9 +477,9 @@ class Plans(FolderCase):
 
     def test_a_bad_plan_is_refused(self):
         for text, wants in (("octo-plan 9\n", f"{self.plan}:1: expected 'octo-plan 1'"),
-                            ("octo-plan 2\nhost any\n", f"{self.plan}:2: host wants kernel, server or programs"),
+                            ("octo-plan 2\nhost any\n", f"{self.plan}:2: host needs kernel, server or programs"),
                             ("octo-plan 2\nhost server\nunbounded 1\n", "needs 'host: kernel'"),
-                            ("octo-plan 1\nnodes 0\n", f"{self.plan}:2: nodes wants")):
+                            ("octo-plan 1\nnodes 0\n", f"{self.plan}:2: nodes needs")):
             self.plan.write_text(text)
             done = sim("--replay", self.plan)
             self.assertEqual((done.returncode, done.stdout), (2, ""))

@@ -19,7 +19,7 @@ BAD_USAGE = [
     (["x"], '"x"'),
     (["--js"], "--js"),
     (["--json=1"], "takes no value"),
-    (["--only"], "--only wants a value"),
+    (["--only"], "--only needs a value"),
     (["--only", "all"], "fail, crash, twice, damage or mend"),
     (["--nodes", "2"], "1 or 3"),
     (["--nodes", "0"], "1 or 3"),

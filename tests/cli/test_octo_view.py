@@ -207,7 +207,7 @@ class Runs(FolderCase):
         (self.home / "noise").write_bytes(bytes(range(256)) * 99)
         (self.home / "long").write_text("       1        100.000 n1 S    0 timer    clock=1\n" + "x" * 300000)
         (self.home / "x.html").write_text("       1        100.000 n1 S    0 timer    clock=1\n")
-        for words, mentioned in ((["--frobnicate"], "--frobnicate"), ([], "wants the file"), (["a", "b"], ""),
+        for words, mentioned in ((["--frobnicate"], "--frobnicate"), ([], "needs the file"), (["a", "b"], ""),
                                  (["nowhere"], "nowhere"), (["empty"], "is empty"), (["no.trace"], "no trace"),
                                  (["run.gz"], "zcat FILE"), (["wide"], "UTF-16"), (["noise"], "no trace"),
                                  (["long"], "256 KiB"), (["/dev/zero"], "no trace"),

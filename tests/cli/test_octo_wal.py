@@ -33,7 +33,7 @@ BAD_USAGE = [
     (["verify", "DIR", "-x"], "-x"),
     (["verify", "DIR", "--js"], "--js"),
     (["verify", "DIR", "--json=1"], "--json=1 takes no value"),
-    (["verify", "DIR", "--node"], "--node wants a value"),
+    (["verify", "DIR", "--node"], "--node needs a value"),
     (["verify", "DIR", "--node", "1000000000"], "1 to 999999999"),
     (["verify", "DIR", "--node", "0"], "1 to 999999999"),
     (["verify", "DIR", "--cluster", "0"], "1 to"),

@@ -35,12 +35,12 @@ class Usage(FolderCase):
         for text, mention in (
                 ("", "directory: needed"),
                 (GOOD + "colour: red\n", ":6: there is no setting 'colour'"),
-                (GOOD.replace("node-id: 1", "node-id: 1000000000"), ":2: 'node-id' wants a whole number"),
-                (GOOD + "election-timeout: 5\n", ":6: 'election-timeout' wants a time"),
-                (GOOD + "joins: maybe\n", ":6: 'joins' wants on/off, true/false or yes/no, not 'maybe'"),
+                (GOOD.replace("node-id: 1", "node-id: 1000000000"), ":2: 'node-id' needs a whole number"),
+                (GOOD + "election-timeout: 5\n", ":6: 'election-timeout' needs a time"),
+                (GOOD + "joins: maybe\n", ":6: 'joins' needs on/off, true/false or yes/no, not 'maybe'"),
                 # These are read in this order, so the words before the last are accepted.
-                (GOOD + "log-level: DEBUG\nlog-format: Json\ntransport: TCP\ndigest-check: loud\n", "digest-check wants"),
-                (GOOD + "log-level: loud\n", "log-level wants error, warning, info or debug"),
+                (GOOD + "log-level: DEBUG\nlog-format: Json\ntransport: TCP\ndigest-check: loud\n", "digest-check needs"),
+                (GOOD + "log-level: loud\n", "log-level needs error, warning, info or debug"),
                 (GOOD + "  1000000000: 127.0.0.1:7102\n", "is not a node ID"),
                 (GOOD + "  16: 127.0.0.1:7102\n", "leave the earlier one out"),
                 (GOOD + "  2: 127.0.0.1:7102\n", "1.pub"),

@@ -83,7 +83,7 @@ class OwnMachine(unittest.TestCase):
         for size in "1KiB", "1GiB", "many", "":
             done = run("", "--machine-memory", size)
             self.assertEqual(done.returncode, 2)
-            self.assertIn("wants a size from 64KiB to 256MiB", done.stderr)
+            self.assertIn("needs a size from 64KiB to 256MiB", done.stderr)
 
     def test_memory_is_in_the_plan(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -134,7 +134,7 @@ class OwnMachine(unittest.TestCase):
         marks = json.loads(done.stdout.splitlines()[-1])["own_marks"]
         self.assertEqual(list(marks), ["refused-as-held", "ended-by-itself", "given-back-too-late"])
         self.assertNotIn(0, marks.values())
-        self.assertIn("  marks of lease\n    refused-as-held ", run("", "--seeds", "1..2", program=LEASE).stdout)
+        self.assertIn("  coverage probes of lease\n    refused-as-held ", run("", "--seeds", "1..2", program=LEASE).stdout)
 
     @unittest.skipIf(LEASE == "none", "likewise")
     def test_invariant_of_the_example(self):

@@ -56,7 +56,7 @@ class Files(FolderCase):
                 (SCENARIO.encode("latin-1"), "mine.yaml:3: this is not UTF-8 text: save the file as UTF-8"),
                 (SCENARIO.replace("name: two", "name: @two").encode(), "mine.yaml:2: this is not YAML"),
                 (SCENARIO.replace("name: two-rooms", "name: two: rooms").encode(), "mine.yaml:2: this is not YAML"),
-                (SCENARIO.replace("500 ms", "0,5s").encode(), "mine.yaml:12: 'down' wants a time (ns, us, ms, s, m")):
+                (SCENARIO.replace("500 ms", "0,5s").encode(), "mine.yaml:12: 'down' needs a time (ns, us, ms, s, m")):
             done = self.run_of(data)
             self.assertEqual(done.returncode, 2)
             self.assertIn(expected, done.stderr)
@@ -95,7 +95,7 @@ class Files(FolderCase):
         plan.write_text("octo-plan 1\nseed 5\n| name: x\n")
         self.assertIn("run.plan:3: lines with '|' must directly follow 'scenario'", self.sim("--replay", plan).stderr)
         plan.write_text("octo-plan 1\nscenario ./mine.yaml\n| name: x\n| nodes: 99\nseed 5\n")
-        self.assertIn("run.plan:2: ./mine.yaml:2: 'nodes' wants", self.sim("--replay", plan).stderr)
+        self.assertIn("run.plan:2: ./mine.yaml:2: 'nodes' needs", self.sim("--replay", plan).stderr)
 
     def test_plan_of_another_machine(self):
         (self.home / "run.plan").write_text("octo-plan 1\nmachine lease\nseed 5\n")

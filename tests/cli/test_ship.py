@@ -135,7 +135,7 @@ class Simulated(unittest.TestCase):
         self.assertIn("the scenario wants shipments, and there is one node", said)
         status, said = self.scenario("workload:\n  shipments: 201\n")
         self.assertEqual(status, 2)
-        self.assertIn(":5: 'shipments' wants", said)
+        self.assertIn(":5: 'shipments' needs", said)
 
 
 if __name__ == "__main__":

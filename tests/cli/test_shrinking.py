@@ -139,7 +139,7 @@ class Branches(Case):
 
     def test_bad_usage(self):
         for value in "", "1s", "1s:", ":1", "1:1", "1s:-1", "1s:1:1", "8761h:1", "1" * 99 + "s:1":
-            self.assertIn("--branch wants", self.start(None, "--branch", value, status=2).stderr)
+            self.assertIn("--branch needs", self.start(None, "--branch", value, status=2).stderr)
         for words in ("--seeds", "1..2"), ("--check-determinism",), ("--replay", "."):
             self.assertIn("--branch is for one run", self.start(None, "--branch", "1s:1", *words, status=2).stderr)
 

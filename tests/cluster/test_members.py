@@ -317,7 +317,7 @@ class Members(FolderCase):
                                     ((at, "promote", "4"), 1, "no such member"),
                                     ((at, "promote", "1"), 1, "no such member"),
                                     ((at, "promote", "x"), 2, "--help"), ((at, "grow"), 2, "--help"),
-                                    ((at, "remove"), 2, "--help"), ((), 2, "wants the directory"),
+                                    ((at, "remove"), 2, "--help"), ((), 2, "needs the directory"),
                                     ((self.home, "remove", "1"), 1, "no node runs there")):
             with self.subTest(words):
                 done = octoctl("members", *words)

@@ -84,7 +84,7 @@ class Quic(FolderCase):
         cluster = self.cluster()
         with socket.socket(type=socket.SOCK_DGRAM) as taken:
             taken.bind(("127.0.0.1", cluster.node_ports[1]))
-            for name, told in (("quic", "cannot listen for QUIC at UDP"), ("udp", "transport wants tcp or quic")):
+            for name, told in (("quic", "cannot listen for QUIC at UDP"), ("udp", "transport needs tcp or quic")):
                 done = execute(cluster.octod, "--config", cluster.config(1), "--transport", name, status=2)
                 self.assertIn(told, done.stderr)
 

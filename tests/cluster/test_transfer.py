@@ -79,7 +79,7 @@ class Transfer(FolderCase):
                                         ((at, "4"), 1, "the cluster has no node 4"),
                                         ((at, "0"), 2, "'0' is not a node ID from 1 to 999999999"),
                                         ((at, "x"), 2, "'x' is not a node ID from 1 to 999999999"),
-                                        ((), 2, "wants the directory of a node"),
+                                        ((), 2, "needs the directory of a node"),
                                         ((self.home,), 1, "no node runs there"),
                                         ((self.place(follower),), 0, f"node {leader} leads"),
                                         ((self.place(follower), str(leader)), 0,

@@ -143,7 +143,7 @@ class Bundles(Packed):
             self.assertIn("damaged", self.replay(status=2).stderr)
         for other in b"", b"octo-plan 2\n", b"octo-plan 2\nbundle run.bundle\n":
             write(other)
-            self.assertRegex(self.replay(status=2).stderr, "no plan of programs|bundle wants a file, once")
+            self.assertRegex(self.replay(status=2).stderr, "no plan of programs|bundle needs a file, once")
 
     def test_flags_that_do_not_fit(self):
         self.forgetful()
@@ -222,8 +222,8 @@ class Roots(Case):
         self.run_seed("--record", "run.plan")
         self.root.rename(self.folder / "gone")
         self.assertRegex(self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr,
-                         r"test.yaml:9: .*'root' wants")
-        self.assertIn("'root' wants", self.tool("octo-sim", "--replay", "run.plan", status=2).stderr)
+                         r"test.yaml:9: .*'root' needs")
+        self.assertIn("'root' needs", self.tool("octo-sim", "--replay", "run.plan", status=2).stderr)
 
 
 class LostFailures(Packed):

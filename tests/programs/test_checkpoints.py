@@ -197,7 +197,7 @@ class Starts(Checkpoints):
         self.assertNotEqual(printed[0], printed[1])
         self.assertEqual(printed[0], printed[2])
         (self.folder / "hand.plan").write_text("octo-plan 2\nscenario test.yaml\nstart soon\n")
-        self.assertRegex(self.tool("octo-sim", "--replay", "hand.plan", status=2).stderr, "3.*start wants own, shared or faulty")
+        self.assertRegex(self.tool("octo-sim", "--replay", "hand.plan", status=2).stderr, "3.*start needs own, shared or faulty")
 
     def test_a_clock_has_a_fault_only_if_the_plan_says_so(self):
         self.scenario(check="true", more=PAUSE + "faults:\n  clock-offset: on\n  clock-drift: on\n")

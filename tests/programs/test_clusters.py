@@ -356,14 +356,14 @@ class Mistakes(Cluster):
     DB = "roles:\n  db:\n    count: 2\n    node: x\n"
     # The mistake is in the line that ends with '#'.
     ROWS = [
-        ("roles: 3 #", "'roles' wants a name for each role"),
-        ("roles: #\n  - db", "'roles' wants a name for each role"),
-        ("roles:\n  db: 3 #", "the role 'db' wants indented lines"),
+        ("roles: 3 #", "'roles' needs a name for each role"),
+        ("roles: #\n  - db", "'roles' needs a name for each role"),
+        ("roles:\n  db: 3 #", "the role 'db' needs indented lines"),
         ("roles:\n  db: #\n    node: x", "needs a 'count'"),
         ("roles:\n  db: #\n    count: 1", "needs the command 'node'"),
-        ("roles:\n  db:\n    count: 0 #", "'count' wants"),
+        ("roles:\n  db:\n    count: 0 #", "'count' needs"),
         (DB + "    serve: on #", "unknown key 'serve' in 'db'; did you mean 'serves'?"),
-        (DB + "    faults: some #", "'faults' wants on"),
+        (DB + "    faults: some #", "'faults' needs on"),
         (DB + "    node: y #", "given twice"),
         (DB + "    setup:\n      more: x #", "not more sections"),
         (DB + "  web:\n    count: 14 #", "at most 15 nodes, not 16"),
@@ -388,7 +388,7 @@ class Mistakes(Cluster):
         (DB + "faults:\n  client-pause: on #", "needs a 'client' or a 'workload'"),
         (DB + "faults:\n  rollback: on #", "needs 'upgrade'"),
         (DB + "faults:\n  upgrad: on #", "did you mean 'upgrade'?"),
-        (DB + "actions:\n  compact: '' #", "wants a shell command"),
+        (DB + "actions:\n  compact: '' #", "needs a shell command"),
         (DB + "actions:\n  Com pact: x #", "the name of an action"),
         (DB + "actions:\n  x: #\n    on: db", "needs the command 'run'"),
         (DB + "actions:\n  x:\n    on: web #", "'web' is not in this scenario"),
@@ -430,7 +430,7 @@ class Mistakes(Cluster):
                                     ('action time=1s name="other"', 5, "no effect"),
                                     ("client-fault by=c2 time=1s how=kill for=1s", 5, "no effect"),
                                     ("release by=n1 time=1s how=rollback", 5, "no effect"),
-                                    ("action time=1s", 2, "wants name="),
+                                    ("action time=1s", 2, "needs name="),
                                     ('action time=1s name="backup" node=n4', 2, "only nodes of the cluster"),
                                     ("client-fault by=n1 time=1s how=kill for=1s", 2, "with a client"),
                                     ("release time=1s how=upgrade", 2, "with its node")):

@@ -80,18 +80,18 @@ class Steps(Files):
     def test_mistakes_are_reported_with_their_line(self):
         rot = "faults:\n  disk-rot: on\n"
         for more, programs, line, message in [
-                ("steps:\n  - at 1s corrupt n1\n", {}, 12, "want files and a node"),
+                ("steps:\n  - at 1s corrupt n1\n", {}, 12, "need files and a node"),
                 ("steps:\n  - at 1s corrupt /etc/* of n1\n", {}, 12, "within the working directory"),
-                ("steps:\n  - at 1s corrupt a of c1\n", {}, 12, "wants a node of the scenario"),
+                ("steps:\n  - at 1s corrupt a of c1\n", {}, 12, "needs a node of the scenario"),
                 ("steps:\n  - at 1s corrupt a of n1 for 1s\n", {}, 12, "take no 'for'"),
-                ("steps:\n  - at 1s truncate a of n1 to half\n", {}, 12, "'to' wants the size"),
+                ("steps:\n  - at 1s truncate a of n1 to half\n", {}, 12, "'to' needs the size"),
                 ("steps:\n  - at 1s corrupt a of all\n", {}, 12, "more than a minority"),
                 ("steps:\n  - at 1s corrupt a of n1\n  - at 1s erase log of n2\n", {}, 13, "more than a minority"),
                 (rot, {"rot-kinds": "flip, melt"}, 11, "some of flip, garbage, zero and truncate"),
                 (rot, {"rot-files": "a, wal/"}, 11, "within the working directory"),
                 (rot, {"rot-files": ","}, 11, "patterns of file names"),
                 (rot, {"rot-files": "x" * 160}, 11, "at most 159 bytes"),
-                ("  rot-files: *.blk\n", {}, 11, "begins with '*' wants quotes"),
+                ("  rot-files: *.blk\n", {}, 11, "begins with '*' needs quotes"),
                 ("", {"rot-files": "a"}, 11, "'rot-files' needs 'disk-rot'"),
                 ("", {"rot-kinds": "truncate"}, 11, "'rot-kinds' needs 'disk-rot'")]:
             with self.subTest(message):

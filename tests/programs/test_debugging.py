@@ -127,7 +127,7 @@ class Until(Debugging):
 
     def test_bad_usage(self):
         self.scenario(check="exit 0")
-        for words, why in [(["--until", "n2 starts"], "wants a node"), (["--until", "n1 prints a b"], "needs quotes"),
+        for words, why in [(["--until", "n2 starts"], "needs a node"), (["--until", "n1 prints a b"], "needs quotes"),
                            (["--exec", "ls"], "n1: ls -l"), (["--exec", "n1:"], "n1: ls -l"),
                            (["--exec", "n1: ls"] * 17, "at most 16"), (["--gdb", "n2"], "one node"),
                            (["--gdb", "n1:java"], r"it has \d+ \(sleep\)"), (["--stacks", "--pack", "x"], "--pack"),

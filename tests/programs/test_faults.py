@@ -147,9 +147,9 @@ class Triggers(Faults):
         self.assertEqual([len(self.times("boot", f"n{n}")) for n in range(1, 7)], 6 * [3])
 
     def test_mistakes(self):
-        for step, message in (("when n2 starts stop it", "wants a node"), ("when n1 sings stop it", "wants prints"),
-                              ("before n1 prints a stop it", "wants creates"), ('when n1 prints "a stop it', "in quotes"),
-                              ("when n1 starts", "a step wants"), ("when n1 starts stop it until 2s", "not 'until'"),
+        for step, message in (("when n2 starts stop it", "needs a node"), ("when n1 sings stop it", "needs prints"),
+                              ("before n1 prints a stop it", "needs creates"), ('when n1 prints "a stop it', "in quotes"),
+                              ("when n1 starts", "a step needs"), ("when n1 starts stop it until 2s", "not 'until'"),
                               ("when n1 starts for the 0th time stop it", "3rd time"), ("at 1s stop it", "not 'it'"),
                               ("11m after n1 starts stop it", "up to 10m"), ("when n1 leads stop it", "'leader'")):
             self.steps(step)

@@ -273,7 +273,7 @@ class Commands(Reports):
             self.assertNotRegex(done.stdout, r"after \d+ s:")
         self.assertEqual(self.tool("octo-sim", *words, "-q", env=always).stderr, "")
         self.assertEqual(self.tool("octo-sim", *words, env={"OCTO_PROGRESS": "1h"}).stderr, "")
-        self.assertIn("wants a time", self.tool("octo-sim", *words, env={"OCTO_PROGRESS": "soon"}).stderr)
+        self.assertIn("needs a time", self.tool("octo-sim", *words, env={"OCTO_PROGRESS": "soon"}).stderr)
         merged = self.tool("octo-sim", *words, "--json", env=always, stderr=subprocess.STDOUT).stdout
         self.assertEqual([line[0] for line in merged.splitlines()], ["{", "{"])
 

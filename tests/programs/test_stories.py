@@ -35,7 +35,7 @@ class Stories(Case):
         (self.folder / "bare.plan").write_text(re.sub(r"\nroutine .*", "", plan))
         self.assertIn("the cache is cold", self.viewed("bare.plan"))
         (self.folder / "bad.plan").write_text(plan.replace("\nroutine ", "\nroutine ?"))
-        self.assertIn("routine wants", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
+        self.assertIn("routine needs", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
 
     def test_a_write_that_overtakes_a_change_of_size_is_told(self):
         for size, verb, noun in (9000, "extends", "extension"), (10, "truncates", "truncation"):

@@ -51,7 +51,7 @@ class Values(Case):
         self.assertEqual(json.loads(replay(plan, 1).stdout)["hash"], run["hash"])
         replay(plan.replace("\nseed 1\n", "\nseed 17\n"), 1)
         replay(plan.replace("vary A=x %23 5%25%20", "vary A=y"), 0)
-        self.assertRegex(replay(plan.replace("vary A=x", "vary A=z"), 2).stderr, r"\d+.*vary wants NAME=VALUE")
+        self.assertRegex(replay(plan.replace("vary A=x", "vary A=z"), 2).stderr, r"\d+.*vary needs NAME=VALUE")
 
     def test_mistakes_are_reported_with_their_line(self):
         many = ", ".join(map(str, range(33)))

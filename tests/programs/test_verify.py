@@ -260,7 +260,7 @@ class Verify(Case):
         for header in ("rate 3/2", "rate 0/0", "rate 1/1001", "rate 1", "rate 1/2 plan", "rate 1/2 x=1", "cites 1",
                        "rate 1/2\ncites 0", "rate 1/2\ncites 1 soon", "rate 1/2" + "\ncites 1" * 33):
             self.plan(header + "\n")
-            self.verify(2, r"invalid: a.plan:\d+: (rate wants|cites follows)")
+            self.verify(2, r"invalid: a.plan:\d+: (rate needs|cites follows)")
         self.verify(2, "invalid: cannot read", plan="missing")
         for words in ["--seed", 1], ["--trace", "t"], ["--record", "a.plan"], ["--replay", "a.plan"]:
             self.assertIn("--verify", self.tool("octo-sim", "--verify", "a.plan", *words, status=2).stderr)

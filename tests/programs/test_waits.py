@@ -102,8 +102,8 @@ class Waits(Plans):
 
     def test_wrong_lines_are_refused(self):
         self.nodes(IDLE)
-        for line, words in (("wait time=1s", "wants trigger="), ('wait trigger="when n1 starts"', "wants time="),
-                            ('wait time=1s trigger="when n1 sings"', "a trigger wants prints"),
+        for line, words in (("wait time=1s", "needs trigger="), ('wait trigger="when n1 starts"', "needs time="),
+                            ('wait time=1s trigger="when n1 sings"', "a trigger needs prints"),
                             ('wait time=1s trigger="when n1 starts stop it"', "only a trigger"),
                             ('wait by=n2 time=1s trigger="when n1 starts"', "nodes of the cluster"),
                             ('wait time=1s from=2s trigger="when n1 starts"', "not after"),

@@ -96,13 +96,13 @@ Test(command, a_wrong_line_is_refused_with_its_reason, .init = cr_redirect_stder
     static const struct {
         const char *line, *says;
     } rows[] = {
-        {"--node 16", "--node wants a whole number from 1 to 15, not '16'"},
-        {"--node", "--node wants a value"},
+        {"--node 16", "--node needs a whole number from 1 to 15, not '16'"},
+        {"--node", "--node needs a value"},
         {"--nod 3", "unknown flag '--nod' (flags are never abbreviated)"},
-        {"--timeout 5", "--timeout wants a time (ns, us, ms, s, m, h) from 1ms to 1m, not '5'"},
-        {"--timeout 99999999999999999999s", "wants a time"},
-        {"--memory 1KiB", "--memory wants a size (B, KiB, MiB, GiB) from 1MiB to 1GiB"},
-        {"--directory=", "--directory wants a value that is not empty"},
+        {"--timeout 5", "--timeout needs a time (ns, us, ms, s, m, h) from 1ms to 1m, not '5'"},
+        {"--timeout 99999999999999999999s", "needs a time"},
+        {"--memory 1KiB", "--memory needs a size (B, KiB, MiB, GiB) from 1MiB to 1GiB"},
+        {"--directory=", "--directory needs a value that is not empty"},
         {"-x", "unknown flag '-x'"},
         {"one two", "unexpected argument 'two'"},
         {"--node \x1b[31m", "not '?[31m'"},

@@ -37,20 +37,20 @@ def is_wanted(words: list[str]) -> bool:
 
 def positive(text: str) -> int:
     if not text.isdecimal() or int(text) == 0:
-        raise argparse.ArgumentTypeError(f"wants a whole number above 0, not '{text}'")
+        raise argparse.ArgumentTypeError(f"needs a whole number above 0, not '{text}'")
     return int(text)
 
 
 def seconds(text: str) -> float:
     if not re.fullmatch(r"\d{1,6}(\.\d+)?", text) or float(text) == 0:
-        raise argparse.ArgumentTypeError(f"wants seconds above 0 and below a million, not '{text}'")
+        raise argparse.ArgumentTypeError(f"needs seconds above 0 and below a million, not '{text}'")
     return float(text)
 
 
 def hunt_names(text: str) -> list[str]:
     names = list(HUNTS[1:]) if text == "all" else text.split(",")
     if not set(names) <= set(HUNTS[1:]):
-        raise argparse.ArgumentTypeError(f"wants all, or some of {','.join(HUNTS[1:])}, not '{text}'")
+        raise argparse.ArgumentTypeError(f"needs all, or some of {','.join(HUNTS[1:])}, not '{text}'")
     return names
 
 

@@ -41,7 +41,7 @@ STAGES = {stage.__name__: stage for stage in stages.FULL + stages.CHANGED_ONLY +
 
 def seconds(text: str) -> int:
     if not re.fullmatch(r"[1-9][0-9]{0,5}[smh]", text):
-        raise argparse.ArgumentTypeError(f"wants a time such as 90s, 15m or 8h, not '{text}'")
+        raise argparse.ArgumentTypeError(f"needs a time such as 90s, 15m or 8h, not '{text}'")
     return int(text[:-1]) * {"s": 1, "m": 60, "h": 3600}[text[-1]]
 
 

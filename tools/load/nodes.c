@@ -191,7 +191,7 @@ bool login_take(const struct login *login, const struct answer *answer, uint32_t
     if (answer->kind != ANSWER_ERROR)
         (void)snprintf(why, NODE_WHY_BYTES, "%s got an invalid reply", command);
     else if (answer->size > 6 && memcmp(answer->bytes, "NOAUTH", 6) == 0)
-        (void)snprintf(why, NODE_WHY_BYTES, "it wants a password: --password-file");
+        (void)snprintf(why, NODE_WHY_BYTES, "it needs a password: --password-file");
     else
         (void)snprintf(why, NODE_WHY_BYTES, "%s was refused: %.*s", command, (int)shown,
                        (const char *)answer->bytes);

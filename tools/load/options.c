@@ -90,7 +90,7 @@ static bool refuse(const char *flag, const char *word, const char *wants)
 {
     char quoted[QUOTED];
 
-    command_complain(&load_command, "--%s wants %s, not '%s'", flag, wants,
+    command_complain(&load_command, "--%s needs %s, not '%s'", flag, wants,
                      command_quote(word, quoted, sizeof quoted));
     return false;
 }

@@ -94,7 +94,7 @@ int octoctl_backup(int argc, char **argv)
     if (verdict != COMMAND_RUN)
         return verdict == COMMAND_SHOWN ? EXIT_DONE : EXIT_USAGE;
     if (directory == NULL || backup.output == NULL) {
-        command_complain(&command, "wants the directory of a node, and -o FILE; see --help");
+        command_complain(&command, "needs the directory of a node, and -o FILE; see --help");
         return EXIT_USAGE;
     }
     if ((backup.before_crash ? octo_shim_backup_before_crash : octo_shim_backup)(
@@ -244,8 +244,8 @@ int octoctl_restore(int argc, char **argv)
         restore.founders != NULL ? founders_parse(restore.founders, founders) : 0;
     if (file == NULL || (restore.founders != NULL && count == 0)) {
         command_complain(&command, "%s; see --help",
-                         file == NULL ? "wants the file of a backup"
-                                      : "--founders wants 1 to 15 node IDs, such as 1,2,3");
+                         file == NULL ? "needs the file of a backup"
+                                      : "--founders needs 1 to 15 node IDs, such as 1,2,3");
         return EXIT_USAGE;
     }
     if (octo_shim_restore_with(&restore.settings.options, file, founders, count,
@@ -289,7 +289,7 @@ int octoctl_recover(int argc, char **argv)
     if (given.word_count == 0 || backup.output == NULL) {
         command_complain(
             &command,
-            "wants the directories or backups of the surviving nodes, and -o FILE; see --help");
+            "needs the directories or backups of the surviving nodes, and -o FILE; see --help");
         return EXIT_USAGE;
     }
     if (octo_shim_recover(places, given.word_count, backup.output, told, &best, why, sizeof why) !=

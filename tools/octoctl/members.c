@@ -139,7 +139,7 @@ int octoctl_members(int argc, char **argv)
             command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
             return change(&command, words[0], changes[i].kind, (octo_node_id)node, force);
     }
-    command_complain(&command, "wants 'add', an address and a key's file, or 'promote', 'demote' "
+    command_complain(&command, "needs 'add', an address and a key's file, or 'promote', 'demote' "
                                "or 'remove' and a node; see --help");
     return EXIT_USAGE;
 }

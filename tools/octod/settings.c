@@ -224,7 +224,7 @@ static bool log_level(const struct command *command, struct settings *settings)
             return true;
         }
     }
-    command_complain(command, "log-level wants error, warning, info or debug, not '%s'",
+    command_complain(command, "log-level needs error, warning, info or debug, not '%s'",
                      command_quote(settings->log_level, quoted, sizeof quoted));
     return false;
 }
@@ -237,7 +237,7 @@ static bool log_format(const struct command *command, struct settings *settings)
     settings->options.log_json = strcasecmp(format, "json") == 0;
     if (settings->options.log_json || strcasecmp(format, "text") == 0)
         return true;
-    command_complain(command, "log-format wants text or json, not '%s'",
+    command_complain(command, "log-format needs text or json, not '%s'",
                      command_quote(format, quoted, sizeof quoted));
     return false;
 }
@@ -250,7 +250,7 @@ static bool transport(const struct command *command, struct settings *settings)
     settings->options.transport = strcasecmp(name, "quic") == 0 ? OCTO_SHIM_QUIC : OCTO_SHIM_TCP;
     if (settings->options.transport == OCTO_SHIM_QUIC || strcasecmp(name, "tcp") == 0)
         return true;
-    command_complain(command, "transport wants tcp or quic, not '%s'",
+    command_complain(command, "transport needs tcp or quic, not '%s'",
                      command_quote(name, quoted, sizeof quoted));
     return false;
 }
@@ -268,7 +268,7 @@ static bool digest_check(const struct command *command, struct settings *setting
         if (strcasecmp(settings->digest_check, words[mode]) == 0)
             return true;
     }
-    command_complain(command, "digest-check wants stop, alarm or off, not '%s'",
+    command_complain(command, "digest-check needs stop, alarm or off, not '%s'",
                      command_quote(settings->digest_check, quoted, sizeof quoted));
     return false;
 }
@@ -351,7 +351,7 @@ enum command_verdict settings_read(const struct command *command, int argc, char
     if (verdict != COMMAND_RUN)
         return verdict;
     if (settings->config == NULL) {
-        command_complain(command, "wants --config FILE; see --help");
+        command_complain(command, "needs --config FILE; see --help");
         return COMMAND_REFUSED;
     }
     const struct line_paths line = {settings->directory,

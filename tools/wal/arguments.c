@@ -100,7 +100,7 @@ bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv)
         .words_max = 2,
         .refusals.unknown = "no such flag: %s; try --help",
         .refusals.unknown_letter = "no such flag: %s; try --help",
-        .refusals.no_value = "%s wants a value",
+        .refusals.no_value = "%s needs a value",
         .refusals.valued = "%s takes no value",
         .refusals.unexpected = "unexpected argument '%s': give one directory",
     };

@@ -248,7 +248,7 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
         fputs("<a href=\"#own_marks\">your coverage probes</a> ", out);
     fputs("<a href=\"#faults\">faults</a> ", out);
     if (!summary->programs)
-        fputs("<a href=\"#marks\">marks</a> ", out);
+        fputs("<a href=\"#marks\">coverage probes</a> ", out);
     fputs("<a href=\"#slowest\">slowest</a> <a href=\"#farm\">this farm</a></nav>\n"
           "</header>\n<main>\n",
           out);

@@ -118,10 +118,10 @@ static struct words words_of(enum farm_kind kind)
                               "In how many runs of each scenario each kind of fault occurred.",
                               "faults-map", "Faults by scenario"};
     if (kind == FARM_PROBES)
-        return (struct words){"Marks",
+        return (struct words){"Coverage probes",
                               "States of the protocol, and rare paths of the program: in how many "
                               "runs of each scenario each occurred.",
-                              "marks-map", "Marks by scenario"};
+                              "marks-map", "Coverage probes by scenario"};
     return (struct words){
         "Your coverage probes",
         "In how many runs of each scenario each of your own coverage probes was hit.",

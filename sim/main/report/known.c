@@ -275,7 +275,7 @@ bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KN
     }
     if (size == sizeof known->text || memchr(known->text, '\0', size) != NULL) {
         (void)snprintf(error, SIM_KNOWN_ERROR_BYTES,
-                       "--known wants a text file of less than 64 KiB, not '%.300s'", path);
+                       "--known needs a text file of less than 64 KiB, not '%.300s'", path);
         return false;
     }
     lines_split(known);
@@ -288,7 +288,7 @@ bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KN
             continue;
         (void)snprintf(
             error, SIM_KNOWN_ERROR_BYTES,
-            "%.300s:%u: faults wants kinds of fault as reports name them, or none, not '%.60s'",
+            "%.300s:%u: faults needs kinds of fault as reports name them, or none, not '%.60s'",
             path, entry.line, word);
         return false;
     }

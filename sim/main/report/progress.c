@@ -36,7 +36,7 @@ struct sim_progress sim_progress_begin(bool quiet, bool parsed)
     if ((given != NULL && strcmp(given, "off") == 0) || (parsed && outputs_are_merged())) {
         progress.on = false;
     } else if (given != NULL && !command_measure(given, COMMAND_TIME, &progress.every_ns)) {
-        fputs("note: OCTO_PROGRESS wants a time, such as 30s, or off\n", stderr);
+        fputs("note: OCTO_PROGRESS needs a time, such as 30s, or off\n", stderr);
         progress.every_ns = LOG_NS;
     }
     progress.due_ns = progress.every_ns;

@@ -161,11 +161,13 @@ static const char *tint(const struct sim_program *program, const struct sim_outc
 }
 
 static void size_print(const struct sim_program *program, const struct octo_sim_options *options,
-                       const char *nodes)
+                       const char *noun)
 {
-    fprintf(program->out, " (%u %s", options->node_count, nodes);
+    fprintf(program->out, " (%u %s%s", options->node_count, noun,
+            options->node_count == 1 ? "" : "s");
     if (!runs_programs(program))
-        fprintf(program->out, ", %u operations", options->operations);
+        fprintf(program->out, ", %u operation%s", options->operations,
+                options->operations == 1 ? "" : "s");
 }
 
 static void verdict_line(const struct sim_program *program, const struct sim_outcome *outcome)
@@ -182,7 +184,7 @@ static void verdict_line(const struct sim_program *program, const struct sim_out
                 (unsigned long long)result->events);
     }
     size_print(program, &outcome->options,
-               outcome->options.host == OCTO_SIM_HOST_SERVER ? "servers" : "nodes");
+               outcome->options.host == OCTO_SIM_HOST_SERVER ? "server" : "node");
     if (program->arguments.scenario_name != NULL)
         fprintf(program->out, ", scenario %s", program->arguments.scenario.name);
     else if (outcome->options.faults != OCTO_SIM_FAULTS_SWARM)
@@ -327,7 +329,7 @@ static void sum_faults(const struct sim_program *program, const struct sim_sums 
 static void sum_probes(const struct sim_program *program, const struct sim_sums *sums)
 {
     struct never never = {.program = program};
-    fprintf(program->out, "  marks\n");
+    fprintf(program->out, "  coverage probes\n");
     for (size_t probe = 0; probe < OCTO_MARK_COUNT; probe++) {
         if (sums->probes[probe] != 0)
             inner_row(program, octo_mark_text((enum octo_mark)probe), sums->probes[probe]);
@@ -347,7 +349,7 @@ static void sum_own_probes(const struct sim_program *program, const struct sim_s
 
     if (tests == NULL || tests->marks[0] == NULL)
         return;
-    fprintf(program->out, "  marks of %s\n", program->machine->name);
+    fprintf(program->out, "  coverage probes of %s\n", program->machine->name);
     for (size_t i = 0; i < OCTO_OWN_MARKS_MAX && tests->marks[i] != NULL; i++) {
         if (sums->own_probes[i] != 0)
             inner_row(program, tests->marks[i], sums->own_probes[i]);
@@ -411,7 +413,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
             (unsigned long long)arguments->first, (unsigned long long)sums->last,
             (unsigned long long)sums->runs, (unsigned long long)sums->ok,
             (unsigned long long)sums->broken, (unsigned long long)sums->undecided);
-    size_print(program, &arguments->options, "nodes");
+    size_print(program, &arguments->options, "node");
     fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
             arguments->scenario_name != NULL ? arguments->scenario.name
                                              : octo_sim_faults_text(arguments->options.faults));

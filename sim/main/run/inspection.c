@@ -37,7 +37,7 @@ static const char *until_parse(const struct octo_sim_options *options, const cha
     if (until->kind != UNTIL_END)
         return NULL;
     if (strchr(text, ' ') == NULL)
-        return "it wants 'failure', an event from 1 to 18446744073709551615, a time such as 4.2s, "
+        return "it needs 'failure', an event from 1 to 18446744073709551615, a time such as 4.2s, "
                "or a trigger";
     if (options->host != OCTO_SIM_HOST_PROGRAMS)
         return "triggers are for scenarios with 'host: programs'";
@@ -101,7 +101,7 @@ bool sim_inspection_read(const struct sim_program *program, struct inspection *i
         if (!addressed_parse(options, arguments->commands[i], command) ||
             command->text[0] == '\0' || strlen(command->text) > COMMAND_BYTES)
             return refuse(program, "--exec", arguments->commands[i],
-                          "it wants a node, role or client of the scenario and a command of up to "
+                          "it needs a node, role or client of the scenario and a command of up to "
                           "64 KiB, as in 'n1: ls -l'");
     }
     if (arguments->gdb != NULL &&
@@ -109,7 +109,7 @@ bool sim_inspection_read(const struct sim_program *program, struct inspection *i
           is_one(&inspection->debugged.computers)))
         return refuse(
             program, "--gdb", arguments->gdb,
-            "it wants one node or client of the scenario, as in n1, n1:PROGRAM or n1:PID");
+            "it needs one node or client of the scenario, as in n1, n1:PROGRAM or n1:PID");
     return true;
 }
 

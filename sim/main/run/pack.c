@@ -20,7 +20,7 @@ bool sim_pack_begin(const char *name, const struct octo_sim_options *options, co
         return false;
     }
     if (strcmp(path, "-") == 0)
-        return cannot_write(name, path, "--pack wants the name of a file");
+        return cannot_write(name, path, "--pack needs the name of a file");
     if (!plan_watch(true) || !min_output_open(output, path))
         return cannot_write(name, path, strerror(errno));
     return true;

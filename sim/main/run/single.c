@@ -56,7 +56,7 @@ static bool plan_load(struct sim_program *program, struct octo_plan *plan)
         return false;
     }
     if (program->arguments.dump > plan->options.node_count) {
-        sim_complain(program, "--dump wants a node of the cluster, 1 to %u, not '%u'",
+        sim_complain(program, "--dump needs a node of the cluster, 1 to %u, not '%u'",
                      plan->options.node_count, program->arguments.dump);
         return false;
     }
@@ -71,7 +71,7 @@ static bool plan_save(const struct sim_program *program, const struct octo_plan 
     if (file != NULL && file != stdout)
         wrote = fclose(file) == 0 && wrote;
     if (!wrote)
-        sim_complain(program, "cannot write '%s': %s; --record wants a file that can be written",
+        sim_complain(program, "cannot write '%s': %s; --record needs a file that can be written",
                      path, strerror(errno));
     return wrote;
 }

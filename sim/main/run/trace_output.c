@@ -12,7 +12,7 @@
 
 static void complain(const struct sim_program *program, const char *flag, const char *path)
 {
-    sim_complain(program, "cannot write '%s': %s; %s wants a file that can be written, or -", path,
+    sim_complain(program, "cannot write '%s': %s; %s needs a file that can be written, or -", path,
                  strerror(errno), flag);
 }
 

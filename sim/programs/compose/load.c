@@ -95,7 +95,7 @@ bool project_load(struct translation *translation)
         stat(path, &status) != 0)
         return refuse(translation, "cannot read this compose file: ", strerror(errno));
     if (!S_ISREG(status.st_mode))
-        return refuse(translation, "'compose' wants a file, absolute or beside the scenario", "");
+        return refuse(translation, "'compose' needs a file, absolute or beside the scenario", "");
     FILE *const json = is_json ? fopen(path, "re") : tmpfile();
     FILE *const errors = is_json ? NULL : tmpfile();
     if (json == NULL || (!is_json && errors == NULL))

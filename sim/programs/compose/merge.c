@@ -232,7 +232,7 @@ static bool entries_merge(const struct translation *translation, struct entries 
         merge.end++;
     if (section != NULL && merge.first == merge.end)
         return entries_refuse(entries, section->line,
-                              "'roles' wants the name of a service, and below it keys");
+                              "'roles' needs the name of a service, and below it keys");
     out->count = 0;
     for (const struct entry *entry = entries->items; entry < end; entry++) {
         if (entry != section && entry != translation->key && entry != waiver &&

@@ -228,7 +228,7 @@ bool services_translate(struct translation *translation)
                 name);
         if (!json_is_object(service) || replicas < 0)
             return entries_refuse(
-                entries, line, "the service '%s' wants keys, and a whole number of replicas", name);
+                entries, line, "the service '%s' needs keys, and a whole number of replicas", name);
         if (replicas > OCTO_SIM_NODES_MAX - nodes)
             return entries_refuse(
                 entries, line,
