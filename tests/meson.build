@@ -414,8 +414,10 @@ test('programs-released-examples', python, args: [runner, files('programs/test_r
   meson.project_build_root(), 'Examples'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
 test('programs-verify', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
+test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root(), 'Disks'],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-sizes', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root(), 'Sizes'],
+  depends: [guests, octo_sim, octo_min], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-faults', python, args: [runner, files('programs/test_faults.py'), meson.project_build_root()],

@@ -50,21 +50,6 @@ class Disks(Case):
                 self.saver(protocol)
                 self.first_failure()
 
-    def test_a_size_that_is_not_ordered_with_its_header_is_found_and_followed(self):
-        self.scenario(setup="truncate -s 1M pages", node=f"read w <$OCTO_FILES/words; exec {BUILD}/tests/pager $w",
-                      time="200ms", more="faults:\n  crash-at-io: on\n", **{"check-node": f"exec {BUILD}/tests/pager check"})
-        words = self.folder / "words"
-        for change, event in ("grow", "extends"), ("shrink", "shrinks"):
-            with self.subTest(change):
-                words.write_text(f"{change} unsynced 8")
-                self.failing_run("always: .*: too short", "--record", "recorded")
-                self.tool("octo-min", "recorded", "-q", "-o", "plan", "--for", "10m", status=0)
-                self.assertIn(f"when any node {event} 'pages'", (self.folder / "plan").read_text())
-                words.write_text(f"{change} unsynced 3")
-                self.assertIn("still fails", self.tool("octo-sim", "--verify", "plan", status=1).stdout)
-                words.write_text(f"{change} synced 3")
-                self.tool("octo-sim", "--verify", "plan", status=0)
-
     def test_a_store_to_a_hole_gets_sigbus_while_the_disk_is_full(self):
         shutil.copy(BUILD / "tests/linux-saver", self.folder / "saver")
         for protocol, outcome in ("sparse", "SIGBUS"), ("sparse-late", "stored"):
@@ -320,6 +305,23 @@ else:
     def test_a_check_that_does_not_end(self):
         self.scenario(recovery="1s", **{"check-node": "sleep 99"})
         self.assertIn("'check-node' does not end", self.run_seed()["why"])
+
+
+class Sizes(Case):
+    def test_a_size_that_is_not_ordered_with_its_header_is_found_and_followed(self):
+        self.scenario(setup="truncate -s 1M pages", node=f"read w <$OCTO_FILES/words; exec {BUILD}/tests/pager $w",
+                      time="200ms", more="faults:\n  crash-at-io: on\n", **{"check-node": f"exec {BUILD}/tests/pager check"})
+        words = self.folder / "words"
+        for change, event in ("grow", "extends"), ("shrink", "shrinks"):
+            with self.subTest(change):
+                words.write_text(f"{change} unsynced 8")
+                self.failing_run("always: .*: too short", "--record", "recorded")
+                self.tool("octo-min", "recorded", "-q", "-o", "plan", "--for", "10m", status=0)
+                self.assertIn(f"when any node {event} 'pages'", (self.folder / "plan").read_text())
+                words.write_text(f"{change} unsynced 3")
+                self.assertIn("still fails", self.tool("octo-sim", "--verify", "plan", status=1).stdout)
+                words.write_text(f"{change} synced 3")
+                self.tool("octo-sim", "--verify", "plan", status=0)
 
 
 if __name__ == "__main__":
