@@ -43,13 +43,13 @@ def cpu_seconds() -> float:
     return os.times().children_user + os.times().children_system
 
 
-def trial_continue(trial: Trial, command: list[str], first: int, limit: float) -> None:
+def trial_continue(trial: Trial, command: list[str], folder: pathlib.Path, first: int, limit: float) -> None:
     """Runs the rest of a start group, or as much of it as fits the limit."""
     seeds, begin = trial["seeds"], cpu_seconds()
     fit = int(seeds * limit / trial["seconds"]) - seeds + 1 if seeds else GROUP
     last = first + seeds + min(fit, GROUP - seeds % GROUP) - 1
     done = subprocess.run([*command, "--json", "--seeds", f"{first + seeds}..{last}"],
-                          stdout=subprocess.PIPE, text=True)
+                          cwd=folder, stdout=subprocess.PIPE, text=True)
     runs = [run for run in map(json.loads, done.stdout.splitlines()) if "verdict" in run]
     if done.returncode not in (0, 1) or runs[-1]["property"] == "non-vacuous" or NOT_INSTALLED in str(runs[-1]["why"]):
         raise SystemExit(f"{' '.join(done.args)}: no verdict about the programs: {runs[-1]['why'] if runs else ''}")
@@ -94,7 +94,7 @@ def main() -> None:
     kept = json.loads(cache.read_text()) if cache.exists() else {}
     for name in arguments.names:
         for mode in arguments.only or MODES:
-            command = [str(arguments.build / "tools/octo-sim"), "--scenario"]
+            command = [str(arguments.build.resolve() / "tools/octo-sim"), "--scenario"]
             path = folder / name
             command += [f"{path}.yaml"] if mode == "default" else [f"{path}.baseline", "--no-checkpoints"]
             trials = kept.setdefault(name, {}).setdefault(mode, [])
@@ -103,7 +103,7 @@ def main() -> None:
                 # A seed draws similar faults in every scenario, so each trial has seeds of its own.
                 first = 1 + GROUP * zlib.crc32(f"{name} {number}".encode())
                 while not trial["why"] and trial["seconds"] < arguments.limit:
-                    trial_continue(trial, command, first, arguments.limit)
+                    trial_continue(trial, command, folder.parent, first, arguments.limit)
                     cache.write_text(json.dumps(kept, indent=1))
                 print(f"{name}, {mode}: {trial['seeds']} seeds, {trial['seconds']:.1f} s: {trial['why']}", flush=True)
     if not arguments.only:
