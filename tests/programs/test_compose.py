@@ -219,7 +219,7 @@ class Loop(Compose):
         away.mkdir()
         for name in "small.plan", "small.bundle":
             shutil.move(self.folder / name, away)
-        self.tool("octo-sim", "--verify", "small.plan", cwd=away, status=1)
+        self.assertNotIn("  hint", self.tool("octo-sim", "--verify", "small.plan", cwd=away, status=1).stdout)
         self.store("yes")
         self.tool("octo-sim", "--verify", "small.plan", cwd=away, status=0)
         self.tool("octo-sim", "--verify", "away/small.bundle", status=0)

@@ -220,7 +220,7 @@ class Verify(Case):
         (self.folder / "plans").mkdir()
         self.plan("step of=1\n", "given")
         self.tool("octo-min", "given", "-q", "-o", "plans/a.plan", "--pack", "plans/b.bundle", status=0)
-        self.verify(1, "\n2 plans: 0 fixed, 2 still fails\n$", plan="plans")
+        self.assertNotIn("  hint", self.verify(1, "\n2 plans: 0 fixed, 2 still fails\n$", plan="plans"))
         self.build(FIXED)
         self.tool("octo-sim", "--replay", "plans/b.bundle", status=1)
         self.verify(0, "b.bundle: fixed: .*\n2 plans: 2 fixed\n$", plan="plans")
