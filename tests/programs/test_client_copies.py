@@ -63,7 +63,8 @@ print('{"type":"ok","value":[]}')
 class CopiesCase(Case):
     def client(self, start=RANDOM, key=UNIQUE, drops="false", invoke="sh $OCTO_FILES/client.sh; exit", **keys):
         (self.folder / "client.sh").write_text(CLIENT.format(start=start, key=key, drops=drops))
-        self.scenario(workload="set", functions="add", clients=1, invoke=invoke, time="150ms", recovery="150ms", **keys)
+        self.scenario(workload="set", functions="add", clients=1, invoke=invoke, recovery="150ms",
+                      **{"time": "150ms", **keys})
 
     def printed(self, word):
         return re.findall(rf"\b{word} (.*)", self.output())
@@ -109,6 +110,26 @@ class Starts(CopiesCase):
             orders.append(re.findall(r"getent\S* recvfrom\(.*\) = (\d+)", (self.folder / "trace").read_text()))
         self.assertEqual(len(set(orders[0])), 2)
         self.assertEqual(*orders)
+
+    def test_a_kill_during_a_real_start_changes_no_later_time(self):
+        (self.folder / "kill.plan").write_text("octo-plan 2\nscenario test.yaml\nrules 3\n\n" + "".join(
+            f'op time={200 if value <= 3 else 300}ms command="add {value}"\n' for value in range(1, 9)
+        ) + "client-fault by=c1 time=305ms how=kill for=1ms\n")
+        histories = []
+        for copies in ("on", "off"):
+            self.client(start="sleep 0.01; sleep 0.001", time="500ms", **{"client-copies": copies})
+            self.tool("octo-sim", "--replay", "kill.plan", "--history", "history.edn", status=0)
+            histories.append((self.folder / "history.edn").read_text())
+        self.assertRegex(histories[0], r"(?s):time 305000000.{,30}:type :info.*:type :ok")
+        self.assertEqual(*histories)
+
+    def test_real_starts_leave_the_inode_numbers_of_nodes(self):
+        numbers = []
+        for copies in ("on", "off"):
+            self.client(node="sleep 0.1; : | readlink /proc/self/fd/0; exec sleep 9", **{"client-copies": copies})
+            numbers.append(self.output("n1"))
+        self.assertIn("pipe:", numbers[0])
+        self.assertEqual(*numbers)
 
     def test_threads_and_open_files_are_copied(self):
         (self.folder / "client.py").write_text(THREADS)

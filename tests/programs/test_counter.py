@@ -27,6 +27,15 @@ class Counter(Case):
             with self.subTest(program):
                 self.assertLess(self.passes(f"{program} shapes")["events"], 2500)
 
+    def test_each_start_of_a_client_has_the_same_stops(self):
+        """Otherwise real starts would not take the time of copies."""
+        self.scenario(workload="set", functions="read", clients=1, time="4s", **{"client-copies": "off"},
+                      invoke=f"""{COUNTER} atomics; echo started >&2; read op; echo '{{"type":"ok","value":[]}}'""")
+        self.run_seed("--trace", "trace", "--calls")
+        starts = (self.folder / "trace").read_text().split("c1 started")[1:-1]
+        self.assertGreater(len(starts), 2)
+        self.assertEqual(len({start.count("reads the time-stamp counter") for start in starts}), 1)
+
     def test_a_released_plan_has_all_its_stops(self):
         self.passes(f"{COUNTER} atomics")
         plan = self.folder / "plan"

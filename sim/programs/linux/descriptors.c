@@ -1,5 +1,6 @@
 /* Open files, and the descriptors that refer to them. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/starts.h"
 
 #include <linux/close_range.h>
 
@@ -13,7 +14,7 @@ void *file_create(struct computer *computer, const struct file_kind *kind, size_
     *file = (struct file){.kind = kind,
                           .computer = computer,
                           .flags = flags & ~OPENING_FLAGS,
-                          .number = ++computer->model->file_numbers};
+                          .number = file_number_take(computer)};
     return file;
 }
 

@@ -182,9 +182,8 @@ static void counter_read(struct thread *thread)
                      map->protection == (PROT_READ | PROT_EXEC) &&
                      tracer_counter_count(thread->tracee, map->inode->handle,
                                           map->offset + (address - map->start));
-    thread->computer->clock->free_readings =
-        octo_range(model_draw(thread->computer, DRAW_PREEMPTION, thread_key(thread), thread->steps),
-                   1 + (hot && !is_young(thread) ? FREE_READINGS : 0));
+    thread->computer->clock->free_readings = octo_range(
+        step_draw(thread, DRAW_PREEMPTION), 1 + (hot && !is_young(thread) ? FREE_READINGS : 0));
     tracer_counter(thread->tracee);
     thread_pace(thread, 1);
 }

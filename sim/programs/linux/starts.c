@@ -17,6 +17,7 @@
 #define STEPS_AFTER    1000u
 #define DRAWS_AFTER    (1ull << 32)
 #define UNIQUE_NS      1001u /* between the clocks of two starts that are set back */
+#define FILES_APART    (1ull << 30)
 #define WHY_BYTES      56u
 
 /* The start has seen this of the computer's own files, which later processes may change. */
@@ -41,6 +42,7 @@ struct client_start {
     struct progress saved;    /* of the first start, at the template; without `points`, none */
     struct progress present;
     uint16_t first_port; /* of the present start */
+    uint32_t files;      /* that real starts have opened in place of copies */
     struct look *looks;
     uint32_t look_count, stale_count;
 };
@@ -177,10 +179,32 @@ static void times_shift(const struct computer *computer, uint64_t monotonic_ns, 
     }
 }
 
+/* A real start uses up the IDs and ports that a copy does, even if it is killed half way. The draws
+ * of all later threads and connections depend on those. */
+static void numbers_align(struct computer *computer)
+{
+    const struct client_start *const start = computer->start;
+    const int next_id = start->present.first_id + start->saved.next_id - start->saved.first_id;
+
+    if (computer->next_id < next_id)
+        computer->next_id = next_id;
+    computer->next_port = start->first_port;
+}
+
+/* A copy opens no files, so a real start must not count among those that other programs see. */
+uint64_t file_number_take(const struct computer *computer)
+{
+    return computer->starting && computer->start->state == TEMPLATE_READY
+               ? FILES_APART + computer->start->files++
+               : ++computer->model->file_numbers;
+}
+
 void start_end(struct computer *computer)
 {
     if (!computer->starting)
         return;
+    if (computer->start->state == TEMPLATE_READY)
+        numbers_align(computer);
     times_shift(computer, computer->clock_base_ns, 0);
     computer->starting = false;
     computer->clock_base_ns = 0;
@@ -198,7 +222,6 @@ static void threads_hold(struct computer *computer)
         start->present.began + taken + MARGIN_NS + octo_min_u64(taken / 8, MARGIN_MOST_NS);
     computer->draws = DRAWS_AFTER;
     computer->clock->free_readings = 0;
-    computer->next_port = start->first_port;
     for (const struct process *process = computer->processes; process != NULL;
          process = process->next) {
         for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
@@ -222,7 +245,6 @@ static void copy_make(struct computer *computer)
         host_lacks(start->template.processes->threads);
         return;
     }
-    computer->next_id += start->saved.next_id - start->saved.first_id;
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
         process->id_shift = start->present.first_id - start->saved.first_id;
         for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {

@@ -28,6 +28,8 @@ void start_end(struct computer *computer);
 /* start_pause follows linux_pause. A first start then gives no template: its time would be wrong.
  */
 void start_pause(struct computer *computer);
+/* file_number_take returns the number for a new struct file of any computer. */
+uint64_t file_number_take(const struct computer *computer);
 
 static inline bool thread_is_starting(const struct thread *thread)
 {
