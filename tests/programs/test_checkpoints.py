@@ -266,7 +266,8 @@ class Searches(Checkpoints):
             self.tool("octo-min", given, "-o", "short.plan", status=0)
             plan = (self.folder / "short.plan").read_text()
             self.assertEqual(re.findall(r'(?m)(?:^file-lost .* path=| loses="write )(\w+)[ "]', plan), ["c"], plan)
-            self.assertRegex(plan, r"n1 loses the write of 2 bytes at 0 of c, [^;]*\(missing: fsync of c\)\n")
+            self.assertRegex(plan, r"n1 loses the write of 2 bytes at 0 of c, [^;]*\(missing: fsync of c\)"
+                                   r"; keeps the write of 2 bytes at 0 of f and 2 more changes\n")
             self.assertEqual(self.tool("octo-sim", "--replay", "short.plan", "--strict", status=1).stderr, "")
 
     def test_a_story_names_an_orderly_stop_and_a_crash_of_all_nodes(self):
