@@ -106,6 +106,8 @@ sim_sources = elf_sources + files(
   'main/report/summary.c',
   'main/run/sweep.c',
   'main/run/trace_output.c',
+  'main/run/moved_loss.c',
+  'main/run/named_losses.c',
   'main/run/tries.c',
   'main/run/verify.c',
   'main/run/verify_report.c',

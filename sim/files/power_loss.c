@@ -202,9 +202,14 @@ static enum fs_outcome survivor_decide(const struct judge *judge, struct fs_chan
     return outcome;
 }
 
+const char *simfs_loss_word(uint32_t detail)
+{
+    return detail == FS_DETAIL + OCTO_FS_OPEN ? "create" : simfs_detail_text(detail);
+}
+
 static const char *word_of(const struct fs_change *change)
 {
-    return change->op == OCTO_FS_OPEN ? "create" : simfs_detail_text(FS_DETAIL + change->op);
+    return simfs_loss_word(FS_DETAIL + change->op);
 }
 
 static const char *const damage_words[] = {
@@ -295,7 +300,7 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         change->outcome = FS_WHOLE;
         change->cause = FS_CHOSEN;
     }
-    if (change->outcome != FS_WHOLE && run_survey != NULL)
+    if (change->outcome != FS_WHOLE && run_survey != NULL && run_survey->lost != NULL)
         loss_tell(judge->volume, change);
 }
 
@@ -440,7 +445,10 @@ void simfs_volumes_lose(struct fs_volume *const *volumes, uint32_t count)
         struct judge judge = judge_draw(volumes[i], &key);
         judge.keeps_others = keeps_others;
         volumes[i]->loses = loses;
+        if (run_survey != NULL && run_survey->loses_power != NULL)
+            run_survey->loses_power(run_survey->context, volumes[i]);
         simfs_power_loss(&volumes[i]->fs, &(struct fs_judge){&judge, ask, report});
+        simfs_changes_tell(volumes[i], UINT64_MAX);
         volumes[i]->aimed = 0;
         volumes[i]->loses = NULL;
     }

@@ -1,5 +1,6 @@
 /* File operations in a world: their keys, latencies and trace lines. */
 #include "sim/files/volume.h"
+#include "sim/world/survey.h"
 
 #include "sim/faults/exempt.h"
 
@@ -141,13 +142,19 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
     text_request(world, volume->host->id, "fault", "%s %s", octo_fault_text(fault), text);
 }
 
+void simfs_changes_tell(const struct fs_volume *volume, uint64_t first)
+{
+    if (run_survey != NULL && run_survey->changed != NULL && volume->world->plan != NULL)
+        run_survey->changed(run_survey->context, volume, first);
+}
+
 int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked, uint64_t horizon)
 {
     struct octo_world *const world = volume->world;
     struct fs *const fs = &volume->fs;
     struct fs_operation operation = *asked;
     const struct octo_fs_request *const request = &operation.request;
-    const uint64_t inodes = fs->inodes_made, written_back = fs->written_back;
+    const uint64_t inodes = fs->inodes_made, written_back = fs->written_back, first = fs->sequence;
     const bool watched = text_watched(world);
     struct text_line line;
     int64_t result;
@@ -159,6 +166,7 @@ int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked
         result = simfs_apply(fs, &operation, horizon);
     if (result == -ENOMEM)
         return result;
+    simfs_changes_tell(volume, first);
     world->hash = record_chain(world->hash, RECORD_EFFECT | request->op, (uint64_t)result);
     if (request->op == OCTO_FS_WRITE && result > 0)
         world->hash =

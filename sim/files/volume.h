@@ -53,6 +53,9 @@ void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
 /* simfs_perform is simfs_apply with injected errors, the trace and its hash. */
 int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked, uint64_t horizon);
 
+/* simfs_changes_tell serves `changed` of run_survey. simfs_perform calls it itself. */
+void simfs_changes_tell(const struct fs_volume *volume, uint64_t first);
+
 /* simfs_latency decides how long an operation takes. `op` is an enum octo_disk_kind, which
  * simfs_disk_op returns for a request; that is OCTO_DISK_NONE if it needs no disk. */
 octo_time_ns simfs_latency(struct fs_volume *volume, uint8_t op, const char *path);
@@ -107,6 +110,9 @@ struct fs_survey {
     void (*asked)(void *context, const struct octo_key *key, uint32_t outcomes);
 };
 extern _Thread_local const struct fs_survey *simfs_survey;
+
+/* simfs_loss_word returns the word of `loses=` for the detail of a FILE_KEPT decision, or NULL. */
+const char *simfs_loss_word(uint32_t detail);
 
 /* simfs_files_lose decides what a power loss leaves. simfs_volumes_lose does so for several volumes
  * of one host, with the `loses` of the first. */

@@ -71,7 +71,8 @@ bool min_events_record(struct min_search *search, const struct octo_plan *from,
                        const struct octo_watch *watch, struct octo_plan *plan,
                        struct min_replay *replay)
 {
-    const struct run_survey survey = {search->events, event_take, citation_take, loss_take};
+    const struct run_survey survey = {
+        .context = search->events, .event = event_take, .cited = citation_take, .lost = loss_take};
 
     min_events_free(search->events);
     search->events->cited.keys = search->cited.keys;

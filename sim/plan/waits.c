@@ -54,13 +54,7 @@ void plan_line_float(struct octo_plan_line *line, octo_time_ns from)
 
 /* ---- Losses ---------------------------------------------------------------------------------- */
 
-struct loss {
-    char word[PLAN_PATTERN_BYTES], files[PLAN_PATTERN_BYTES];
-    uint64_t seed;
-};
-
-/* Reads the next item of a list. Returns false at its end. */
-static bool loss_take(const char **text, struct loss *loss)
+bool plan_loss_take(const char **text, struct plan_loss *loss)
 {
     const char *const word = *text + strspn(*text, ", ");
     const size_t size = strcspn(word, ", ");
@@ -78,7 +72,7 @@ static bool loss_take(const char **text, struct loss *loss)
 
 bool plan_loses(const char *patterns, const char *word, const char *path, uint64_t *seed)
 {
-    for (struct loss loss; loss_take(&patterns, &loss);) {
+    for (struct plan_loss loss; plan_loss_take(&patterns, &loss);) {
         *seed = loss.seed;
         if (strcmp(loss.word, word) == 0 && trigger_path_matches(loss.files, path))
             return true;
@@ -92,7 +86,7 @@ static bool losses_are_valid(const char *patterns)
                                         "punch", "rename", "link",  "symlink",  "unlink",
                                         "mkdir", "rmdir",  "torn",  "zeros",    "garbage"};
 
-    for (struct loss loss; loss_take(&patterns, &loss);) {
+    for (struct plan_loss loss; plan_loss_take(&patterns, &loss);) {
         bool known = false;
         for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
             known |= strcmp(loss.word, words[i]) == 0;

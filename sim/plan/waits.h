@@ -24,6 +24,14 @@ bool plan_line_may_float(const struct octo_plan_line *line);
 bool plan_line_floats(const struct octo_plan_line *line);
 void plan_line_float(struct octo_plan_line *line, octo_time_ns from);
 
+struct plan_loss {
+    char word[PLAN_PATTERN_BYTES], files[PLAN_PATTERN_BYTES];
+    uint64_t seed;
+};
+
+/* plan_loss_take reads the next item of a text of `loses=`. It returns false at the end. */
+bool plan_loss_take(const char **text, struct plan_loss *loss);
+
 /* plan_loses says whether a text of `loses=` has a word for a file. It then sets *seed to what
  * follows the word, as in "torn:2f", or to 0. */
 bool plan_loses(const char *patterns, const char *word, const char *path, uint64_t *seed);

@@ -109,6 +109,7 @@ class Verify(Case):
         self.scenario(node=". $OCTO_FILES/server", check=":", more="steps:\n  - when n1 prints saved power off it for 10ms\n")
         self.build("echo 1 >data; echo 1 >log8; sync data .; echo saved; exec sleep 1000\n")
         for change, answer in (("life=1 what=write path=data", "survived 1 of 1"),
+                               ("life=1 what=unlink path=data", '"unlink data", but the node made no such change'),
                                ("life=2 what=write path=data", "never matched"),
                                ("life=1 what=write path=log7", "never matched")):
             self.plan(f"step of=1\nfile-kept by=n1 life=1 what=others\nfile-lost by=n1 {change} nth=1\n")
@@ -128,6 +129,31 @@ class Verify(Case):
         self.verify(1, "fails differently: in a try that loses more changes", "--tries", 1)
         self.build("exec sleep 1000\n")
         self.verify(4, 'cannot tell: no node reached "when any node prints', "--tries", 1)
+
+    def test_a_lost_change_that_has_only_moved_is_not_fixed(self):
+        """A sync follows each commit, and one of them makes a change. The power fails after the second."""
+        for loses, change, check in (("write old", "echo 1 >>old", "-s old"), ("rename old", "mv old new", "-e new"),
+                                     ("create new", ": >new", "-e new"), ("unlink old", "rm old", "! -e old"),
+                                     ("write new", "echo 1 >old; mv old new", "-s new")):
+            def build(commit, sync=":"):
+                self.build("[ -e ran ] && exit; : >ran; for n in a b c; do sync; "
+                           f"[ $n = {commit} ] && {{ {change.replace(';', f'; {sync};')}; {sync}; echo saved; }}; echo commit $n; done; sync\n")
+
+            with self.subTest(loses):
+                self.scenario(setup=": >old", node=". $OCTO_FILES/server", time="100ms",
+                              more="faults:\n  crash-at-io: on\ndisk:\n  file-system: posix\n",
+                              **{"check-node": f"while read line; do [ \"$line\" != saved -o {check} ] || exit 1; done"})
+                build("b")
+                self.plan("""wait by=n1 time=5ms trigger="when any node prints 'commit b'"\n"""
+                          f'crash by=n1 time=5ms fault=power-loss down=10ms loses="{loses}"\n', "given")
+                self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+                build("a" if loses.endswith("old") else "c")
+                self.verify(1, "still fails: in a try that moves the power loss", "--tries", 1)
+                self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+                build("c", "sync")
+                self.verify(4, f'"{loses}", but the node made no such change .*; none of 1 tries counted', "--tries", 1)
+                build("b", "sync")
+                self.verify(4, "survived 1 of 1", "--tries", 1)
 
     def test_a_trigger_may_match_more_or_less_often(self):
         self.scenario(node=". $OCTO_FILES/server", check=":")

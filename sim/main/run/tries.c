@@ -2,6 +2,7 @@
 
 #include "sim/decisions/table.h"
 #include "sim/main/isolation/supervisor.h"
+#include "sim/main/run/named_losses.h"
 #include "sim/plan/file_words.h"
 #include "sim/plan/preemptions.h"
 
@@ -18,6 +19,7 @@ struct run {
     struct sim_block block;
     struct octo_world *world;
     struct sim_outcome outcome;
+    struct named_losses losses;
 };
 
 static void run_release(struct run *run)
@@ -29,7 +31,7 @@ static void run_release(struct run *run)
 }
 
 static struct run *run_make(const struct octo_plan *plan, const struct octo_machine *machine,
-                            uint32_t number)
+                            uint32_t number, const struct run_survey *survey)
 {
     struct run *const run = calloc(1, sizeof *run);
 
@@ -44,7 +46,12 @@ static struct run *run_make(const struct octo_plan *plan, const struct octo_mach
         return NULL;
     }
     run->outcome.options = plan->options;
+    const struct run_survey own = named_losses_follow(&run->losses, &run->plan);
+    run_survey = survey != NULL ? survey : &own;
+    if (run_survey->begins != NULL)
+        run_survey->begins(run_survey->context, run->world);
     sim_outcome_finish(&run->outcome, run->world, NULL);
+    run_survey = NULL;
     return run;
 }
 
@@ -149,6 +156,11 @@ static bool faults_came(const struct run *run, const struct octo_plan *plan, str
         if (plan_line_has(&plan->lines[line], VALUE_LEADER) && run->outcome.result.elections == 0)
             return miss(try, "the plan names a leader, but no node became the 'leader'");
     }
+    const struct plan_loss *const absent = named_losses_absent(&run->losses);
+    if (absent != NULL)
+        return miss(
+            try, "the plan loses \"%s %s\", but the node made no such change before the power loss",
+            absent->word, absent->files);
     const struct observation *const step =
         observations_of(&run->outcome.observations, OBSERVED_MISSED_STEP, &count);
     return count == 0 || miss(try, "a step had no effect: %s", step->name);
@@ -242,7 +254,7 @@ static bool run_counts(const struct run *run, const struct octo_plan *plan, stru
 bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machine, uint32_t number,
                  struct sim_try *try)
 {
-    struct run *const run = run_make(plan, machine, number);
+    struct run *const run = run_make(plan, machine, number, NULL);
 
     if (run == NULL)
         return false;
@@ -255,6 +267,17 @@ bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machin
     } else if (number < PLAN_TRY_WIDE && run_counts(run, plan, try)) {
         try->ending = TRY_SURVIVES;
     }
+    run_release(run);
+    return true;
+}
+
+bool sim_try_survey(const struct octo_plan *plan, const struct octo_machine *machine,
+                    const struct run_survey *survey)
+{
+    struct run *const run = run_make(plan, machine, 0, survey);
+
+    if (run == NULL)
+        return false;
     run_release(run);
     return true;
 }
@@ -322,7 +345,7 @@ bool sim_rate_measure(const struct octo_plan *plan, const struct octo_machine *m
     if (courses == NULL)
         return false;
     for (; rate.tries < tries && (stop == NULL || !*stop); rate.tries++) {
-        struct run *const run = run_make(plan, machine, rate.tries + 1);
+        struct run *const run = run_make(plan, machine, rate.tries + 1, NULL);
         if (run == NULL)
             break;
         if (run_fails_alike(run))

@@ -27,6 +27,11 @@ struct sim_try {
 bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machine, uint32_t number,
                  struct sim_try *try) OCTO_MUST_USE;
 
+/* sim_try_survey runs the plan itself, only for a survey. It returns false likewise. */
+struct run_survey;
+bool sim_try_survey(const struct octo_plan *plan, const struct octo_machine *machine,
+                    const struct run_survey *survey) OCTO_MUST_USE;
+
 /* sim_rate_measure makes the tries from 1 to `tries`, at most PLAN_RATE_TRIES_MAX, and gives the
  * plan its rate. The plan must be final, and have `expect`. Once *stop is set, the tries so far
  * make the rate; `stop` may be NULL. False: the plan has got no rate, because fewer than

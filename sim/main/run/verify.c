@@ -1,8 +1,10 @@
-/* The plan's own run comes first, then its tries, and last the wide ones. Any of them can show a
- * failure. Only the ordinary tries can show a fix, because the rate was measured with those. */
+/* The plan's own run comes first, then its tries, the wide ones, and last those that move a power
+ * loss. Any of them can show a failure. Only the ordinary tries can show a fix, because the rate
+ * was measured with those. */
 #include "sim/main/run/verify.h"
 
 #include "sim/base/child.h"
+#include "sim/main/run/moved_loss.h"
 #include "sim/plan/folder.h"
 #include "sim/scenario/real_starts.h"
 
@@ -18,7 +20,8 @@ struct verifier {
     const struct verify_request *request;
     struct verification *result;
     struct octo_plan plan;
-    char missed[TRY_WHY_BYTES]; /* the reason of the first try that did not count */
+    const struct octo_plan *tried; /* that plan, or one whose power loss has been moved */
+    char missed[TRY_WHY_BYTES];    /* the reason of the first try that did not count */
 };
 
 __attribute__((format(printf, 3, 4))) static void answer(struct verification *result,
@@ -39,7 +42,7 @@ static void failure_save(const struct verifier *verifier, uint32_t number)
     const char *const path = verifier->request->saves;
     struct octo_plan plan;
 
-    if (path == NULL || !plan_try_make(&plan, &verifier->plan, number))
+    if (path == NULL || !plan_try_make(&plan, verifier->tried, number))
         return;
     memcpy(plan.expect, result->failure.signature, sizeof plan.expect);
     FILE *const file = fopen(path, "we");
@@ -60,7 +63,9 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
                                                                 : VERIFY_FAILS_DIFFERENTLY;
 
     result->failure = *try;
-    if (number == 0)
+    if (verifier->tried != &verifier->plan)
+        answer(result, given, "in a try that moves the power loss to an unsynced change");
+    else if (number == 0)
         answer(result, given, "in the plan's own run");
     else if (number < PLAN_TRY_WIDE)
         answer(result, given, "in try %u", number);
@@ -82,7 +87,7 @@ static bool try_make(struct verifier *verifier, uint32_t number)
 
     if (request->trying != NULL)
         request->trying(request->context, verifier->result);
-    if (!sim_try_run(&verifier->plan, request->machine, number, &try)) {
+    if (!sim_try_run(verifier->tried, request->machine, number, &try)) {
         answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
         return false;
     }
@@ -100,6 +105,25 @@ static bool try_make(struct verifier *verifier, uint32_t number)
     if (ordinary && verifier->missed[0] == '\0')
         memcpy(verifier->missed, try.why, sizeof try.why);
     return true;
+}
+
+/* Returns false if one of these tries has given the answer. */
+static bool loss_move(struct verifier *verifier)
+{
+    struct moved_loss *const moved = moved_loss_create(&verifier->plan);
+    struct run_survey survey;
+
+    if (moved == NULL)
+        return true;
+    bool open =
+        sim_try_survey(moved_loss_scout(moved, &survey), verifier->request->machine, &survey);
+    if (!open)
+        answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
+    while (open && (verifier->tried = moved_loss_next(moved)) != NULL)
+        open = try_make(verifier, 0);
+    verifier->tried = &verifier->plan;
+    moved_loss_free(moved);
+    return open;
 }
 
 static bool wants_try(const struct verifier *verifier)
@@ -162,12 +186,13 @@ static void tries_make(struct verifier *verifier)
         result->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
     }
     real_starts = (struct real_starts){.confirms = CONFIRM_ALL};
+    verifier->tried = &verifier->plan;
     bool open = try_make(verifier, 0);
     while (open && wants_try(verifier))
         open = try_make(verifier, result->tries + 1);
     for (uint32_t number = PLAN_TRY_WIDE; open && number < PLAN_TRY_END; number++)
         open = !plan_try_applies(&verifier->plan, number) || try_make(verifier, number);
-    if (open)
+    if (open && loss_move(verifier))
         conclude(verifier);
 }
 

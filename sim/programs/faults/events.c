@@ -5,13 +5,18 @@
 #include "sim/programs/state.h"
 #include "sim/world/survey.h"
 
+static bool survey_hears(void)
+{
+    return run_survey != NULL && run_survey->event != NULL;
+}
+
 static bool run_hears(const struct octo_world *world, enum event_kind kind, bool before)
 {
     const struct programs_run *const run = run_of(world);
     const uint32_t aimed = run->policies.aims && !before ? MOMENT_EVENTS : 0;
 
     return ((run->programs->cluster.awaited | aimed) >> kind & 1) != 0 ||
-           timed_awaits(world, kind) || run_survey != NULL;
+           timed_awaits(world, kind) || survey_hears();
 }
 
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
@@ -40,7 +45,7 @@ static void triggers_tell(struct octo_world *world, const struct node_event *eve
 
     if (world_healed(world) || !follows_setup(world, event))
         return;
-    if (run_survey != NULL && !run_of(world)->programs->makes_images)
+    if (survey_hears() && !run_of(world)->programs->makes_images)
         run_survey->event(run_survey->context, world->now, event, leader, world->events);
     steps_listen(world, event, rank);
     if (timed_listen(world, event, rank) && timed_is_due(world))

@@ -152,6 +152,7 @@ void disk_store(struct inode *inode)
         return;
     octo_assert(inode->handle != NO_HANDLE);
     struct fs_descriptor descriptor = {.inode = inode->node};
+    const uint64_t first = disk->volume.fs.sequence;
     inode->mapped = inode->storing_maps > 0;
     simfs_advance(&disk->volume.fs, disk->volume.world->now);
     for (uint64_t at = 0; (at = storage_data(inode->handle, at)) < inode->size; at += FS_BLOCK) {
@@ -167,6 +168,8 @@ void disk_store(struct inode *inode)
         (void)limits_check(disk, simfs_apply(&disk->volume.fs, &write, 0));
         simfs_backdate(&disk->volume.fs, disk->period_began);
     }
+    if (!disk->computer->spared)
+        simfs_changes_tell(&disk->volume, first);
 }
 
 /* Calls `visit` for each inode of a disk. That may free any of the others. */

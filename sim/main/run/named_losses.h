@@ -1,0 +1,31 @@
+/* Follows the changes that the power losses of a plan name. A loss that finds none of them unsynced
+ * looks like a fix, but another build may only make them at another time. Private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_RUN_NAMED_LOSSES_H
+#define OCTO_SIM_MAIN_RUN_NAMED_LOSSES_H
+
+#include "sim/plan/waits.h"
+#include "sim/world/survey.h"
+
+#define NAMED_LOSSES_MAX 64u /* Only the last so many are followed. */
+
+struct named_losses {
+    uint32_t count;
+    struct named_loss {
+        struct plan_loss item;
+        const struct octo_plan_line *line;
+        uint32_t number; /* of that line */
+        uint32_t made;   /* Bit n says that node n has made such a change. */
+        bool absent;     /* It has not preceded its power loss. */
+    } items[NAMED_LOSSES_MAX];
+};
+
+/* named_losses_follow returns the survey for one run of the plan, which must outlive *losses. After
+ * that run, named_losses_absent returns a change that did not precede its power loss, or NULL. */
+struct run_survey named_losses_follow(struct named_losses *losses, const struct octo_plan *plan);
+const struct plan_loss *named_losses_absent(const struct named_losses *losses);
+
+/* named_loss_matches says whether an item would lose or damage a change. */
+struct fs_change;
+bool named_loss_matches(const struct plan_loss *item, const struct fs_change *change);
+
+#endif
