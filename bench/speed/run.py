@@ -2,7 +2,8 @@
 """Compares the CPU time of default seeds of the examples between two builds, each with the examples of its checkout.
 
 The sides take turns, and each turn has the first seeds of another start group. A seed that meets a defect counts as
-known, and may end early. So the table also has the gain for each virtual second, and what the seeds have done.
+known, and may end early. So the table also has the gains for each virtual second and for each operation, and what the
+seeds have done.
 
 Turns are kept in NEW/bench-speed.ndjson. They are not made again until their simulator or example changes.
 """
@@ -21,6 +22,7 @@ from typing import Any
 SEEDS = {"valkey": 8, "etcd": 8, "zookeeper": 8, "kafka": 2, "mongodb": 2, "patroni": 2}  # in one turn
 SLOW = ("kafka", "mongodb", "patroni")
 GROUP = 16  # These seeds share a start.
+GAINS = "%.2f per seed, %.2f per virtual second, and %.2f per operation"
 KEPT = ("seed", "verdict", "signature", "virtual_ns", "acked", "failed", "unknown", "restarts", "faults", "vary")
 
 Run = dict[str, Any]
@@ -78,24 +80,27 @@ class Sums:
         self.turns: list[float] = [turn["seconds"] for turn in turns]
         self.runs: list[Run] = [run for turn in turns for run in turn["runs"]]
         self.virtual = self.total("virtual_ns") / 1e9
+        self.operations = self.total("acked", "failed", "unknown")
         self.kinds = collections.Counter(kind for run in self.runs for kind, count in run["faults"].items() if count)
 
     def total(self, *keys: str) -> int:
         return sum(int(run[key]) for run in self.runs for key in keys)
 
-    def gains(self, old: "Sums") -> tuple[float, float]:
-        """Returns the gains for a seed and for a virtual second."""
+    def gains(self, old: "Sums") -> tuple[float, ...]:
+        """Returns the gains for a seed, a virtual second and an operation."""
         ratio = sum(old.turns) / sum(self.turns)
-        return ratio * len(self.runs) / len(old.runs), ratio * self.virtual / old.virtual
+        shares = len(self.runs) / len(old.runs), self.virtual / old.virtual, self.operations / old.operations
+        return tuple(ratio * share for share in shares)
 
 
 def report(system: str, sides: dict[str, Sums]) -> None:
-    print(f"{system:<14}  gain  per virtual s  seeds  not ok  virtual s  operations/s  restarts  kinds of fault  CPU s")
+    print(f"{system:<14}  gain  per virtual s  per operation  seeds  not ok  virtual s  operations/s  restarts"
+          "  kinds of fault  CPU s")
     for name, sums in sides.items():
-        by_seed, by_time = sums.gains(sides["old"])
-        print(f"  {name:<12}{by_seed:6.2f}{by_time:15.2f}{len(sums.runs):7}"
+        by_seed, by_time, by_operation = sums.gains(sides["old"])
+        print(f"  {name:<12}{by_seed:6.2f}{by_time:15.2f}{by_operation:15.2f}{len(sums.runs):7}"
               f"{sum(run['verdict'] != 'ok' for run in sums.runs):8}{sums.virtual:11.0f}"
-              f"{sums.total('acked', 'failed', 'unknown') / sums.virtual:14.1f}{sums.total('restarts'):10}"
+              f"{sums.operations / sums.virtual:14.1f}{sums.total('restarts'):10}"
               f"{len(sums.kinds):16}  {' + '.join(f'{seconds:.1f}' for seconds in sums.turns)}")
     for name, other in ("old", "new"), ("new", "old"):
         if only := sides[name].kinds.keys() - sides[other].kinds.keys():
@@ -104,7 +109,7 @@ def report(system: str, sides: dict[str, Sums]) -> None:
             if run["verdict"] != "ok":
                 print(f"  {name}, seed {run['seed']}: {run['signature'] or run['verdict']}")
     if "old example" in sides:
-        print("  the example's edits gain %.2f, and %.2f per virtual second" % sides["new"].gains(sides["old example"]))
+        print("  the example's edits gain", GAINS % sides["new"].gains(sides["old example"]))
     print(flush=True)
 
 
@@ -135,8 +140,8 @@ def main() -> None:
         report(system, sums)
         gains[system] = sums["new"].gains(sums["old"])
     if gains.keys() >= set(SLOW):
-        by_seed, by_time = (statistics.geometric_mean(gains[system][i] for system in SLOW) for i in (0, 1))
-        print(f"geometric mean of {', '.join(SLOW)}: {by_seed:.2f}, and {by_time:.2f} per virtual second")
+        means = map(statistics.geometric_mean, zip(*(gains[system] for system in SLOW)))
+        print(f"geometric mean of {', '.join(SLOW)}:", GAINS % tuple(means))
 
 
 if __name__ == "__main__":
