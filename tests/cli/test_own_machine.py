@@ -94,7 +94,7 @@ class OwnMachine(unittest.TestCase):
             self.assertEqual(*(re.search("trace hash.*", done.stdout).group() for done in (made, again)))
             other = run("", "--replay", plan, program=OCTO_SIM)
             self.assertEqual(other.returncode, 2)
-            self.assertIn("of the machine 'sums', and this program has 'kv'", other.stderr)
+            self.assertIn("for the state machine 'sums', and this program has 'kv'", other.stderr)
 
     def test_assertion_of_the_machine(self):
         self.broken("assert", "assertion of the machine breaks in apply, for n", "sums->values[0] > 1000000",
