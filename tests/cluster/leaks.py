@@ -96,6 +96,9 @@ def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace,
     cluster.start()
     cluster.leader()
     processes = {node: process.pid for node, process in cluster.processes.items()}
+    # An election does not need every connection between the nodes.
+    cluster.wait(lambda: all(f"node-up node={peer}" in cluster.log(node)
+                             for node in processes for peer in processes if peer != node), "all connections of nodes")
     before = {node: descriptors(process) for node, process in processes.items()}
     taken: dict[int, list[int]] = {node: [] for node in processes}
     done = 0
