@@ -337,7 +337,8 @@ static octo_time_ns reply_limit_ns(struct octo_world *world,
     const octo_time_ns refused = server_clients_of(world)->refusals.no_space;
     const bool again = refused != 0 && refused + limit >= connection->waits_since;
 
-    return limit * (1u + connection->first->muted) * (again ? 2 : 1) + connection->wait_ns;
+    return limit * (1u + connection->first->muted + connection->first->halvings) * (again ? 2 : 1) +
+           connection->wait_ns;
 }
 
 static void reply_overdue(struct octo_world *world, struct redis_connection *connection)

@@ -290,6 +290,7 @@ struct expected {
     uint32_t position, watch; /* `watch` and watch_muted are as in struct octo_redis_due. */
     bool watch_muted;
     bool bulk; /* The result is a bulk string, or the reply is `text` if that is not empty. */
+    uint32_t halvings; /* Its pipeline was too large so often, and each half is a new request. */
 };
 
 /* A connection stays in the arena after it is closed, because the server may still execute it. */
