@@ -5,7 +5,7 @@ usage: frames.py PAGE
 
 At each distance the picture moves by a little and is drawn, 40 times; time is the processor's, of the
 thread that draws, from the first stroke until every dot is there, and the best of five rounds, as other work on the
-machine disturbs it. Not a test: figures go to docs/measurements.md.
+machine disturbs it. Not a test.
 """
 import sys
 
