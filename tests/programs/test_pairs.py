@@ -70,10 +70,11 @@ class Examples(Pairs):
 
 
 def minimized(case, scenario, signature):
-    """Returns the first word of each line of the minimized plan."""
+    """Returns the first word of each line of the minimized plan, without its headers and waits."""
     seed = case.failing_run(signature, scenario=scenario)["seed"]
     plan = case.tool("octo-min", "--scenario", scenario, "--seed", seed, "--for", 0, "-q", status=0).stdout
-    return [line.split()[0] for line in plan.split("\nexpect ")[1].splitlines()[1:] if line.strip() and not line.startswith(("#", "wait ", "rate ", "cites ", "routine "))]
+    body = plan.split("\nexpect ")[1].split("\n\n", 1)[1]
+    return [line.split()[0] for line in body.splitlines() if line.strip() and not line.startswith(("#", "wait "))]
 
 
 class Failures(Case):
