@@ -7,10 +7,11 @@ Only Plans runs servers, which must have been installed. It is left out unless i
 """
 import json
 import re
+import shutil
 import sys
 import unittest
 
-from scenario import EXAMPLES, Case, execute
+from scenario import EXAMPLES, HERE, Case, execute
 
 SUITE = EXAMPLES.parent.parent / "bench/suite"
 sys.path.append(str(SUITE))
@@ -66,6 +67,12 @@ class Plans(Case):
             self.assertTrue(any(words.encode() in log.read_bytes() for log in self.folder.glob("kept/*.log")), words)
         else:
             self.assertIn(words, run["why"])
+
+    def test_tarantool_empty_log(self):
+        shutil.copytree(SUITE.parent / "search", self.folder, dirs_exist_ok=True)
+        shutil.copy(HERE / "shipped/tarantool/client.lua", self.folder)
+        run = json.loads(self.tool("octo-sim", "--replay", "tarantool-empty-log.plan", "--json", status=1).stdout)
+        self.assertEqual(run["signature"], "consistency: lost")
 
 
 for path in PLANS:

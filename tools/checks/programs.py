@@ -106,6 +106,8 @@ def defects(scope: Scope) -> None:
     plans = sorted(path.stem for path in ROOT.glob("examples/programs/findings/clusters/*.plan"))
     if scope.report.check(Check("defects: installing the systems", installs=True, command=[
             "examples/programs/install", *sorted({name.partition("-")[0] for name in plans})])):
+        if scope.report.check(Check("defects: installing Tarantool", [SHIPPED / "install", "tarantool"], installs=True)):
+            plans.append("tarantool-empty-log")
         scope.report.in_parallel(Check(f"defects: {name}", [
             sys.executable, "tests/run.py", "tests/programs/test_suite.py", RELEASE.folder,
             f"Plans.test_{name.replace('-', '_')}"]) for name in plans)
