@@ -353,6 +353,9 @@ struct octo_server_setup {
     /* If this is set, it is told of each attempt. This lets the oracles find the client's commands
      * in the log. */
     void (*attempted)(void *context, const struct octo_server_attempt *attempt);
+    /* If this is set, it is told when the first half of a pipeline that was too large has become a
+     * new request. `position` is as in an attempt. */
+    void (*halved)(void *context, octo_connection connection, uint32_t position);
     /* If this is set, it takes the place of octo_node_digest for the comparison of states. */
     uint64_t (*kernel_digest)(void *context, const struct octo_node *node);
     void *kernel_context; /* All of these functions get this. */

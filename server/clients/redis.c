@@ -133,6 +133,8 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
 void server_redis_done(struct octo_server *server, struct redis_client *client, enum octo_fate fate,
                        const uint8_t *result, uint32_t size)
 {
+    const uint32_t position = client->position;
+
     octo_assert(client->resp != NULL);
     octo_assert(client->waiting);
     if (server_wait_parks(server, &client->wait, fate, result, size))
@@ -144,6 +146,9 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
         octo_resp_dismiss(client->resp, true);
     (void)requests_begin(server, client);
     mark_dirty(server, client);
+    if (fate == OCTO_FATE_TOO_LARGE && client->waiting && client->position == position &&
+        server->setup.halved != NULL)
+        server->setup.halved(server->setup.kernel_context, connection_of(server, client), position);
 }
 
 void server_redis_identify(const struct octo_server *server, const struct redis_client *client,

@@ -393,17 +393,6 @@ static void expiry_note(struct octo_world *world)
         health_detach(world, id, world->now);
 }
 
-/* The server halves a pipeline that the cluster finds too large, until one command is left. */
-static void halving_note(const struct redis_connection *connection)
-{
-    uint32_t commands = 0;
-
-    for (const struct expected *expected = connection->first; expected; expected = expected->next)
-        commands++;
-    for (struct expected *expected = connection->first; expected; expected = expected->next)
-        expected->halvings += commands >> expected->halvings > 1;
-}
-
 /* A kernel's refusal explains only the outcomes of the call or connection that made the request.
  * FULL explains a delay only if the log is long, and a snapshot that trims it is under way. */
 static void refusal_note(struct octo_world *world, octo_node_id machine, struct request_key key,
@@ -433,8 +422,6 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
             continue;
         for (struct expected *expected = connection->first; expected; expected = expected->next)
             expected->sent.refusals |= refusals;
-        if (status == OCTO_ERR_RANGE)
-            halving_note(connection);
     }
 }
 

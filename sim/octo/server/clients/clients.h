@@ -23,9 +23,11 @@ bool server_clients_restart(struct octo_world *world) OCTO_MUST_USE;
  * wait, and has then set the socket's timer. */
 bool crowds_hold_up(struct octo_world *world, struct socket *socket);
 
-/* These are `attempted` and `kernel_query` of struct octo_server_setup. */
+/* These are `attempted`, `halved` and `kernel_query` of struct octo_server_setup. */
 void server_clients_attempted(struct octo_world *world, octo_node_id machine,
                               const struct octo_server_attempt *attempt);
+void server_clients_halved(struct octo_world *world, octo_node_id machine, octo_connection id,
+                           uint32_t position);
 void server_clients_query(struct octo_world *world, octo_node_id machine,
                           const struct octo_node *node, const uint8_t *command, uint32_t size,
                           struct octo_buffer *result);

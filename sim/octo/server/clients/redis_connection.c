@@ -328,6 +328,21 @@ void redis_pause(struct octo_world *world, struct redis_connection *connection, 
     timer_set(world, &connection->timer, world->now + span);
 }
 
+/* A half has its own timeout. A single command cannot be halved, so the wait has an end. */
+void server_clients_halved(struct octo_world *world, octo_node_id machine, octo_connection id,
+                           uint32_t position)
+{
+    struct redis_connection *const connection = cluster_connection_context(world, machine, id);
+
+    if (position != connection->halved_position)
+        connection->halvings = 0;
+    connection->halved_position = position;
+    if ((connection->position - position) >> connection->halvings > 1) {
+        connection->halvings++;
+        connection->halved_at = world->now;
+    }
+}
+
 /* Each command without a reply may take a request timeout as well. After a refusal for lack of
  * space, the server sends a part of a pipeline again. */
 static octo_time_ns reply_limit_ns(struct octo_world *world,
@@ -337,16 +352,16 @@ static octo_time_ns reply_limit_ns(struct octo_world *world,
     const octo_time_ns refused = server_clients_of(world)->refusals.no_space;
     const bool again = refused != 0 && refused + limit >= connection->waits_since;
 
-    return limit * (1u + connection->first->muted + connection->first->halvings) * (again ? 2 : 1) +
-           connection->wait_ns;
+    return limit * (1u + connection->first->muted) * (again ? 2 : 1) + connection->wait_ns;
 }
 
 static void reply_overdue(struct octo_world *world, struct redis_connection *connection)
 {
     const octo_time_ns limit = reply_limit_ns(world, connection);
-    const octo_time_ns waited = world->now - connection->waits_since;
+    const octo_time_ns began = octo_max_u64(connection->waits_since, connection->halved_at);
+    const octo_time_ns waited = world->now - began;
     const octo_time_ns since =
-        octo_max_u64(octo_max_u64(connection->waits_since, socket_idle_since(connection->socket)),
+        octo_max_u64(octo_max_u64(began, socket_idle_since(connection->socket)),
                      cause_undisturbed_since(world, connection->machine));
 
     if (process_has_ended(world, connection) ||

@@ -290,7 +290,6 @@ struct expected {
     uint32_t position, watch; /* `watch` and watch_muted are as in struct octo_redis_due. */
     bool watch_muted;
     bool bulk; /* The result is a bulk string, or the reply is `text` if that is not empty. */
-    uint32_t halvings; /* Its pipeline was too large so often, and each half is a new request. */
 };
 
 /* A connection stays in the arena after it is closed, because the server may still execute it. */
@@ -320,6 +319,9 @@ struct redis_connection {
     const char *must_close;     /* The server had to close it for this reason, */
     octo_time_ns must_close_at; /* as the client has known since this time. */
     octo_time_ns freed_at; /* It last made one for a request that only frees space at this time. */
+    /* The server has halved the pipeline from this position on so often, and last at this time. */
+    uint32_t halved_position, halvings;
+    octo_time_ns halved_at;
 
     /* The server has this state once it has read all that was sent. */
     uint32_t position;

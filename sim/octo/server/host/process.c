@@ -414,6 +414,13 @@ static void attempted(void *context, const struct octo_server_attempt *attempt)
     step_leave_if_ended(machine);
 }
 
+static void halved(void *context, octo_connection connection, uint32_t position)
+{
+    const struct machine *const machine = context;
+
+    server_clients_halved(machine->world, machine->id, connection, position);
+}
+
 static struct octo_server *server_create(struct machine *machine)
 {
     struct server_engine *const servers = servers_of(machine->world);
@@ -436,6 +443,7 @@ static struct octo_server *server_create(struct machine *machine)
         .kernel_step = kernel_step,
         .kernel_query = kernel_query,
         .attempted = attempted,
+        .halved = halved,
         .kernel_context = machine,
         .kernel_digest = digests_compute,
         .stopwatch = stopwatch,
