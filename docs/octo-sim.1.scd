@@ -118,6 +118,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--ops* _N_
 	Set the number of client operations: 1 to 100000. The default is 1000.
+	Programs support neither this flag nor *--crash-cycles*.
 
 *--faults* _MIX_
 	Select the kinds of fault to inject. _MIX_ is one of:

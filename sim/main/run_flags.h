@@ -26,9 +26,9 @@
     COMMAND_HEADING("Cluster and faults (these override the scenario)"),                           \
     {"nodes", 0, "N", "the number of nodes: 1 to 15 (default 5)", COMMAND_CUSTOM, INTO(options),   \
      .take = sim_nodes_take, .wants = "a whole number from 1 to 15", .groups = SIM_GIVEN_RUN},     \
-    {"ops", 0, "N", "the number of client operations: 1 to 100000 (default 1000)", COMMAND_CUSTOM, \
-     INTO(options), .take = sim_ops_take, .wants = "a whole number from 1 to 100000",              \
-     .groups = SIM_GIVEN_RUN},                                                                     \
+    {"ops", 0, "N", "the number of client operations: 1 to 100000 (default 1000); not for "        \
+     "programs", COMMAND_CUSTOM, INTO(options), .take = sim_ops_take,                              \
+     .wants = "a whole number from 1 to 100000", .groups = SIM_GIVEN_RUN},                         \
     {"faults", 0, "MIX", "which faults to inject besides those that the scenario names: swarm "    \
      "(default; each seed chooses some kinds), none, all, or disk (disk faults and crashes)",      \
      COMMAND_CUSTOM, INTO(options.faults),                                                         \
@@ -36,7 +36,8 @@
     {"io-errors", 0, "PERCENT",                                                                    \
      "fail this share of reads, writes and syncs, and tear unsynced sectors: 1 to 50",             \
      COMMAND_NUMBER, INTO(options.io_error_ppm), 1, 50, .scale = 10000, .groups = SIM_GIVEN_RUN},  \
-    {"crash-cycles", 0, "N", "crash and restart every node at least N times: 1 to 100",            \
+    {"crash-cycles", 0, "N",                                                                       \
+     "crash and restart every node at least N times: 1 to 100; not for programs",                  \
      COMMAND_NUMBER, INTO(options.crash_cycles), 1, 100, .groups = SIM_GIVEN_RUN},                 \
     {"file-system", 0, "PROFILE",                                                                  \
      "what a power loss may do to the files of engines and programs: " OCTO_FS_PROFILE_NAMES,      \
