@@ -108,6 +108,7 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
     out->engine_checks = run_of(world)->checks | drawn_notice(world) |
                          (uint32_t)claim_was_judged(world) << PROGRAMS_CHECKED_AVAILABILITY;
+    real_result(world, out);
 }
 
 /* Each start of a node is a case of `crash`. An undecided run may have ended at an exit. */
@@ -119,6 +120,13 @@ static void cases(const struct octo_world *world, struct case_counts *counts)
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         cases_add(counts, OCTO_PROPERTY_CRASH,
                   verdict(world)->undecided ? 0 : world->hosts[id].incarnation);
+    real_cases(world, counts);
+}
+
+static void observe(const struct octo_world *world, struct observations *out)
+{
+    service_observe(world, out);
+    real_observe(world, out);
 }
 
 static const char *evidence(const struct octo_world *world)
@@ -298,8 +306,8 @@ void programs_use(void)
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
     static const struct programs_support support = {
-        tracer_unsupported, &plain,          &led,     inputs_digest,   tracer_processor,
-        setup_prepare,      service_observe, evidence, &bundle_support, inputs_fact_digest,
+        tracer_unsupported, &plain,         &led,     inputs_digest,   tracer_processor,
+        setup_prepare,      observe,        evidence, &bundle_support, inputs_fact_digest,
         containers_check,   failure_confirm};
 
     programs_support_use(&support);

@@ -24,17 +24,46 @@ static const uint32_t usual_order[VARIANTS] = {1, 0, 2}, order_if_known[VARIANTS
 
 /* A child process writes this. */
 struct answer_of_child {
-    bool given;
+    bool given, wrong_at_any_age;
     uint64_t output_hash;
     struct octo_verdict verdict;
     char evidence[PROGRAMS_EVIDENCE_BYTES];
+    struct octo_sim_result result;
+    struct case_counts cases;
+    struct observations observations;
 };
 
 /* A run may be made several times, to compare it or to look at it. */
 static struct {
-    uint64_t hash; /* of the run with copies */
+    uint64_t key; /* of the run with copies */
     struct answer_of_child answer;
 } latest;
+
+/* The trace hash alone would not do. Runs that are equal until the copies fail, such as the seeds
+ * of a shared start, differ once real starts get beyond that point. */
+static uint64_t run_key(const struct octo_world *world)
+{
+    static const struct octo_plan none;
+    const struct octo_plan *const plan = world->plan != NULL ? &world->plan->source : &none;
+    const char *const file = run_of(world)->programs->file;
+    const uint64_t facts[] = {world->start.own_seed,
+                              file != NULL ? octo_hash(file, strlen(file), 0) : 0,
+                              plan->base,
+                              plan->luck,
+                              plan->quiet_ns,
+                              plan->stage_ns};
+    uint64_t key = octo_hash(facts, sizeof facts, world->hash);
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        const uint64_t choices[] = {line->key.attempt, line->bits, line->fault, line->none,
+                                    line->at_ns};
+        key = octo_hash(&line->key, offsetof(struct octo_key, attempt), key);
+        key = octo_hash(line->values, sizeof line->values, key);
+        key = octo_hash(choices, sizeof choices, key);
+    }
+    return plan->data_size > 0 ? octo_hash(plan->data, plan->data_size, key) : key;
+}
 
 void client_started(struct octo_world *world, uint32_t computer, bool copied, const char *why)
 {
@@ -57,11 +86,14 @@ static const char *why_of(const struct octo_verdict *verdict)
     return verdict->property != OCTO_PROPERTY_NONE ? verdict->why : verdict->undecided_why;
 }
 
-/* To a copy, its start has taken very long. That excuses no wrong answer and no crash of a node,
- * but a client may well give up after it. */
-static bool is_wrong_at_any_age(const struct octo_verdict *verdict)
+/* To a copy, its start has taken very long. That excuses no wrong answer, no failed check, and no
+ * crash or assertion of a node, but a client may well give up after it. */
+static bool is_wrong_at_any_age(const struct programs_run *run)
 {
-    return verdict->property == OCTO_PROPERTY_CRASH ||
+    const struct octo_verdict *const verdict = &run->verdict;
+
+    return (verdict->property == OCTO_PROPERTY_ALWAYS && !run->client_asserted) ||
+           verdict->property == OCTO_PROPERTY_CRASH ||
            verdict->property == OCTO_PROPERTY_CONSISTENCY ||
            verdict->property == OCTO_PROPERTY_LINEARIZABLE;
 }
@@ -145,10 +177,16 @@ static struct octo_world *world_repeat(const struct octo_world *original,
 static _Noreturn void real_run(const struct octo_world *original, uint32_t variant,
                                struct answer_of_child *answer)
 {
-    real_starts.sets_clocks_back = is_wrong_at_any_age(&run_of(original)->verdict);
+    real_starts.sets_clocks_back = is_wrong_at_any_age(run_of(original));
     real_starts.variant = variant;
     run_of(original)->programs->starts_really = true;
-    const struct programs_run *const run = run_of(world_repeat(original, NULL));
+    const struct octo_world *const world = world_repeat(original, NULL);
+    const struct programs_run *const run = run_of(world);
+    octo_world_result(world, &answer->result);
+    answer->cases = *cases_of(world);
+    world->engine->checks->cases(world, &answer->cases);
+    service_observe(world, &answer->observations);
+    answer->wrong_at_any_age = is_wrong_at_any_age(run);
     answer->verdict = run->verdict;
     memcpy(answer->evidence, run->evidence, sizeof answer->evidence);
     answer->output_hash = run->output_hash;
@@ -200,17 +238,17 @@ static void child_await(pid_t child)
 
 /* Any failure with real starts is the program's. Variant 0 comes first, because `client-copies:
  * off` repeats it. */
-static uint32_t answer_rank(const struct octo_verdict *copied, const struct octo_verdict *real,
+static uint32_t answer_rank(const struct programs_run *copied, const struct answer_of_child *real,
                             uint32_t variant)
 {
-    const bool fails = real->property != OCTO_PROPERTY_NONE &&
-                       (variant == 0 || !is_wrong_at_any_age(copied) || is_wrong_at_any_age(real));
+    const bool fails = real->verdict.property != OCTO_PROPERTY_NONE &&
+                       (variant == 0 || !is_wrong_at_any_age(copied) || real->wrong_at_any_age);
 
     return (fails ? 2u : 0u) + (variant == 0 ? 1u : 0u);
 }
 
 /* The answer is the failure of the copies if a variant shows it, and else that of the highest rank.
- */
+ * There is none if a child dies, since that one might have shown the failure. */
 static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
@@ -220,10 +258,8 @@ static void answer_get(const struct octo_world *world, const char *signature)
     char real[OCTO_SIGNATURE_BYTES] = "";
     uint32_t highest = 0;
 
-    latest.hash = world->hash;
-    latest.answer = (struct answer_of_child){.given = false};
-    verdict_undecided(&latest.answer.verdict,
-                      "the host lacks processes or memory to confirm a failure with real starts");
+    latest.key = run_key(world);
+    latest.answer.given = false;
     if (shared == MAP_FAILED)
         return;
     for (size_t i = 0; i < count && strcmp(real, signature) != 0; i++) {
@@ -233,13 +269,15 @@ static void answer_get(const struct octo_world *world, const char *signature)
         if (child == 0)
             real_run(world, variant, shared);
         child_await(child);
-        if (!shared->given)
+        if (!shared->given) {
+            latest.answer.given = false;
             break;
+        }
         signature_of(&shared->verdict, real);
         if (variant == 0 && strcmp(real, signature) == 0 &&
             shared->output_hash == run_of(world)->output_hash)
             unchanged_note(world);
-        const uint32_t rank = answer_rank(&run_of(world)->verdict, &shared->verdict, variant);
+        const uint32_t rank = answer_rank(run_of(world), shared, variant);
         if (rank >= highest || strcmp(real, signature) == 0) {
             latest.answer = *shared;
             highest = rank;
@@ -287,9 +325,17 @@ void failure_confirm(const struct octo_world *world)
     signature_of(&copied, signature);
     if (is_confirmed(world, signature))
         return;
-    const bool is_new = !latest.answer.given || latest.hash != world->hash;
+    const bool is_new = !latest.answer.given || latest.key != run_key(world);
     if (is_new)
         answer_get(world, signature);
+    if (!latest.answer.given) {
+        run->verdict = (struct octo_verdict){.property = OCTO_PROPERTY_NONE};
+        verdict_undecided(
+            &run->verdict,
+            "the host lacks processes or memory to confirm a failure with real starts");
+        run->evidence[0] = '\0';
+        return;
+    }
     signature_of(&latest.answer.verdict, real);
     if (strcmp(real, signature) == 0) {
         real_starts.confirmed = world->hash;
@@ -297,6 +343,7 @@ void failure_confirm(const struct octo_world *world)
     }
     plan_keep(world, real_starts.vanished);
     observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
+    run->replaced = true;
     run->verdict = latest.answer.verdict;
     if (run->verdict.property != OCTO_PROPERTY_NONE)
         run->verdict.event = world->events;
@@ -311,4 +358,47 @@ void failure_confirm(const struct octo_world *world)
                 copied.property != OCTO_PROPERTY_NONE ? octo_property_text(copied.property)
                                                       : signature,
                 why_of(&copied));
+}
+
+/* ---- The counts ------------------------------------------------------------------------------ */
+
+/* The run with copies may have ended early, and a search judges the sums of its runs. Hashes,
+ * events and times stay, because they describe the trace. */
+void real_result(const struct octo_world *world, struct octo_sim_result *out)
+{
+    const struct octo_sim_result copied = *out;
+
+    if (!run_of(world)->replaced)
+        return;
+    *out = latest.answer.result;
+    out->verdict = copied.verdict;
+    out->hash = copied.hash;
+    out->events = copied.events;
+    out->deliveries = copied.deliveries;
+    out->virtual_ns = copied.virtual_ns;
+}
+
+void real_cases(const struct octo_world *world, struct case_counts *out)
+{
+    if (run_of(world)->replaced)
+        *out = latest.answer.cases;
+}
+
+static void observations_take(struct observations *out, const struct observations *from,
+                              bool about_copies)
+{
+    for (const struct observation *item = from->items; item < from->items + from->count; item++) {
+        if ((item->kind == OBSERVED_CLIENT_START || item->kind == OBSERVED_VANISHED) ==
+            about_copies)
+            observations_add(out, item->kind, item->name, item->count);
+    }
+}
+
+void real_observe(const struct octo_world *world, struct observations *out)
+{
+    if (!run_of(world)->replaced)
+        return;
+    *out = (struct observations){.assertions = latest.answer.observations.assertions};
+    observations_take(out, &latest.answer.observations, false);
+    observations_take(out, &run_of(world)->reached, true);
 }

@@ -110,6 +110,8 @@ struct programs_run {
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
     struct octo_verdict verdict;
     bool unconfirmed;     /* A client has been copied, so a failure has yet to be confirmed. */
+    bool replaced;        /* Its failure has vanished, and a run with real starts counts instead. */
+    bool client_asserted; /* A client has reported a false assertion. */
     uint64_t output_hash; /* of the model, once that has been destroyed */
     uint32_t clients;
     enum phase phase;
@@ -326,6 +328,11 @@ struct octo_world *world_again(const struct octo_world *original, struct octo_pl
 /* These are the observer's `started`, and `confirm` of struct programs_support. */
 void client_started(struct octo_world *world, uint32_t computer, bool copied, const char *why);
 void failure_confirm(const struct octo_world *world);
+/* If the run was replaced, these overwrite its counts with those of the run that gave the verdict.
+ * Call them before another run is confirmed. */
+void real_result(const struct octo_world *world, struct octo_sim_result *out);
+void real_cases(const struct octo_world *world, struct case_counts *out);
+void real_observe(const struct octo_world *world, struct observations *out);
 
 /* ---- output.c -------------------------------------------------------------------------------- */
 

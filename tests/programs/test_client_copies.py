@@ -27,6 +27,9 @@ done
 """
 RANDOM = "read -r id </proc/sys/kernel/random/uuid"
 UNIQUE, REPEATED = "${value%%,*}", "$id-$number"
+ASSERTS_UNIQUE = '[ ! -e $id-$number ] || echo "octo: violated unique" >&2; : >$id-$number'
+CLOCK = "IFS='. ' read -r s c _ </proc/uptime"
+NOTES_TIME, IS_OLD = f"sleep 0.001; {CLOCK}; began=$s$c", f"{CLOCK}; [ $number = 1 ] && [ $(($s$c - began)) -gt 4 ]"
 
 # Its threads wait in a lock, a sleep and epoll when it is copied. It has a half-read file and pipe.
 THREADS = r"""
@@ -227,17 +230,43 @@ class Verdicts(CopiesCase):
         self.assert_warns("octo-sim", "--verify", "lost.plan", "--tries", 1, status=4)
 
     def test_the_age_of_a_copy_excuses_a_stall_but_no_loss(self):
-        clock = "IFS='. ' read -r s c _ </proc/uptime"
-        start, is_old = f"sleep 0.001; {clock}; began=$s$c", f"{clock}; [ $number = 1 ] && [ $(($s$c - began)) -gt 4 ]"
-        self.client(start=start, drops=f"{{ {is_old}; }}")
+        self.client(start=NOTES_TIME, drops=f"{{ {IS_OLD}; }}")
         self.assertEqual(self.failing_run("consistency: lost")["vanished_failures"], {})
-        self.client(start=start)
+        self.client(start=NOTES_TIME)
         script = self.folder / "client.sh"
-        script.write_text(script.read_text().replace("read -r op", f"read -r op; {is_old} && exit"))
+        script.write_text(script.read_text().replace("read -r op", f"read -r op; {IS_OLD} && exit"))
         self.assertIn("copies of clients: liveness", self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1))
 
+    def test_the_age_of_a_copy_excuses_only_its_own_assertions(self):
+        self.client(start=NOTES_TIME, drops=f"{{ {IS_OLD} && : >harm; false; }}", check="[ ! -e harm ]")
+        self.assertEqual(self.run_seed()["property"], "always")
+        self.client(start=NOTES_TIME, drops=f"{{ {IS_OLD} && echo 'octo: violated young' >&2; false; }}")
+        self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seed", 1)
+
+    def test_a_search_is_judged_by_what_the_real_starts_reached(self):
+        """The run with copies ends before the node prints."""
+        for more, status in (("steps:\n  - when n1 reaches late pause it for 1ms\nrequire:\n  late: 1 in 2 seeds\n", 0),
+                             ("require:\n  late: ..1 in 2 seeds\n", 1)):
+            self.client(drops=f"! {{ {ASSERTS_UNIQUE}; }}", node="sleep 0.14; echo octo: reached late; exec sleep 9", more=more)
+            said = self.assert_warns("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", status=status)
+            self.assertRegex(said, r"consistency +\d+ +held")
+
+    def test_seeds_that_fail_in_their_shared_start_are_confirmed_apart(self):
+        """The first copy repeats an ID before the cluster serves. Later, half of the seeds lose values."""
+        self.client(drops="{ read -r coin </proc/sys/kernel/random/uuid; [ ${value%%,*} = 6 -a ${coin#[0-7]} = $coin ]; }")
+        script = self.folder / "client.sh"
+        script.write_text(script.read_text().replace("read -r op", f"read -r op; {ASSERTS_UNIQUE}; [ -e up ] || exec touch up"))
+        alone = []
+        for seed in self.seeds_until("a seed that passes and one that fails", most=15):
+            alone.append(self.run_seed(seed=seed)["verdict"])
+            if set(alone) == {"ok", "broken"}:
+                break
+        for words in ([], ["--no-checkpoints"]):
+            said = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", f"1..{seed}", "--keep-going", "--json", *words).stdout
+            self.assertEqual([json.loads(line)["verdict"] for line in said.splitlines()[:seed]], alone, words)
+
     def test_a_repeated_id_hides_no_other_failure(self):
-        self.client(drops='{ [ ! -e $id-$number ] || echo "octo: violated unique" >&2; : >$id-$number; }')
+        self.client(drops=f"{{ {ASSERTS_UNIQUE}; }}")
         self.assertTrue(self.failing_run("consistency: lost")["vanished_failures"])
 
     def test_a_known_failure_vouches_for_no_other_seed(self):
