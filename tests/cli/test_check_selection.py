@@ -77,7 +77,7 @@ class Changed(FolderCase):
             scope = Scope(None, short, remaining, quick=False)
             scope.sim = lambda *_: "octo-sim"
             stages.seeds(scope)
-            return [check.identity() for check in scope.simulations]
+            return [check.identity() for check in scope.postponed]
 
         self.assertCountEqual(checks(True, True), checks(True, False) + checks(False, True))
 

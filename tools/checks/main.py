@@ -99,16 +99,16 @@ def run_stage(stage: Stage, scope: Scope) -> None:
     # The checks of the other stages search the tree, or leave it to Meson which script they run.
     journal.narrow = stage in stages.LONG and stage is not stages.matrix
     journal.unused = programs.FOLDERS if stage in stages.WITHOUT_PROGRAMS else ()
-    name = "timed tests and simulations" if stage is stages.run_postponed else stage.__name__
-    waiting = len(scope.simulations)
+    name = "timed tests and postponed checks" if stage is stages.run_postponed else stage.__name__
+    waiting = len(scope.postponed)
     try:
         stage(scope)
     except TimeIsOver:
         print(f"== {name} was stopped after {duration(began)}; its unfinished checks have no result", flush=True)
         raise
-    left = len(scope.simulations) - waiting
+    left = len(scope.postponed) - waiting
     if left or scope.report.count() > before:
-        print(f"== {name} took {duration(began)}" + f", and left {left} simulations for later" * (left > 0), flush=True)
+        print(f"== {name} took {duration(began)}" + f", and left {left} of its checks for later" * (left > 0), flush=True)
 
 
 def soak(chosen: list[Stage], scope: Scope, rotation: Rotation) -> None:

@@ -19,7 +19,7 @@ class Scope:
     select: Callable[[list[Test]], list[Test]] = list  # the Meson tests that may run
     seed_base: int = 0  # the new seeds of a long stage begin after this
     timed: list[tuple[Build, list[Test]]] = dataclasses.field(default_factory=list)
-    simulations: list[Check] = dataclasses.field(default_factory=list)  # each uses one core, and has no time bound
+    postponed: list[Check] = dataclasses.field(default_factory=list)  # they only compute, and have no time bound
 
     def sim(self, build: Build = RELEASE) -> pathlib.Path:
         return build.program(self.report, "tools/octo-sim")

@@ -109,7 +109,9 @@ def builds(scope: Scope) -> None:
         if scope.remaining and tests:
             build.make(scope.report, "all")
         build.make(scope.report, *(target for test in tests for target in test.targets))
-        build.run_untimed_tests(scope.report, tests, "untimed")
+        tidy = [test for test in tests if "tidy" in test.suites]
+        scope.postponed += [Check(f"{build.name}: {test.name}", test.command, may_skip=True) for test in tidy]
+        build.run_untimed_tests(scope.report, [test for test in tests if test not in tidy], "untimed")
         scope.timed.append((build, [test for test in tests if "timed" in test.suites]))
 
 
@@ -132,7 +134,7 @@ def determinism(scope: Scope) -> None:
     """runs repeat and replay exactly"""
     if scope.remaining:
         seeds = 5 if scope.quick else 25
-        scope.simulations += [
+        scope.postponed += [
             Check(f"determinism of {seeds} seeds, {nodes} nodes",
                   [scope.sim(), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
                    "--check-determinism"]) for nodes in "753"]
@@ -156,7 +158,7 @@ def seeds(scope: Scope) -> None:
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
                          advice="If it no longer fails, explain why and keep it as a plan.")
                    for seed, nodes, ops, flags, cause in known_failures()]
-    scope.simulations += checks
+    scope.postponed += checks
 
 
 def scenarios(scope: Scope) -> None:
@@ -174,13 +176,13 @@ def scenarios(scope: Scope) -> None:
         # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
         checks += [Check(f"scenario {name}, 3 seeds", [sim, "--scenario", name, "--seeds", "1..3", "-q"])
                    for name in names]
-    scope.simulations += checks
+    scope.postponed += checks
 
 
 def sweep(scope: Scope) -> None:
     """every point at which a disk can fail, alternating between two configurations of the kernel"""
     if scope.remaining:
-        scope.simulations.insert(0, Check("every point at which a disk can fail", show=True, command=[
+        scope.postponed.insert(0, Check("every point at which a disk can fail", show=True, command=[
             RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * scope.quick]))
 
 
@@ -444,14 +446,14 @@ def update(scope: Scope) -> None:
 
 
 def run_postponed(scope: Scope) -> None:
-    """Runs the tests that have time bounds, now that no compiler is running, and the simulations.
+    """Runs the tests that have time bounds, now that no compiler is running, and the postponed checks.
 
-    Those tests wait for much of their time. Simulations that start meanwhile run at idle priority.
+    Those tests wait for much of their time. Checks that start meanwhile run at idle priority.
     """
-    waiting = collections.deque(scope.simulations)
+    waiting = collections.deque(scope.postponed)
     timed_over = threading.Event()
 
-    def simulate() -> None:
+    def run_lane() -> None:
         while True:
             try:
                 check = waiting.popleft()
@@ -465,7 +467,7 @@ def run_postponed(scope: Scope) -> None:
         timed_over.set()
     with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
         try:
-            lanes = [pool.submit(simulate) for _ in range(CORES)]
+            lanes = [pool.submit(run_lane) for _ in range(CORES)]
             for build, tests in scope.timed:
                 build.run_tests(scope.report, tests, "timed", TIMED_JOBS)
             timed_over.set()
