@@ -33,8 +33,9 @@ static void line_show(struct program *program, const struct min_search *search, 
     } else if (program->terminal || ms >= program->shown_ms + LINE_MS + program->shown_ms / 2) {
         program->shown_ms = ms;
         min_progress_clear(program);
-        fprintf(stderr, "%5.1f s  %-16s %u lines, %u operations, %" PRIu64 " replays%s",
-                (double)ms / 1000.0, phase, min_lines(best), plan_operations(best), replays,
+        fprintf(stderr, "%5.1f s  %-16s %u line%s, %u operation%s, %" PRIu64 " replays%s",
+                (double)ms / 1000.0, phase, min_lines(best), min_lines(best) == 1 ? "" : "s",
+                plan_operations(best), plan_operations(best) == 1 ? "" : "s", replays,
                 program->terminal ? "" : "\n");
     }
     (void)fflush(stderr);

@@ -128,7 +128,7 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
                 (unsigned long long)summary->replay.cost.deliveries,
                 (unsigned long long)search->cost.deliveries);
     }
-    fprintf(out, "  %llu replays, %llu known, %.1f s\n",
+    fprintf(out, "  %llu replays, %llu cached, %.1f s\n",
             (unsigned long long)min_pool_replays(search->pool),
             (unsigned long long)min_pool_cached(search->pool), summary->seconds);
     if (search->best.options.host == OCTO_SIM_HOST_PROGRAMS)
