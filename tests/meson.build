@@ -412,8 +412,10 @@ test('programs-released', python, args: [runner, files('programs/test_released.p
   'Recorded'], depends: octo_sim, suite: ['cli', 'short'], kwargs: usual)
 test('programs-released-examples', python, args: [runner, files('programs/test_released.py'),
   meson.project_build_root(), 'Examples'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
-test('programs-verify', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root()],
+test('programs-verify', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root(), 'Verify'],
   depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
+test('programs-wrong-fixes', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root(),
+  'WrongFixes'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root(), 'Disks'],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('programs-sizes', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root(), 'Sizes'],

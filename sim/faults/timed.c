@@ -60,7 +60,7 @@ void schedule_timed_drop(struct octo_world *world)
 
 /* ---- Names ----------------------------------------------------------------------------------- */
 
-static bool name_fits(const struct octo_world *world, uint64_t name, octo_node_id id)
+bool timed_name_fits(const struct octo_world *world, uint64_t name, octo_node_id id)
 {
     bool fits = name != 0 && name <= world->options.node_count && id != 0;
 
@@ -75,7 +75,7 @@ static void name_give(struct octo_world *world, uint64_t name, octo_node_id id)
 {
     uint8_t *const nodes = world->plan->course.nodes;
 
-    if (!name_fits(world, name, id) || nodes[name] == id)
+    if (!timed_name_fits(world, name, id) || nodes[name] == id)
         return;
     const uint8_t other = plan_name_of(world->plan, id);
     nodes[other] = nodes[name];
@@ -182,7 +182,7 @@ bool timed_listen(struct octo_world *world, const struct node_event *event, uint
     const struct octo_plan_line *const line = &plan->faults[plan->faults_done].line;
     named.node = plan_name_of(plan, event->node);
     if (plan_clock(world) < plan_line_from(line) ||
-        (line->key.actor != 0 && !name_fits(world, line->key.actor, event->node)) ||
+        (line->key.actor != 0 && !timed_name_fits(world, line->key.actor, event->node)) ||
         !trigger_fires(&plan->trigger, &named, rank, &plan->course.matches))
         return false;
     schedule_timed_drop(world);

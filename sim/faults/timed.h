@@ -18,6 +18,9 @@
 /* timed_is_due says whether a line is due now. */
 bool timed_is_due(const struct octo_world *world);
 
+/* timed_name_fits says whether a node may get a name: they have the same role and targets. */
+bool timed_name_fits(const struct octo_world *world, uint64_t name, octo_node_id id);
+
 /* timed_awaits says whether the next line waits for this kind of event. */
 bool timed_awaits(const struct octo_world *world, enum event_kind kind);
 /* timed_listen returns whether an event has ended a wait. `rank` is as for trigger_matches. It may

@@ -26,6 +26,8 @@ static const struct recount {
     int32_t matches;
 } recounts[PLAN_TRY_END - PLAN_TRY_RECOUNT] = {{0, 1}, {0, 2}, {0, -1}, {1, 1}, {1, -1}};
 
+static const int64_t renumberings[PLAN_TRY_RECOUNT - PLAN_TRY_RENUMBER] = {1, -1, 2, -2, 3};
+
 static const enum plan_value lengths[] = {VALUE_AFTER, VALUE_DOWN, VALUE_OTHER_DOWN, VALUE_FOR};
 
 static struct shift shift_of(uint32_t number, octo_time_ns span_ns)
@@ -132,6 +134,31 @@ static bool is_outcome(const struct octo_plan_line *line)
     return line->key.purpose == OCTO_DECIDE_FILE_KEPT || line->key.purpose == OCTO_DECIDE_FILE_LOST;
 }
 
+/* Returns what a try adds to the `nth=` of a line. */
+static int64_t renumbering(const struct octo_plan_line *line, uint32_t number)
+{
+    if (number < PLAN_TRY_RENUMBER || number >= PLAN_TRY_RECOUNT || !is_outcome(line) ||
+        line->key.identity[1] == 0)
+        return 0;
+    return renumberings[number - PLAN_TRY_RENUMBER];
+}
+
+static bool is_dropped(const struct octo_plan_line *line, uint32_t number)
+{
+    const int64_t added = renumbering(line, number);
+
+    return plan_line_is_branch(line, PLAN_BRANCH_NO_RETURN) ||
+           (number == PLAN_TRY_ALL_LOST && is_outcome(line)) ||
+           (added < 0 && line->key.identity[1] <= (uint64_t)-added);
+}
+
+static bool outcome_changes(const struct octo_plan_line *line, uint32_t number)
+{
+    if (number >= PLAN_TRY_RENUMBER)
+        return renumbering(line, number) != 0 && !is_dropped(line, number);
+    return plan_line_has(line, VALUE_LOSES) || (number == PLAN_TRY_ALL_LOST && is_outcome(line));
+}
+
 /* Returns the wait that a try changes, and writes its new trigger. NULL: there is none. */
 static const struct octo_plan_line *wait_recount(const struct octo_plan *plan, uint32_t number,
                                                  char text[PLAN_PATTERN_BYTES])
@@ -163,8 +190,7 @@ bool plan_try_applies(const struct octo_plan *plan, uint32_t number)
     if (number < PLAN_TRY_ANY_FILE)
         return first_time(plan) != OCTO_NEVER;
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (plan_line_has(&plan->lines[i], VALUE_LOSES) ||
-            (number == PLAN_TRY_ALL_LOST && is_outcome(&plan->lines[i])))
+        if (outcome_changes(&plan->lines[i], number))
             return true;
     }
     return false;
@@ -199,12 +225,15 @@ bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, uint32_t
     try->quiet_ns = time_shift(shift, first, plan->quiet_ns);
     try->stage_ns = time_shift(shift, first, plan->stage_ns);
     try->count = 0;
+    enum octo_fs_profile *const profile = &try->options.tuning.file_system;
+    if (number == PLAN_TRY_ANY_FILE && (*profile == OCTO_FS_DEFAULT || *profile == OCTO_FS_ANY))
+        *profile = OCTO_FS_BTRFS;
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (plan_line_is_branch(&plan->lines[i], PLAN_BRANCH_NO_RETURN) ||
-            (number == PLAN_TRY_ALL_LOST && is_outcome(&plan->lines[i])))
+        if (is_dropped(&plan->lines[i], number))
             continue;
         struct octo_plan_line *const line = &try->lines[try->count++];
         *line = plan->lines[i];
+        line->key.identity[1] += (uint64_t)renumbering(line, number);
         line_shift(line, shift, first);
         plan_outage_limit(plan, line, &plan->lines[i]);
         if (number == PLAN_TRY_ALL_LOST)

@@ -16,12 +16,16 @@
 #define PLAN_TRY_WIDE     (1u << 30)
 #define PLAN_WIDE_TRIES   6u
 /* These two are for a file that has got another name. In the first, each pattern of `loses=`
- * matches all files. In the second, each power loss loses all that is not synced. */
+ * matches all files, and a file system that the seed would draw is btrfs, which allows the most. In
+ * the second, each power loss loses all that is not synced. */
 #define PLAN_TRY_ANY_FILE (PLAN_TRY_WIDE + PLAN_WIDE_TRIES)
 #define PLAN_TRY_ALL_LOST (PLAN_TRY_ANY_FILE + 1)
+/* In these, `file-kept` and `file-lost` take older or newer changes, because a build may write a
+ * file in more or fewer pieces. */
+#define PLAN_TRY_RENUMBER (PLAN_TRY_ALL_LOST + 1)
 /* In the rest, a wait takes an earlier or a later match, because a build may print a text or touch
  * a file more or less often. */
-#define PLAN_TRY_RECOUNT  (PLAN_TRY_ALL_LOST + 1)
+#define PLAN_TRY_RECOUNT  (PLAN_TRY_RENUMBER + 5)
 #define PLAN_TRY_END      (PLAN_TRY_RECOUNT + 5)
 
 /* plan_try_make overwrites *try with a plan that the caller frees. Its lines keep their order in

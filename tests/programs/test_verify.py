@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests octo-sim --verify, and what farms of programs call fixed.
 
-usage: test_verify.py BUILD
+usage: test_verify.py BUILD [CLASS]
 """
 import json
 import lzma
@@ -20,6 +20,10 @@ BUGGY = "[ -s busy ] && echo FATAL: busy && exit 1\nsleep 0.1\necho 1 >busy\nech
 FIXED = BUGGY.replace("exit 1", ": >busy")
 STEP = 'steps:\n  - when n1 prints compacting restart it\n'
 
+SAVE = "echo 1 >data; echo data;"
+DONE = "echo done;"
+LOSS = 'wait by=n1 time=5ms trigger="when any node prints done"\ncrash by=n1 time=5ms fault=power-loss down=10ms'
+
 # The client keeps the set itself. The file `server` decides about each add.
 CLIENT = r"""
 while read -r line; do
@@ -36,7 +40,7 @@ done
 """
 
 
-class Verify(Case):
+class Plans(Case):
     def build(self, text):
         (self.folder / "server").write_text(text)
 
@@ -62,6 +66,8 @@ class Verify(Case):
         self.assertTrue(count, text)
         (self.folder / "a.plan").write_text(text)
 
+
+class Verify(Plans):
     def test_the_answers(self):
         self.compaction()
         self.minimize("step of=1\n")
@@ -336,6 +342,105 @@ class Verify(Case):
         other.write_text(other.read_text().replace("name: test", "name: other"))
         self.assertIn("[unconfirmed]", self.farm(0, "--baseline", "old.db", "--plans", "others"))
         self.assertIn("[fixed]", self.farm(0, "--db", "old.db", "--mended", "--plans", "plans"))
+
+
+class WrongFixes(Plans):
+    def store(self, server, lines, system="posix", **keys):
+        """Records a failure of a store that runs once, and prints the names of the files that it has saved."""
+        self.scenario(node="[ -e ran ] && exit; : >ran; sync; . $OCTO_FILES/server", time="100ms",
+                      more=f"faults:\n  crash-at-io: on\ndisk:\n  file-system: {system}\n",
+                      **{"check-node": "while read name; do case $name in data*|log) [ -s $name ] || exit 1; esac; done"}, **keys)
+        self.build(server)
+        self.plan(lines, "given")
+        self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+
+    def still_fails(self, server):
+        self.build(server)
+        self.verify(1, "still fails: in a try that moves the power loss", "--tries", 1)
+        self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+
+    def test_a_late_sync_is_found_among_harmless_moments(self):
+        self.store(SAVE + DONE, LOSS + ' loses="write data*"\n')
+        with self.subTest("rare moments come first"):
+            self.still_fails("for f in a b c d e f g data1 data2; do : >$f; done; echo 1 >data; sync . ? data;"
+                             f"for n in 1 2; do echo 1 >>data$n; echo data$n; sync data$n; done; {DONE}")
+        with self.subTest("each commit logs a line"):
+            self.still_fails(": >data1; : >data2; : >data3; sync; for n in 1 2 3; do echo 1 >>data$n; echo syncing;"
+                             f"[ $n = 2 ] && echo data$n; sync data$n; done; {DONE}")
+
+    def test_a_late_sync_is_found_whatever_form_the_loss_has(self):
+        for lines in "", "file-kept by=n1 life=1 what=others\nfile-lost by=n1 life=1 what=write path=data nth=1\n":
+            with self.subTest(lines):
+                self.store(SAVE + DONE, f"{LOSS}\n{lines}")
+                self.still_fails(f"{SAVE} sync data .; {DONE}")
+
+    def test_a_late_sync_is_found_for_another_change(self):
+        self.store(SAVE + DONE, LOSS + ' loses="write data"\n')
+        with self.subTest("the name"):
+            self.still_fails(f"echo 1 >data; sync data; echo data; sync .; {DONE}")
+        with self.subTest("another file"):
+            self.still_fails(f"echo 1 >data; sync data .; echo 1 >log; echo log; sync log .; {DONE}")
+        self.build(f"echo 1 >data; echo 1 >log; sync data .; echo data; {DONE}")
+        self.verify(4, "survived 1 of 1", "--tries", 1)
+
+    def test_a_late_sync_is_found_on_another_node(self):
+        self.store(f"[ $OCTO_NODE = 1 ] || exit 0; {SAVE} {DONE}", LOSS + ' loses="write data"\n', nodes=2)
+        self.still_fails(f"[ $OCTO_NODE = 2 ] || exit 0; {SAVE} sync data .; {DONE}")
+
+    def test_a_late_sync_is_found_before_an_earlier_fault(self):
+        self.store(SAVE + DONE + "sleep 1", LOSS.replace("crash by=n1 time=5ms", "pause by=n1 time=5ms for=9ms\ncrash by=n1 time=6ms") +
+                   ' loses="write data"\n')
+        self.still_fails(f"{SAVE} sync data .; {DONE} sleep 1")
+
+    def test_another_write_does_not_hide_a_wrong_order(self):
+        """The check refuses only a file that has the second write and not the first."""
+        self.scenario(setup=": >data", node="[ -e ran ] && exit; : >ran; sync; . $OCTO_FILES/server", time="100ms",
+                      more="faults:\n  crash-at-io: on\ndisk:\n  file-system: sqlite\n",
+                      **{"check-node": "grep -q 1 data || ! grep -q 2 data"})
+        self.build(f"for n in 1 2; do echo $n | dd of=data bs=4096 seek=$n conv=notrunc status=none; done; {DONE}")
+        self.plan(LOSS + "\nfile-kept by=n1 life=1 what=write path=data nth=1 how=whole\n", "given")
+        self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+        self.build(f"for n in 1 2 3; do echo $n | dd of=data bs=4096 seek=$n conv=notrunc status=none; done; {DONE}")
+        self.verify(1, "still fails: in a try that loses other changes", "--tries", 1)
+        self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+
+    def test_power_losses_of_one_instant_move_together(self):
+        server = f"[ $OCTO_NODE = 1 ] || {{ echo 1 >data; exit; }}; {SAVE}"
+        self.store(server + DONE, LOSS + ' loses="write data"\n'
+                   'crash by=n2 time=5ms fault=power-loss down=10ms loses="write data"\n', nodes=2)
+        self.still_fails(f"{server} sync data .; {DONE}")
+
+    def test_a_change_of_the_setup_does_not_count(self):
+        self.store(": >data; sync;" + SAVE + DONE, LOSS + ' loses="write data"\n', setup="echo 0 >data")
+        self.build(DONE)
+        self.verify(4, "the node made no such change", "--tries", 1)
+
+    def test_a_failure_without_the_power_loss_is_reported(self):
+        self.store(SAVE + DONE, LOSS + ' loses="write data"\n')
+        self.build(f"echo 1 >data; sync data .; {DONE * 3} sleep 0.05; exit 1")
+        self.verify(1, "fails differently: in a try without the last power loss", "--tries", 1)
+
+    def test_a_fix_has_to_hold_on_the_other_file_systems(self):
+        """Only ext4 writes the data of a file before it replaces another."""
+        self.store(f"{SAVE} {DONE}", LOSS + ' loses="write data"\n', system="any")
+        self.build(f"echo 0 >data; sync; echo 1 >new; mv new data; sync .; echo data; {DONE}")
+        for seed in range(1, 40):
+            self.edit(r"^seed .*", f"seed {seed}")
+            if "drawn: ext4" in self.tool("octo-sim", "--replay", "a.plan").stdout:
+                break
+        else:
+            self.fail("no seed has drawn ext4")
+        self.verify(1, "still fails: in a try that loses more changes", "--tries", 1)
+        self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+        self.edit("file-system: any", "file-system: ext4")
+        self.edit("^file-system any", "file-system ext4")
+        self.verify(4, "survived 1 of 1", "--tries", 1)
+
+    def test_a_crash_at_an_operation_follows_the_names_of_a_wait(self):
+        self.store(f"[ $OCTO_NODE = 2 ] || exit 0; {DONE} {SAVE} mv data old; mv old data", LOSS.splitlines()[0] +
+                   "\ncrash-at-io by=n1 life=1 what=rename path=data nth=1 how=before down=10ms\n", nodes=2)
+        self.assertIn("\ncrash-at-io by=n2 ", (self.folder / "a.plan").read_text())
+        self.tool("octo-sim", "--replay", "a.plan", "--strict", status=1)
 
 
 if __name__ == "__main__":

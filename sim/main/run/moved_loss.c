@@ -1,10 +1,14 @@
 /* A *stretch* lasts while a named change is unsynced. Moments are alike if they have the same kind
- * of event, and follow the same kinds in their stretch. The rare ones are tried first, because the
- * plan's own tries are likely to have met a common one. */
+ * of event, and follow the same kinds in their stretch. Most tries take a rare one, because the
+ * plan's own tries are likely to have met a common one.
+ *
+ * Moments that look alike may differ, and stores to a map are not seen before their sync. So each
+ * sync and the end of each stretch is also a *spare* moment, for the tries that are left over. */
 #include "sim/main/run/moved_loss.h"
 
 #include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
+#include "sim/faults/timed.h"
 #include "sim/files/volume.h"
 #include "sim/main/run/named_losses.h"
 #include "sim/plan/tries.h"
@@ -12,7 +16,8 @@
 #include <stdlib.h>
 
 #define ITEMS_MAX    8u
-#define MOMENTS_MAX  256u
+#define MOMENTS_MAX  384u
+#define SPARES_MAX   128u
 #define TALLIES      1024u
 #define CHANGES_SEEN 256u              /* Older unsynced changes are taken to be as they were. */
 #define LONGER_NS    (2 * OCTO_SECOND) /* The scouting run lasts this much longer than the plan. */
@@ -20,23 +25,40 @@
 /* This is the last of its kind in the first stretch that has one. */
 struct moment {
     uint64_t name;
-    uint32_t items; /* So many of `loses=` have an unsynced change. 0: it has been tried. */
+    uint32_t items; /* So many of `loses=` have an unsynced change. */
     uint32_t stretches, latest_stretch;
     bool ends; /* A sync or the node's exit follows, so the stretch has gone as far as it can. */
+    bool spare, tried;
+    bool departs;    /* It is on another node than the plan's loss, or precedes an earlier fault. */
+    uint32_t first;  /* The faults and waits from this line up to the loss are dropped. */
+    uint8_t victim;  /* its name in the moved plan */
     octo_time_ns at; /* on the plan's clock */
     char trigger[PLAN_PATTERN_BYTES];
 };
 
+/* The tries take these sorts of moment in turn, so that none crowds out the others. */
+enum preference { PREFER_RARE = 1, PREFER_COMMON, PREFER_DEPARTING };
+static const enum preference turns[] = {PREFER_RARE, PREFER_COMMON, PREFER_DEPARTING, PREFER_RARE};
+
+struct stretch {
+    const struct fs_volume *volume; /* This is only compared. */
+    uint32_t unsynced;              /* It has a bit for each item. */
+    uint32_t number, syncs;
+    uint64_t kinds; /* Each kind of event in the stretch sets a bit. */
+};
+
 struct moved_loss {
     struct octo_plan given, made;
-    uint32_t first, loss; /* indexes in `given`: of the waits that lead to the loss, and of that */
+    /* These index `given`: the waits that lead to the loss, the first fault of its instant, and the
+     * loss. */
+    uint32_t first, instant, loss;
+    uint32_t victims; /* Bit n says that the plan's node n loses power in that instant. */
+    bool any_victim;  /* Those lines give names, so the loss may hit another node. */
     struct plan_loss items[ITEMS_MAX];
-    uint32_t item_count, moment_count, tried;
+    uint32_t item_count, moment_count, stretch_count, tried;
 
-    const struct fs_volume *volume; /* It has the stretch. This is only compared. */
     struct octo_world *world;
-    uint32_t unsynced, stretch; /* `unsynced` has a bit for each item. */
-    uint64_t kinds;             /* Each kind of event in the stretch sets a bit. */
+    struct stretch stretches[OCTO_SIM_NODES_MAX + 1]; /* the latest of each node */
     struct moment moments[MOMENTS_MAX];
     struct tally {
         uint64_t name; /* of a trigger and an instant */
@@ -46,9 +68,17 @@ struct moved_loss {
 
 /* ---- Moments --------------------------------------------------------------------------------- */
 
-static bool is_victim(const struct moved_loss *moved, octo_node_id id)
+/* Returns the name under which a node could lose power, or 0. */
+static uint8_t victim_name(const struct moved_loss *moved, octo_node_id id)
 {
-    return plan_node(moved->world->plan, moved->given.lines[moved->loss].key.actor) == id;
+    const uint8_t last = moved->given.lines[moved->loss].key.actor;
+
+    if (id > moved->given.options.node_count)
+        return 0;
+    const uint8_t name = plan_name_of(moved->world->plan, id);
+    if ((moved->victims >> name & 1) != 0)
+        return name;
+    return moved->any_victim && timed_name_fits(moved->world, last, id) ? last : 0;
 }
 
 static void changes_take(void *context, const struct fs_volume *volume, uint64_t first)
@@ -58,22 +88,21 @@ static void changes_take(void *context, const struct fs_volume *volume, uint64_t
     uint32_t unsynced = 0;
 
     (void)first;
-    if (!is_victim(moved, volume->host->id))
+    if (victim_name(moved, volume->host->id) == 0)
         return;
+    struct stretch *const stretch = &moved->stretches[volume->host->id];
     for (uint32_t seen = 0; change != NULL && seen < CHANGES_SEEN; change = change->older, seen++) {
         for (uint32_t i = 0; i < moved->item_count; i++) {
             if ((unsynced >> i & 1) == 0 && named_loss_matches(&moved->items[i], change))
                 unsynced |= 1u << i;
         }
     }
-    if (unsynced == 0 && volume != moved->volume)
+    if (unsynced == 0 && volume != stretch->volume)
         return;
-    if (moved->unsynced == 0) {
-        moved->stretch++;
-        moved->kinds = 0;
-    }
-    moved->volume = volume;
-    moved->unsynced = change != NULL ? moved->unsynced | unsynced : unsynced;
+    if (stretch->unsynced == 0)
+        *stretch = (struct stretch){.number = ++moved->stretch_count};
+    stretch->volume = volume;
+    stretch->unsynced = change != NULL ? stretch->unsynced | unsynced : unsynced;
 }
 
 /* All lines are of one kind, and so are files whose names differ only in digits. */
@@ -107,12 +136,12 @@ static bool trigger_of(struct moved_loss *moved, octo_time_ns now, struct node_e
     return trigger.count <= TRIGGER_COUNT_MAX;
 }
 
-/* The loss stays behind the plan's earlier faults, and within what the scenario allows. */
+/* The loss stays within what the scenario allows. */
 static bool may_lose_power(const struct moved_loss *moved, octo_node_id id)
 {
     struct octo_world *const world = moved->world;
 
-    return world->plan->faults_done == world->plan->fault_count && host_may_crash(world, id) &&
+    return !timed_awaits(world, EVENT_SERVING) && host_may_crash(world, id) &&
            (world->now >= world->swarm.faults_from_ns ||
             plan_clock(world) >= moved->given.lines[moved->loss].at_ns);
 }
@@ -123,7 +152,8 @@ static void moment_add(struct moved_loss *moved, const struct moment *added)
 
     while (one < moved->moments + moved->moment_count && one->name != added->name)
         one++;
-    if (one == moved->moments + MOMENTS_MAX)
+    if (one == moved->moments + moved->moment_count &&
+        moved->moment_count >= (added->spare ? SPARES_MAX : MOMENTS_MAX))
         return;
     moved->moment_count += one->stretches == 0;
     one->stretches += one->latest_stretch != added->latest_stretch;
@@ -137,33 +167,53 @@ static void event_take(void *context, octo_time_ns now, const struct node_event 
 {
     struct moved_loss *const moved = context;
     const enum event_kind kind = event->kind;
-    struct moment moment = {.items = (uint32_t)__builtin_popcount(moved->unsynced),
-                            .stretches = 1,
-                            .latest_stretch = moved->stretch,
-                            .ends = kind == EVENT_SYNC || kind == EVENT_EXIT};
+    const uint8_t victim = victim_name(moved, event->node);
 
     (void)leader;
     (void)number;
-    if (!is_victim(moved, event->node) || event->before != (kind == EVENT_SYNC))
+    if (victim == 0 || event->before != (kind == EVENT_SYNC))
         return;
-    moved->kinds |=
+    struct stretch *const stretch = &moved->stretches[event->node];
+    const struct octo_world_plan *const table = moved->world->plan;
+    const bool early = table->faults_done < table->fault_count;
+    struct moment moment = {.items = (uint32_t)__builtin_popcount(stretch->unsynced),
+                            .stretches = 1,
+                            .latest_stretch = stretch->number,
+                            .ends = kind == EVENT_SYNC || kind == EVENT_EXIT,
+                            .departs = early || plan_node(table, victim) != event->node,
+                            .first =
+                                early ? table->faults[table->faults_done].number : moved->first,
+                            .victim = victim,
+                            .at = table->course.plan_ns + octo_max_u64(now, table->course.run_ns) -
+                                  table->course.run_ns};
+    stretch->kinds |=
         1ull << (kind_of(event) % (64 - EVENT_KIND_COUNT) + EVENT_KIND_COUNT) | 1ull << kind;
     if ((!moment.ends && kind != EVENT_LINE && kind != EVENT_OPERATION && kind != EVENT_RENAME &&
          kind != EVENT_DELETE) ||
-        !trigger_of(moved, now, *event, moment.trigger) || moment.items == 0 ||
-        !may_lose_power(moved, event->node))
+        !trigger_of(moved, now, *event, moment.trigger) ||
+        (moment.items == 0 && kind != EVENT_SYNC) || !may_lose_power(moved, event->node))
         return;
-    moment.name = octo_mix(kind_of(event) + moved->unsynced) ^ moved->kinds;
-    moment.at = plan_clock(moved->world);
+    moment.name =
+        octo_mix(octo_mix(kind_of(event) + stretch->unsynced) + moment.departs) ^ stretch->kinds;
+    if (moment.items > 0)
+        moment_add(moved, &moment);
+    moment.spare = true;
+    moment.name = octo_mix(octo_mix(octo_mix(event->node) + stretch->number) + stretch->syncs);
+    stretch->syncs += kind == EVENT_SYNC;
     moment_add(moved, &moment);
 }
 
-static bool is_likelier(const struct moment *one, const struct moment *other)
+static bool is_likelier(const struct moment *one, const struct moment *other,
+                        enum preference prefer)
 {
+    if (one->spare != other->spare)
+        return other->spare;
     if (one->items != other->items)
         return one->items > other->items;
+    if (one->departs != other->departs)
+        return one->departs == (prefer == PREFER_DEPARTING);
     if (one->stretches != other->stretches)
-        return one->stretches < other->stretches;
+        return (one->stretches > other->stretches) == (prefer == PREFER_COMMON);
     return one->ends && !other->ends;
 }
 
@@ -191,27 +241,74 @@ static uint32_t first_wait_of(const struct octo_plan *plan, uint32_t loss)
     return first;
 }
 
-struct moved_loss *moved_loss_create(const struct octo_plan *plan)
+static bool loses_power(const struct octo_plan_line *line)
+{
+    return line->timed && !line->none && line->key.actor <= OCTO_SIM_NODES_MAX &&
+           (line->fault == OCTO_FAULT_POWER_LOSS || plan_line_has(line, VALUE_LOSES));
+}
+
+/* Returns the last power loss that names a change, or else the last one, or else plan->count. */
+static uint32_t loss_of(const struct octo_plan *plan)
+{
+    char list[PLAN_PATTERN_BYTES];
+    uint32_t last = plan->count;
+
+    for (uint32_t i = plan->count; i-- > 0;) {
+        if (!loses_power(&plan->lines[i]))
+            continue;
+        if (plan_line_text(plan->data, &plan->lines[i], VALUE_LOSES, list)[0] != '\0')
+            return i;
+        last = last == plan->count ? i : last;
+    }
+    return last;
+}
+
+static void victim_add(struct moved_loss *moved, const struct octo_plan_line *line)
+{
+    char list[PLAN_PATTERN_BYTES];
+    const char *rest = plan_line_text(moved->given.data, line, VALUE_LOSES, list);
+
+    moved->victims |= 1u << line->key.actor;
+    while (moved->item_count < ITEMS_MAX && plan_loss_take(&rest, &moved->items[moved->item_count]))
+        moved->item_count++;
+}
+
+/* Finds the lines that move with the loss, and those that are dropped. */
+static void lines_find(struct moved_loss *moved)
+{
+    const struct octo_plan_line *const lines = moved->given.lines;
+
+    for (uint32_t i = moved->loss + 1; i-- > 0;) {
+        if (!is_in_course(&lines[i]))
+            continue;
+        if (plan_line_is_wait(&lines[i]) || lines[i].at_ns != lines[moved->loss].at_ns)
+            break;
+        moved->instant = i;
+        if (loses_power(&lines[i]))
+            victim_add(moved, &lines[i]);
+    }
+    if (moved->item_count == 0)
+        moved->items[moved->item_count++] = (struct plan_loss){.word = "any", .files = "*"};
+    moved->first = first_wait_of(&moved->given, moved->instant);
+    for (uint32_t i = moved->first; i <= moved->loss; i++)
+        moved->any_victim |= plan_line_has(&lines[i], VALUE_LEADER) ||
+                             (plan_line_is_wait(&lines[i]) && lines[i].key.actor != 0);
+}
+
+struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number)
 {
     struct moved_loss *const moved = calloc(1, sizeof *moved);
-    char list[PLAN_PATTERN_BYTES];
 
     host_memory_require(moved != NULL);
     octo_assert(moved != NULL);
-    host_memory_require(plan_try_make(&moved->given, plan, 1));
-    for (moved->loss = moved->given.count; moved->loss-- > 0;) {
-        const char *rest =
-            plan_line_text(moved->given.data, &moved->given.lines[moved->loss], VALUE_LOSES, list);
-        while (moved->item_count < ITEMS_MAX &&
-               plan_loss_take(&rest, &moved->items[moved->item_count]))
-            moved->item_count++;
-        if (moved->item_count > 0) {
-            moved->first = first_wait_of(&moved->given, moved->loss);
-            return moved;
-        }
+    host_memory_require(plan_try_make(&moved->given, plan, number));
+    moved->loss = loss_of(&moved->given);
+    if (moved->loss == moved->given.count) {
+        moved_loss_free(moved);
+        return NULL;
     }
-    moved_loss_free(moved);
-    return NULL;
+    lines_find(moved);
+    return moved;
 }
 
 void moved_loss_free(struct moved_loss *moved)
@@ -221,15 +318,15 @@ void moved_loss_free(struct moved_loss *moved)
     free(moved);
 }
 
-/* Returns the plan without the loss, its waits and the later faults. */
-static struct octo_plan *beginning_make(struct moved_loss *moved)
+/* Returns the plan without its faults and waits from a line on. */
+static struct octo_plan *beginning_make(struct moved_loss *moved, uint32_t first)
 {
     struct octo_plan *const plan = &moved->made;
 
     octo_plan_free(plan);
     host_memory_require(octo_plan_copy(plan, &moved->given));
-    plan->count = moved->first;
-    for (uint32_t i = moved->first; i < moved->given.count; i++) {
+    plan->count = first;
+    for (uint32_t i = first; i < moved->given.count; i++) {
         if (!is_in_course(&plan->lines[i]))
             plan->lines[plan->count++] = plan->lines[i];
     }
@@ -243,7 +340,7 @@ static void world_take(void *context, struct octo_world *world)
 
 const struct octo_plan *moved_loss_scout(struct moved_loss *moved, struct run_survey *survey)
 {
-    struct octo_plan *const plan = beginning_make(moved);
+    struct octo_plan *const plan = beginning_make(moved, moved->first);
 
     if (plan->quiet_ns < PLAN_TIME_MAX - LONGER_NS)
         plan->quiet_ns += LONGER_NS;
@@ -260,16 +357,16 @@ static octo_time_ns time_move(octo_time_ns at, octo_time_ns from, octo_time_ns t
 
 static const struct octo_plan *plan_make(struct moved_loss *moved, const struct moment *moment)
 {
-    struct octo_plan *const plan = beginning_make(moved);
+    struct octo_plan *const plan = beginning_make(moved, moment->first);
     const struct octo_plan_line *const loss = &moved->given.lines[moved->loss];
-    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_WAIT, 0, loss->key.actor);
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_WAIT, 0, moment->victim);
 
     line.at_ns = moment->at;
     plan_line_set(&line, VALUE_FROM, moment->at);
     host_memory_require(plan_line_set_bytes(plan, &line, VALUE_TRIGGER, moment->trigger,
                                             (uint32_t)strlen(moment->trigger)) &&
                         octo_plan_add(plan, &line));
-    for (uint32_t i = moved->loss; i < moved->given.count; i++) {
+    for (uint32_t i = moved->instant; i < moved->given.count; i++) {
         line = moved->given.lines[i];
         if (!is_in_course(&line))
             continue;
@@ -277,7 +374,7 @@ static const struct octo_plan *plan_make(struct moved_loss *moved, const struct 
         if (plan_line_is_wait(&line) && plan_line_has(&line, VALUE_FROM))
             plan_line_set(&line, VALUE_FROM,
                           time_move(plan_line_from(&line), loss->at_ns, moment->at));
-        if (i == moved->loss)
+        if (i <= moved->loss)
             plan_line_unset(&line, VALUE_LEADER);
         host_memory_require(octo_plan_add(plan, &line));
     }
@@ -288,13 +385,18 @@ static const struct octo_plan *plan_make(struct moved_loss *moved, const struct 
 
 const struct octo_plan *moved_loss_next(struct moved_loss *moved)
 {
-    struct moment *best = moved->moments;
+    struct moment *const end = moved->moments + moved->moment_count;
+    const enum preference prefer = turns[moved->tried % (sizeof turns / sizeof turns[0])];
+    const struct moment *best = NULL;
 
-    for (uint32_t i = 1; i < moved->moment_count; i++)
-        best = is_likelier(&moved->moments[i], best) ? &moved->moments[i] : best;
-    if (best->items == 0 || moved->tried == MOVED_LOSS_TRIES)
+    for (const struct moment *one = moved->moments; one < end; one++) {
+        if (!one->tried && (best == NULL || is_likelier(one, best, prefer)))
+            best = one;
+    }
+    if (best == NULL)
         return NULL;
-    best->items = 0;
+    for (struct moment *one = moved->moments; one < end; one++)
+        one->tried |= one->at == best->at && strcmp(one->trigger, best->trigger) == 0;
     moved->tried++;
     return plan_make(moved, best);
 }

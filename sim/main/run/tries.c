@@ -252,32 +252,21 @@ static bool run_counts(const struct run *run, const struct octo_plan *plan, stru
 }
 
 bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machine, uint32_t number,
-                 struct sim_try *try)
+                 const struct run_survey *survey, struct sim_try *try)
 {
-    struct run *const run = run_make(plan, machine, number, NULL);
+    struct run *const run = run_make(plan, machine, number, survey);
 
     if (run == NULL)
         return false;
-    *try = (struct sim_try){.ending = TRY_MISSES};
+    *try = (struct sim_try){.ending = TRY_MISSES, .events = run->outcome.result.events};
     if (run_fails(run)) {
         try->ending = run_fails_alike(run) ? TRY_FAILS : TRY_FAILS_DIFFERENTLY;
         octo_sim_signature(&run->outcome.result.verdict, try->signature);
         (void)snprintf(try->why, sizeof try->why, "%s", run->outcome.result.verdict.why);
         memcpy(try->faults, run->outcome.result.faults, sizeof try->faults);
-    } else if (number < PLAN_TRY_WIDE && run_counts(run, plan, try)) {
+    } else if (survey == NULL && number < PLAN_TRY_WIDE && run_counts(run, plan, try)) {
         try->ending = TRY_SURVIVES;
     }
-    run_release(run);
-    return true;
-}
-
-bool sim_try_survey(const struct octo_plan *plan, const struct octo_machine *machine,
-                    const struct run_survey *survey)
-{
-    struct run *const run = run_make(plan, machine, 0, survey);
-
-    if (run == NULL)
-        return false;
     run_release(run);
     return true;
 }

@@ -21,16 +21,14 @@ struct sim_try {
     char why[TRY_WHY_BYTES]; /* it has failed or missed */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t faults[OCTO_FAULT_COUNT];
+    uint64_t events;
 };
 
-/* sim_try_run makes one try in this process. False: memory or address space is exhausted. */
-bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machine, uint32_t number,
-                 struct sim_try *try) OCTO_MUST_USE;
-
-/* sim_try_survey runs the plan itself, only for a survey. It returns false likewise. */
+/* sim_try_run makes one try in this process. With a survey, which may be NULL, the try does not
+ * count. False: memory or address space is exhausted. */
 struct run_survey;
-bool sim_try_survey(const struct octo_plan *plan, const struct octo_machine *machine,
-                    const struct run_survey *survey) OCTO_MUST_USE;
+bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machine, uint32_t number,
+                 const struct run_survey *survey, struct sim_try *try) OCTO_MUST_USE;
 
 /* sim_rate_measure makes the tries from 1 to `tries`, at most PLAN_RATE_TRIES_MAX, and gives the
  * plan its rate. The plan must be final, and have `expect`. Once *stop is set, the tries so far

@@ -16,12 +16,21 @@
 #define UNRATED_TRIES 10u
 #define PATIENCE      4u /* It makes at most so many times the tries that have to count. */
 
+/* A power loss moves to so many moments as it is, and with each kind of wider loss. Short runs are
+ * cheap, and get a multiple of both. */
+#define MOMENTS          8u
+#define WIDER_MOMENTS    2u
+#define SHORT_RUN_EVENTS 4000u
+#define SHORT_RUN_FACTOR 4u /* at most */
+
 struct verifier {
     const struct verify_request *request;
     struct verification *result;
     struct octo_plan plan;
-    const struct octo_plan *tried; /* that plan, or one whose power loss has been moved */
-    char missed[TRY_WHY_BYTES];    /* the reason of the first try that did not count */
+    const struct octo_plan *tried;  /* that plan, or one whose power loss has been moved */
+    const struct run_survey *scout; /* not NULL during a scouting run */
+    uint64_t events;                /* of the latest try */
+    char missed[TRY_WHY_BYTES];     /* the reason of the first try that did not count */
 };
 
 __attribute__((format(printf, 3, 4))) static void answer(struct verification *result,
@@ -63,7 +72,9 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
                                                                 : VERIFY_FAILS_DIFFERENTLY;
 
     result->failure = *try;
-    if (verifier->tried != &verifier->plan)
+    if (verifier->scout != NULL)
+        answer(result, given, "in a try without the last power loss");
+    else if (verifier->tried != &verifier->plan)
         answer(result, given, "in a try that moves the power loss to an unsynced change");
     else if (number == 0)
         answer(result, given, "in the plan's own run");
@@ -71,9 +82,10 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
         answer(result, given, "in try %u", number);
     else
         answer(result, given, "in a try %s",
-               number < PLAN_TRY_ANY_FILE  ? "with a wide shift"
-               : number < PLAN_TRY_RECOUNT ? "that loses more changes"
-                                           : "that waits for another match");
+               number < PLAN_TRY_ANY_FILE   ? "with a wide shift"
+               : number < PLAN_TRY_RENUMBER ? "that loses more changes"
+               : number < PLAN_TRY_RECOUNT  ? "that loses other changes"
+                                            : "that waits for another match");
     if (!known)
         failure_save(verifier, number);
 }
@@ -87,13 +99,14 @@ static bool try_make(struct verifier *verifier, uint32_t number)
 
     if (request->trying != NULL)
         request->trying(request->context, verifier->result);
-    if (!sim_try_run(verifier->tried, request->machine, number, &try)) {
+    if (!sim_try_run(verifier->tried, request->machine, number, verifier->scout, &try)) {
         answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
         return false;
     }
     const struct sim_known_run run = {plan_scenario_name(), try.faults};
     const bool known = request->known != NULL && try.signature[0] != '\0' &&
                        sim_known_lists(request->known, try.signature, &run);
+    verifier->events = try.events;
     verifier->result->tries += ordinary;
     verifier->result->survived += ordinary && try.ending == TRY_SURVIVES;
     if (try.ending == TRY_FAILS || (try.ending == TRY_FAILS_DIFFERENTLY && !known)) {
@@ -107,19 +120,22 @@ static bool try_make(struct verifier *verifier, uint32_t number)
     return true;
 }
 
-/* Returns false if one of these tries has given the answer. */
-static bool loss_move(struct verifier *verifier)
+/* Moves the power loss of a try. Returns false if that has given the answer. */
+static bool loss_move(struct verifier *verifier, uint32_t number, uint64_t moments)
 {
-    struct moved_loss *const moved = moved_loss_create(&verifier->plan);
+    if (number >= PLAN_TRY_WIDE && !plan_try_applies(&verifier->plan, number))
+        return true;
+    struct moved_loss *const moved = moved_loss_create(&verifier->plan, number);
     struct run_survey survey;
 
     if (moved == NULL)
         return true;
-    bool open =
-        sim_try_survey(moved_loss_scout(moved, &survey), verifier->request->machine, &survey);
-    if (!open)
-        answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
-    while (open && (verifier->tried = moved_loss_next(moved)) != NULL)
+    verifier->tried = moved_loss_scout(moved, &survey);
+    verifier->scout = &survey;
+    bool open = try_make(verifier, 0);
+    verifier->scout = NULL;
+    moments *= octo_min_u64(1 + SHORT_RUN_EVENTS / (verifier->events + 1), SHORT_RUN_FACTOR);
+    for (; open && moments > 0 && (verifier->tried = moved_loss_next(moved)) != NULL; moments--)
         open = try_make(verifier, 0);
     verifier->tried = &verifier->plan;
     moved_loss_free(moved);
@@ -192,7 +208,9 @@ static void tries_make(struct verifier *verifier)
         open = try_make(verifier, result->tries + 1);
     for (uint32_t number = PLAN_TRY_WIDE; open && number < PLAN_TRY_END; number++)
         open = !plan_try_applies(&verifier->plan, number) || try_make(verifier, number);
-    if (open && loss_move(verifier))
+    if (open && loss_move(verifier, 1, MOMENTS) &&
+        loss_move(verifier, PLAN_TRY_ANY_FILE, WIDER_MOMENTS) &&
+        loss_move(verifier, PLAN_TRY_ALL_LOST, WIDER_MOMENTS))
         conclude(verifier);
 }
 
