@@ -115,6 +115,8 @@ void sim_confirm_answer(const struct octo_verdict *verdict)
 
     if (number == NULL)
         return;
+    if (verdict->property == OCTO_PROPERTY_NONE && verdict->undecided)
+        _exit(0);
     octo_sim_signature(verdict, signature);
     _exit(write((int)strtol(number, NULL, 10), signature, sizeof signature) < 0);
 }

@@ -25,7 +25,7 @@ enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_
 const char *sim_repeats_warning(enum sim_repeats repeats);
 
 /* sim_confirm_asked says whether sim_confirm started this process. If so, sim_confirm_answer sends
- * it the verdict and ends the process. Otherwise sim_confirm_answer does nothing. */
+ * it the verdict, if the run has one, and ends the process. Otherwise it does nothing. */
 bool sim_confirm_asked(void);
 void sim_confirm_answer(const struct octo_verdict *verdict);
 
