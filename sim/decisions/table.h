@@ -45,7 +45,9 @@ struct plan_course {
     octo_time_ns listens_ns;               /* The run has last given up a wait then. */
     uint8_t nodes[OCTO_SIM_NODES_MAX + 1]; /* by their names in the plan */
     uint32_t matches;                      /* of the next line's trigger */
-    uint32_t missed; /* 1 more than the index in `faults` of the first wait in vain, or 0 */
+    uint32_t missed;  /* 1 more than the index in `faults` of the first wait in vain, or 0 */
+    uint16_t crashed; /* Bit n says that a timed line has crashed node n. */
+    uint8_t exceeded; /* Timed lines have exceeded these limits (enum timed_limit). */
 };
 
 struct octo_world_plan {

@@ -230,6 +230,40 @@ static void wait_expire(struct octo_world *world, const struct plan_entry *entry
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
+static bool is_crash_target(const struct octo_world *world, octo_node_id id)
+{
+    const enum octo_sim_target target = world->options.tuning.crash_target;
+
+    if (target == OCTO_SIM_TARGET_LEADER || target == OCTO_SIM_TARGET_FOLLOWER)
+        return (id == host_leader(world)) == (target == OCTO_SIM_TARGET_LEADER);
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        if (other != id && (world->plan->course.crashed >> other & 1) != 0 &&
+            (target == OCTO_SIM_TARGET_SAME ||
+             (target == OCTO_SIM_TARGET_TURN && !world->hosts[other].up)))
+            return false;
+    }
+    return true;
+}
+
+/* The kinds `majority-crash` and `crash-at-io` ignore such a target. */
+uint8_t timed_limits_exceeded(const struct octo_world *world, const struct octo_plan_line *line,
+                              octo_node_id id)
+{
+    const struct octo_sim_tuning *const tuning = &world->options.tuning;
+    const bool targeted =
+        line->key.purpose == OCTO_DECIDE_CRASH && !plan_line_has(line, VALUE_MAJORITY) &&
+        !(line->fault == OCTO_FAULT_POWER_LOSS && world->swarm.on[OCTO_FAULT_CRASH_AT_IO]);
+    uint8_t limits = 0;
+
+    if (tuning_has(tuning, OCTO_TUNE_FAULTS_FROM) && world->now < world->swarm.faults_from_ns)
+        limits |= LIMIT_FROM;
+    if (tuning_has(tuning, OCTO_TUNE_FAULTS_TO) && world->now >= world->swarm.faults_to_ns)
+        limits |= LIMIT_TO;
+    if (targeted && !is_crash_target(world, id))
+        limits |= LIMIT_CRASH_TARGET;
+    return limits;
+}
+
 /* Returns whether the line had an effect. */
 static bool timed_inject(struct octo_world *world, const struct plan_entry *entry)
 {
@@ -249,6 +283,9 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
     if (!follows && plan_line_has(line, VALUE_LEADER) &&
         plan_line_value(line, VALUE_LEADER) != leader)
         plan_stale(world, entry, leader == 0 ? "there is no leader" : "the leader is n%u", leader);
+    world->plan->course.exceeded |= timed_limits_exceeded(world, line, line->key.actor);
+    if (line->key.purpose == OCTO_DECIDE_CRASH && line->key.actor <= OCTO_SIM_NODES_MAX)
+        world->plan->course.crashed |= (uint16_t)(1u << line->key.actor);
     world->schedule.injected = false;
     if (line->key.actor > world->options.node_count && line->key.actor < OCTO_ACTOR_CLIENT) {
         plan_stale(world, entry, "the cluster has no such node");

@@ -21,6 +21,12 @@ bool timed_is_due(const struct octo_world *world);
 /* timed_name_fits says whether a node may get a name: they have the same role and targets. */
 bool timed_name_fits(const struct octo_world *world, uint64_t name, octo_node_id id);
 
+/* A line takes place even where the scenario's `schedule` allows seeds no such fault. */
+enum timed_limit { LIMIT_FROM = 1u << 0, LIMIT_TO = 1u << 1, LIMIT_CRASH_TARGET = 1u << 2 };
+/* timed_limits_exceeded returns those that a line would exceed now, on a node of the run. */
+uint8_t timed_limits_exceeded(const struct octo_world *world, const struct octo_plan_line *line,
+                              octo_node_id id);
+
 /* timed_awaits says whether the next line waits for this kind of event. */
 bool timed_awaits(const struct octo_world *world, enum event_kind kind);
 /* timed_listen returns whether an event has ended a wait. `rank` is as for trigger_matches. It may

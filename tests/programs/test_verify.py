@@ -154,7 +154,7 @@ class Verify(Plans):
                           f'crash by=n1 time=5ms fault=power-loss down=10ms loses="{loses}"\n', "given")
                 self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
                 build("a" if loses.endswith("old") else "c")
-                self.verify(1, "still fails: in a try that moves the power loss", "--tries", 1)
+                self.verify(1, "still fails: in a try that moves the last crash", "--tries", 1)
                 self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
                 build("c", "sync")
                 self.verify(4, f'"{loses}", but the node made no such change .*; none of 1 tries counted', "--tries", 1)
@@ -345,10 +345,10 @@ class Verify(Plans):
 
 
 class WrongFixes(Plans):
-    def store(self, server, lines, system="posix", **keys):
+    def store(self, server, lines, system="posix", more="faults:\n  crash-at-io: on\n", **keys):
         """Records a failure of a store that runs once, and prints the names of the files that it has saved."""
         self.scenario(node="[ -e ran ] && exit; : >ran; sync; . $OCTO_FILES/server", time="100ms",
-                      more=f"faults:\n  crash-at-io: on\ndisk:\n  file-system: {system}\n",
+                      more=f"{more}disk:\n  file-system: {system}\n",
                       **{"check-node": "while read name; do case $name in data*|log) [ -s $name ] || exit 1; esac; done"}, **keys)
         self.build(server)
         self.plan(lines, "given")
@@ -356,7 +356,7 @@ class WrongFixes(Plans):
 
     def still_fails(self, server):
         self.build(server)
-        self.verify(1, "still fails: in a try that moves the power loss", "--tries", 1)
+        self.verify(1, "still fails: in a try that moves the last crash", "--tries", 1)
         self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
 
     def test_a_late_sync_is_found_among_harmless_moments(self):
@@ -418,7 +418,7 @@ class WrongFixes(Plans):
     def test_a_failure_without_the_power_loss_is_reported(self):
         self.store(SAVE + DONE, LOSS + ' loses="write data"\n')
         self.build(f"echo 1 >data; sync data .; {DONE * 3} sleep 0.05; exit 1")
-        self.verify(1, "fails differently: in a try without the last power loss", "--tries", 1)
+        self.verify(1, "fails differently: in a try without the last crash", "--tries", 1)
 
     def test_a_fix_has_to_hold_on_the_other_file_systems(self):
         """Only ext4 writes the data of a file before it replaces another."""
@@ -435,6 +435,60 @@ class WrongFixes(Plans):
         self.edit("file-system: any", "file-system: ext4")
         self.edit("^file-system any", "file-system ext4")
         self.verify(4, "survived 1 of 1", "--tries", 1)
+
+    def test_a_crash_at_an_operation_moves(self):
+        self.store(f"{SAVE} mkdir end", "crash-at-io by=n1 life=1 what=mkdir path=end nth=1 how=before down=10ms\n")
+        self.still_fails(f"{SAVE} sync data .; mkdir end")
+
+    def test_a_step_moves_but_a_program_may_rely_on_it(self):
+        self.scenario(nodes=2, node="[ -e ran ] || { : >ran; . $OCTO_FILES/server; }; [ ! -s busy ]", time="100ms",
+                      more="steps:\n  - at 50ms restart all\n", **{"check-node": ":"})
+        self.build("echo 1 >busy; exec sleep 1")
+        self.minimize("step of=1\n")
+        self.build("echo 1 >busy; : >busy")
+        self.verify(4, "cannot tell: the failure returns if step 1 (?s:.*) --replay a.plan.failed")
+        self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+        self.build("sleep 0.07; echo octo: violated restarted")
+        self.verify(0, "fixed: .* now\n")
+
+    def test_an_undecided_replay_confirms_nothing(self):
+        self.scenario(client="echo 0 :ok :read nil", clients=1)
+        (self.folder / "test.yaml").rename(self.folder / "undecided.yaml")
+        self.assertEqual(self.run_seed(scenario="undecided.yaml")["verdict"], "undecided")
+        (self.folder / "octo-sim").write_text(f"#!/bin/sh\nexec {TOOLS}/octo-sim --scenario undecided.yaml --seed 1\n")
+        (self.folder / "octo-sim").chmod(0o755)
+        self.scenario(node="echo octo: violated tidy", check=":")
+        done = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1, status=1,
+                         env={"PATH": f"{self.folder}:/usr/bin:/bin"})
+        self.assertIn("gives no verdict", done.stdout)
+
+    def test_a_crash_that_loses_nothing_moves_between_two_changes(self):
+        for line in LOSS.replace("power-loss", "kill"), LOSS + ' loses=""':
+            with self.subTest(line):
+                self.store("echo data; { echo done >&3; echo 2; } 3>&1 >data", line + "\n", setup="echo 1 >data")
+                self.still_fails(f"echo data; echo 2 >data; sync; {DONE}")
+
+    def test_a_sync_before_any_change_is_a_moment(self):
+        self.scenario(node=f"echo busy; sync .; {DONE}", time="100ms",
+                      **{"check-node": 'while read line; do last=$line; done; [ "$last" != busy ]'})
+        self.plan(LOSS + "\n")
+        self.verify(1, "in a try that moves the last crash", "--tries", 1)
+
+    def test_no_variant_fails_after_the_faults_have_to_end(self):
+        self.store(SAVE + DONE, LOSS.replace("5ms fault", "6ms fault") + ' loses="write data"\n', more="schedule:\n  to: 50ms\n")
+        self.build(f"{DONE} sleep 0.06; {SAVE} {DONE}")
+        self.verify(4, "the node made no such change", "--tries", 1)
+
+    def test_no_variant_fails_outside_the_crash_target(self):
+        """Only n1, the leader, does not sync."""
+        earlier = 'wait time=1ms trigger="when any node leads"\ncrash by=n3 time=1ms fault=kill down=20ms\n'
+        for target, first in ("follower", ""), ("turn", earlier):
+            with self.subTest(target):
+                server = f"case $OCTO_NODE in 1) echo elected; sleep 0.005; {SAVE} sync;; 2) sleep 0.05; %s {DONE}; esac"
+                self.store(server % SAVE, first + LOSS.replace("n1", "n2").replace("5ms", "50ms") + ' loses="write data"\n',
+                           more=f"schedule:\n  crash-target: {target}\n", nodes=3, leader="elected")
+                self.build(server % "echo 1 >data; sync;")
+                self.verify(4, "survived 1 of 1", "--tries", 1)
 
     def test_a_crash_at_an_operation_follows_the_names_of_a_wait(self):
         self.store(f"[ $OCTO_NODE = 2 ] || exit 0; {DONE} {SAVE} mv data old; mv old data", LOSS.splitlines()[0] +

@@ -3,7 +3,10 @@
  * plan's own tries are likely to have met a common one.
  *
  * Moments that look alike may differ, and stores to a map are not seen before their sync. So each
- * sync and the end of each stretch is also a *spare* moment, for the tries that are left over. */
+ * sync and the end of each stretch is also a *spare* moment, for the tries that are left over.
+ *
+ * A crash that loses nothing, such as a kill, harms between two changes. So each event is a stretch
+ * of its own for it, and moments are alike if their last two events are. */
 #include "sim/main/run/moved_loss.h"
 
 #include "sim/base/host_memory.h"
@@ -12,6 +15,9 @@
 #include "sim/files/volume.h"
 #include "sim/main/run/named_losses.h"
 #include "sim/plan/tries.h"
+#include "sim/programs/faults/injector.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/settings.h"
 
 #include <stdlib.h>
 
@@ -25,7 +31,7 @@
 /* This is the last of its kind in the first stretch that has one. */
 struct moment {
     uint64_t name;
-    uint32_t items; /* So many of `loses=` have an unsynced change. */
+    uint32_t items; /* So many of `loses=` have an unsynced change; for a kill, 1 after a change. */
     uint32_t stretches, latest_stretch;
     bool ends; /* A sync or the node's exit follows, so the stretch has gone as far as it can. */
     bool spare, tried;
@@ -45,6 +51,7 @@ struct stretch {
     uint32_t unsynced;              /* It has a bit for each item. */
     uint32_t number, syncs;
     uint64_t kinds; /* Each kind of event in the stretch sets a bit. */
+    uint64_t latest_kind;
 };
 
 struct moved_loss {
@@ -52,10 +59,14 @@ struct moved_loss {
     /* These index `given`: the waits that lead to the loss, the first fault of its instant, and the
      * loss. */
     uint32_t first, instant, loss;
-    uint32_t victims; /* Bit n says that the plan's node n loses power in that instant. */
-    bool any_victim;  /* Those lines give names, so the loss may hit another node. */
+    uint32_t victims;    /* Bit n says that the plan's node n loses power in that instant. */
+    uint32_t others;     /* The loss may hit one of these nodes instead. */
+    uint32_t step, rank; /* It is this step, from 1, for OCTO_SIM_LEADER or _FOLLOWER; or 0. */
+    bool untimed;        /* The plan does not say when it came. */
+    uint8_t waived;
     struct plan_loss items[ITEMS_MAX];
-    uint32_t item_count, moment_count, stretch_count, tried;
+    uint32_t item_count; /* 0: the crash loses nothing */
+    uint32_t moment_count, stretch_count, tried;
 
     struct octo_world *world;
     struct stretch stretches[OCTO_SIM_NODES_MAX + 1]; /* the latest of each node */
@@ -78,7 +89,7 @@ static uint8_t victim_name(const struct moved_loss *moved, octo_node_id id)
     const uint8_t name = plan_name_of(moved->world->plan, id);
     if ((moved->victims >> name & 1) != 0)
         return name;
-    return moved->any_victim && timed_name_fits(moved->world, last, id) ? last : 0;
+    return (moved->others >> id & 1) != 0 && timed_name_fits(moved->world, last, id) ? last : 0;
 }
 
 static void changes_take(void *context, const struct fs_volume *volume, uint64_t first)
@@ -136,14 +147,22 @@ static bool trigger_of(struct moved_loss *moved, octo_time_ns now, struct node_e
     return trigger.count <= TRIGGER_COUNT_MAX;
 }
 
-/* The loss stays within what the scenario allows. */
-static bool may_lose_power(const struct moved_loss *moved, octo_node_id id)
+/* The loss stays within what the scenario allows, or what the plan has done anyway. */
+static bool may_lose_power(const struct moved_loss *moved, octo_node_id id, octo_node_id leader)
 {
-    struct octo_world *const world = moved->world;
+    const struct octo_world *const world = moved->world;
+    const struct octo_plan_line *const loss = &moved->given.lines[moved->loss];
+    const octo_time_ns from = world->swarm.faults_from_ns;
 
-    return !timed_awaits(world, EVENT_SERVING) && host_may_crash(world, id) &&
-           (world->now >= world->swarm.faults_from_ns ||
-            plan_clock(world) >= moved->given.lines[moved->loss].at_ns);
+    if (timed_awaits(world, EVENT_SERVING) || !host_may_crash(world, id) ||
+        moved->rank == (id == leader ? OCTO_SIM_FOLLOWER : OCTO_SIM_LEADER) ||
+        (moved->step == 0 && (timed_limits_exceeded(world, loss, id) & ~moved->waived) != 0))
+        return false;
+    const bool started = from < world->swarm.faults_to_ns; /* They are equal during the start. */
+    if (moved->untimed)
+        return world->now >= from || (started && moved->step != 0);
+    return world->now >= from || plan_clock(world) >= loss->at_ns ||
+           (started && plan_shifted(world->plan, loss->at_ns) < from);
 }
 
 static void moment_add(struct moved_loss *moved, const struct moment *added)
@@ -156,10 +175,35 @@ static void moment_add(struct moved_loss *moved, const struct moment *added)
         moved->moment_count >= (added->spare ? SPARES_MAX : MOMENTS_MAX))
         return;
     moved->moment_count += one->stretches == 0;
-    one->stretches += one->latest_stretch != added->latest_stretch;
+    one->stretches += one->stretches == 0 || one->latest_stretch != added->latest_stretch;
     one->latest_stretch = added->latest_stretch;
     if (one->stretches == 1)
         *one = *added;
+}
+
+static bool changes_file(enum event_kind kind)
+{
+    return kind == EVENT_WRITE || kind == EVENT_CREATE || kind == EVENT_RENAME ||
+           kind == EVENT_DELETE;
+}
+
+/* Adds an event to its stretch, and returns whether it is a moment. */
+static bool stretch_extend(struct moved_loss *moved, struct stretch *stretch,
+                           const struct node_event *event)
+{
+    const enum event_kind kind = event->kind;
+
+    if (moved->item_count == 0) {
+        *stretch = (struct stretch){.unsynced = changes_file(kind),
+                                    .number = ++moved->stretch_count,
+                                    .kinds = stretch->latest_kind,
+                                    .latest_kind = kind_of(event)};
+        return changes_file(kind) || kind == EVENT_LINE || kind == EVENT_OPERATION;
+    }
+    stretch->kinds |=
+        1ull << (kind_of(event) % (64 - EVENT_KIND_COUNT) + EVENT_KIND_COUNT) | 1ull << kind;
+    return kind == EVENT_SYNC || kind == EVENT_EXIT || kind == EVENT_LINE ||
+           kind == EVENT_OPERATION || kind == EVENT_RENAME || kind == EVENT_DELETE;
 }
 
 static void event_take(void *context, octo_time_ns now, const struct node_event *event,
@@ -169,11 +213,12 @@ static void event_take(void *context, octo_time_ns now, const struct node_event 
     const enum event_kind kind = event->kind;
     const uint8_t victim = victim_name(moved, event->node);
 
-    (void)leader;
     (void)number;
     if (victim == 0 || event->before != (kind == EVENT_SYNC))
         return;
     struct stretch *const stretch = &moved->stretches[event->node];
+    if (!stretch_extend(moved, stretch, event))
+        return;
     const struct octo_world_plan *const table = moved->world->plan;
     const bool early = table->faults_done < table->fault_count;
     struct moment moment = {.items = (uint32_t)__builtin_popcount(stretch->unsynced),
@@ -186,16 +231,13 @@ static void event_take(void *context, octo_time_ns now, const struct node_event 
                             .victim = victim,
                             .at = table->course.plan_ns + octo_max_u64(now, table->course.run_ns) -
                                   table->course.run_ns};
-    stretch->kinds |=
-        1ull << (kind_of(event) % (64 - EVENT_KIND_COUNT) + EVENT_KIND_COUNT) | 1ull << kind;
-    if ((!moment.ends && kind != EVENT_LINE && kind != EVENT_OPERATION && kind != EVENT_RENAME &&
-         kind != EVENT_DELETE) ||
-        !trigger_of(moved, now, *event, moment.trigger) ||
-        (moment.items == 0 && kind != EVENT_SYNC) || !may_lose_power(moved, event->node))
+    const bool exposed = moment.items > 0 || moved->item_count == 0;
+    if (!trigger_of(moved, now, *event, moment.trigger) || (!exposed && kind != EVENT_SYNC) ||
+        !may_lose_power(moved, event->node, leader))
         return;
     moment.name =
         octo_mix(octo_mix(kind_of(event) + stretch->unsynced) + moment.departs) ^ stretch->kinds;
-    if (moment.items > 0)
+    if (exposed)
         moment_add(moved, &moment);
     moment.spare = true;
     moment.name = octo_mix(octo_mix(octo_mix(event->node) + stretch->number) + stretch->syncs);
@@ -241,26 +283,105 @@ static uint32_t first_wait_of(const struct octo_plan *plan, uint32_t loss)
     return first;
 }
 
-static bool loses_power(const struct octo_plan_line *line)
+/* Returns the kind of crash that a line stands for, or OCTO_FAULT_COUNT. */
+static enum octo_fault crash_of(const struct octo_plan *plan, const struct octo_plan_line *line)
 {
-    return line->timed && !line->none && line->key.actor <= OCTO_SIM_NODES_MAX &&
-           (line->fault == OCTO_FAULT_POWER_LOSS || plan_line_has(line, VALUE_LOSES));
+    const struct octo_key *const key = &line->key;
+
+    if (line->none || key->actor > plan->options.node_count)
+        return OCTO_FAULT_COUNT;
+    if (key->purpose == OCTO_DECIDE_CRASH && line->timed)
+        return (enum octo_fault)line->fault;
+    if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
+        return OCTO_FAULT_POWER_LOSS;
+    if (key->purpose != OCTO_DECIDE_STEP || key->identity[0] - 1 >= plan->options.tuning.step_count)
+        return OCTO_FAULT_COUNT;
+    const uint8_t action = plan->options.tuning.steps[key->identity[0] - 1].action;
+    return action == OCTO_SIM_POWER_LOSS                           ? OCTO_FAULT_POWER_LOSS
+           : action == OCTO_SIM_TERMINATE                          ? OCTO_FAULT_TERMINATE
+           : action == OCTO_SIM_STOP || action == OCTO_SIM_RESTART ? OCTO_FAULT_KILL
+                                                                   : OCTO_FAULT_COUNT;
 }
 
-/* Returns the last power loss that names a change, or else the last one, or else plan->count. */
+/* Returns the last power loss that names a change, or else the last one, or else the last crash, or
+ * else plan->count. */
 static uint32_t loss_of(const struct octo_plan *plan)
 {
     char list[PLAN_PATTERN_BYTES];
-    uint32_t last = plan->count;
+    uint32_t last = plan->count, best = 0;
 
     for (uint32_t i = plan->count; i-- > 0;) {
-        if (!loses_power(&plan->lines[i]))
-            continue;
-        if (plan_line_text(plan->data, &plan->lines[i], VALUE_LOSES, list)[0] != '\0')
-            return i;
-        last = last == plan->count ? i : last;
+        const enum octo_fault kind = crash_of(plan, &plan->lines[i]);
+        const bool names =
+            plan_line_text(plan->data, &plan->lines[i], VALUE_LOSES, list)[0] != '\0';
+        const uint32_t weight = kind != OCTO_FAULT_POWER_LOSS ? 1 : names ? 3 : 2;
+        if (kind != OCTO_FAULT_COUNT && weight > best) {
+            best = weight;
+            last = i;
+        }
     }
     return last;
+}
+
+/* Returns the nodes that the step crashes, and sets their downtime. Where the run chooses a node,
+ * one stands for all that it could choose. */
+static uint32_t step_take(struct moved_loss *moved, const struct octo_plan *recorded,
+                          struct octo_plan_line *crash)
+{
+    const struct octo_sim_options *const options = &moved->given.options;
+    const struct octo_sim_step *const step = &options->tuning.steps[moved->step - 1];
+    const struct trigger *const trigger =
+        &programs_of(options)->cluster.steps[moved->step - 1].trigger;
+    const bool it = (step->whom & STEP_IT) != 0;
+    uint32_t nodes = 0;
+
+    for (octo_node_id id = 1; id <= options->node_count; id++)
+        nodes |= (step->whom & (OCTO_SIM_NODE(id) | OCTO_SIM_ALL)) != 0 ? 1u << id : 0;
+    if (step->until != 0)
+        plan_line_set(crash, VALUE_DOWN, octo_min_u64(step->until - step->at, PLAN_DURATION_MAX));
+    moved->rank = it ? trigger->rank : step->whom & (OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER);
+    moved->others = moved->rank != 0 ? UINT32_MAX : it ? trigger->nodes : 0;
+    uint32_t chosen = moved->others & ((2u << options->node_count) - 2) & ~nodes;
+    for (uint32_t i = 0; i < recorded->count; i++) {
+        const struct octo_plan_line *const line = &recorded->lines[i];
+        if (line->key.purpose == OCTO_DECIDE_STEP && line->key.identity[0] == moved->step &&
+            plan_line_has(line, VALUE_NODES))
+            chosen &= (uint32_t)plan_line_value(line, VALUE_NODES);
+    }
+    return chosen != 0 ? nodes | 1u << __builtin_ctz(chosen) : nodes;
+}
+
+/* Replaces a line `crash-at-io` or `step` by a timed line for each of its nodes. */
+static void loss_time(struct moved_loss *moved, const struct octo_plan *recorded)
+{
+    struct octo_plan *const plan = &moved->given;
+    const struct octo_plan_line given = plan->lines[moved->loss];
+    struct octo_plan_line crash = plan_timed_line(OCTO_DECIDE_CRASH, crash_of(plan, &given), 0);
+    uint32_t nodes = 1u << given.key.actor;
+
+    for (uint32_t i = 0; i < moved->loss; i++) {
+        if (is_in_course(&plan->lines[i]))
+            crash.at_ns = octo_max_u64(crash.at_ns, plan->lines[i].at_ns + 1);
+    }
+    plan_line_set(&crash, VALUE_DOWN,
+                  plan_line_has(&given, VALUE_DOWN) ? plan_line_value(&given, VALUE_DOWN)
+                                                    : FAULT_RESTART_NS);
+    plan_outage_limit(plan, &crash, plan_line_has(&given, VALUE_DOWN) ? &given : NULL);
+    moved->others = UINT32_MAX;
+    if (given.key.purpose == OCTO_DECIDE_STEP) {
+        moved->step = (uint32_t)given.key.identity[0];
+        nodes = step_take(moved, recorded, &crash);
+    }
+    plan->lines[moved->loss] = crash;
+    for (; nodes != 0; nodes &= nodes - 1) {
+        if (crash.key.actor != 0) {
+            host_memory_require(octo_plan_add(plan, &crash));
+            struct octo_plan_line *const next = &plan->lines[++moved->loss];
+            memmove(next + 1, next, (plan->count - 1 - moved->loss) * sizeof *next);
+        }
+        crash.key.actor = (uint8_t)__builtin_ctz(nodes);
+        plan->lines[moved->loss] = crash;
+    }
 }
 
 static void victim_add(struct moved_loss *moved, const struct octo_plan_line *line)
@@ -284,18 +405,21 @@ static void lines_find(struct moved_loss *moved)
         if (plan_line_is_wait(&lines[i]) || lines[i].at_ns != lines[moved->loss].at_ns)
             break;
         moved->instant = i;
-        if (loses_power(&lines[i]))
+        if (crash_of(&moved->given, &lines[i]) == lines[moved->loss].fault)
             victim_add(moved, &lines[i]);
     }
-    if (moved->item_count == 0)
+    if (moved->item_count == 0 && lines[moved->loss].fault == OCTO_FAULT_POWER_LOSS &&
+        !plan_line_has(&lines[moved->loss], VALUE_LOSES))
         moved->items[moved->item_count++] = (struct plan_loss){.word = "any", .files = "*"};
     moved->first = first_wait_of(&moved->given, moved->instant);
-    for (uint32_t i = moved->first; i <= moved->loss; i++)
-        moved->any_victim |= plan_line_has(&lines[i], VALUE_LEADER) ||
-                             (plan_line_is_wait(&lines[i]) && lines[i].key.actor != 0);
+    for (uint32_t i = moved->first; i <= moved->loss && moved->step == 0; i++) {
+        if (plan_line_has(&lines[i], VALUE_LEADER) ||
+            (plan_line_is_wait(&lines[i]) && lines[i].key.actor != 0))
+            moved->others = UINT32_MAX;
+    }
 }
 
-struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number)
+struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number, uint8_t waived)
 {
     struct moved_loss *const moved = calloc(1, sizeof *moved);
 
@@ -307,8 +431,17 @@ struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t numb
         moved_loss_free(moved);
         return NULL;
     }
+    moved->waived = waived;
+    moved->untimed = !moved->given.lines[moved->loss].timed;
+    if (moved->untimed)
+        loss_time(moved, plan);
     lines_find(moved);
     return moved;
+}
+
+uint32_t moved_loss_step(const struct moved_loss *moved)
+{
+    return moved->step;
 }
 
 void moved_loss_free(struct moved_loss *moved)

@@ -1,6 +1,6 @@
-/* Moves the last timed power loss, with the other faults of its instant, to moments at which
- * today's programs have its changes unsynced. A *scouting* run without that loss lists the moments.
- * Private to sim/main/. */
+/* Moves the last power loss, with the other faults of its instant, to moments at which today's
+ * programs have its changes unsynced. In a plan without one, the last other crash takes its place.
+ * A *scouting* run without that loss lists the moments. Private to sim/main/. */
 #ifndef OCTO_SIM_MAIN_RUN_MOVED_LOSS_H
 #define OCTO_SIM_MAIN_RUN_MOVED_LOSS_H
 
@@ -9,9 +9,14 @@
 
 struct moved_loss;
 
-/* moved_loss_create starts from a try of the plan. It returns NULL if that has no such line. */
-struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number) OCTO_MUST_USE;
+/* moved_loss_create starts from a try of the plan. It returns NULL if that has no crash. The loss
+ * may exceed the limits in `waived` (enum timed_limit). */
+struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number,
+                                     uint8_t waived) OCTO_MUST_USE;
 void moved_loss_free(struct moved_loss *moved);
+
+/* moved_loss_step returns the step of the scenario that is moved, from 1, or 0 if it is none. */
+uint32_t moved_loss_step(const struct moved_loss *moved);
 
 /* moved_loss_scout returns the plan of the scouting run, and sets the survey that it needs. After
  * that run, moved_loss_next returns a plan for each moment, the likeliest first, and then

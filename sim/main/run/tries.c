@@ -258,7 +258,9 @@ bool sim_try_run(const struct octo_plan *plan, const struct octo_machine *machin
 
     if (run == NULL)
         return false;
-    *try = (struct sim_try){.ending = TRY_MISSES, .events = run->outcome.result.events};
+    *try = (struct sim_try){.ending = TRY_MISSES,
+                            .events = run->outcome.result.events,
+                            .exceeded = run->world->plan->course.exceeded};
     if (run_fails(run)) {
         try->ending = run_fails_alike(run) ? TRY_FAILS : TRY_FAILS_DIFFERENTLY;
         octo_sim_signature(&run->outcome.result.verdict, try->signature);

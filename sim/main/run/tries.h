@@ -22,6 +22,7 @@ struct sim_try {
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t faults[OCTO_FAULT_COUNT];
     uint64_t events;
+    uint8_t exceeded; /* limits of the scenario (enum timed_limit) */
 };
 
 /* sim_try_run makes one try in this process. With a survey, which may be NULL, the try does not

@@ -1,5 +1,5 @@
-/* The plan's own run comes first, then its tries, the wide ones, and last those that move a power
- * loss. Any of them can show a failure. Only the ordinary tries can show a fix, because the rate
+/* The plan's own run comes first, then its tries, the wide ones, and last those that move a
+ * crash. Any of them can show a failure. Only the ordinary tries can show a fix, because the rate
  * was measured with those. */
 #include "sim/main/run/verify.h"
 
@@ -16,7 +16,7 @@
 #define UNRATED_TRIES 10u
 #define PATIENCE      4u /* It makes at most so many times the tries that have to count. */
 
-/* A power loss moves to so many moments as it is, and with each kind of wider loss. Short runs are
+/* A crash moves to so many moments as it is, and with each kind of wider loss. Short runs are
  * cheap, and get a multiple of both. */
 #define MOMENTS          8u
 #define WIDER_MOMENTS    2u
@@ -27,8 +27,11 @@ struct verifier {
     const struct verify_request *request;
     struct verification *result;
     struct octo_plan plan;
-    const struct octo_plan *tried;  /* that plan, or one whose power loss has been moved */
+    const struct octo_plan *tried;  /* that plan, or one whose crash has been moved */
     const struct run_survey *scout; /* not NULL during a scouting run */
+    uint32_t step;                  /* `tried` moves this step of the scenario, from 1, or 0 */
+    uint8_t waived;                 /* The plan's own run exceeds these limits of the scenario. */
+    bool crashes, moved;            /* The plan has a crash, and a try has moved it. */
     uint64_t events;                /* of the latest try */
     char missed[TRY_WHY_BYTES];     /* the reason of the first try that did not count */
 };
@@ -72,10 +75,14 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
                                                                 : VERIFY_FAILS_DIFFERENTLY;
 
     result->failure = *try;
-    if (verifier->scout != NULL)
-        answer(result, given, "in a try without the last power loss");
+    if (verifier->step != 0)
+        answer(result, known ? VERIFY_KNOWN : VERIFY_CANNOT_TELL,
+               "the failure returns if step %u comes at another moment than the scenario says",
+               verifier->step);
+    else if (verifier->scout != NULL)
+        answer(result, given, "in a try without the last crash");
     else if (verifier->tried != &verifier->plan)
-        answer(result, given, "in a try that moves the power loss to an unsynced change");
+        answer(result, given, "in a try that moves the last crash");
     else if (number == 0)
         answer(result, given, "in the plan's own run");
     else if (number < PLAN_TRY_WIDE)
@@ -88,6 +95,16 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
                                             : "that waits for another match");
     if (!known)
         failure_save(verifier, number);
+}
+
+/* A correct program may rely on the scenario's limits. It may rely on its steps too, so with a
+ * moved one only the plan's own failure is worth a report. */
+static bool is_excused(const struct verifier *verifier, const struct sim_try *try, uint32_t number)
+{
+    if (verifier->step != 0)
+        return try->ending != TRY_FAILS || verifier->scout != NULL;
+    return (number >= PLAN_TRY_WIDE || verifier->tried != &verifier->plan) &&
+           (try->exceeded & ~verifier->waived) != 0;
 }
 
 /* Returns false if the try has given the answer. */
@@ -107,6 +124,10 @@ static bool try_make(struct verifier *verifier, uint32_t number)
     const bool known = request->known != NULL && try.signature[0] != '\0' &&
                        sim_known_lists(request->known, try.signature, &run);
     verifier->events = try.events;
+    if (number == 0 && verifier->tried == &verifier->plan)
+        verifier->waived = try.exceeded;
+    if (is_excused(verifier, &try, number))
+        return true;
     verifier->result->tries += ordinary;
     verifier->result->survived += ordinary && try.ending == TRY_SURVIVES;
     if (try.ending == TRY_FAILS || (try.ending == TRY_FAILS_DIFFERENTLY && !known)) {
@@ -120,23 +141,34 @@ static bool try_make(struct verifier *verifier, uint32_t number)
     return true;
 }
 
-/* Moves the power loss of a try. Returns false if that has given the answer. */
+/* Moves the crash of a try. Returns false if that has given the answer. */
 static bool loss_move(struct verifier *verifier, uint32_t number, uint64_t moments)
 {
     if (number >= PLAN_TRY_WIDE && !plan_try_applies(&verifier->plan, number))
         return true;
-    struct moved_loss *const moved = moved_loss_create(&verifier->plan, number);
+    struct moved_loss *const moved = moved_loss_create(&verifier->plan, number, verifier->waived);
+    const struct verification *const result = verifier->result;
     struct run_survey survey;
 
     if (moved == NULL)
         return true;
+    /* A moved step can only turn `fixed` into `cannot tell`. */
+    if (moved_loss_step(moved) != 0 && (result->needed == 0 || result->survived < result->needed)) {
+        moved_loss_free(moved);
+        return true;
+    }
     verifier->tried = moved_loss_scout(moved, &survey);
     verifier->scout = &survey;
+    verifier->step = moved_loss_step(moved);
+    verifier->crashes = true;
     bool open = try_make(verifier, 0);
     verifier->scout = NULL;
     moments *= octo_min_u64(1 + SHORT_RUN_EVENTS / (verifier->events + 1), SHORT_RUN_FACTOR);
-    for (; open && moments > 0 && (verifier->tried = moved_loss_next(moved)) != NULL; moments--)
+    for (; open && moments > 0 && (verifier->tried = moved_loss_next(moved)) != NULL; moments--) {
+        verifier->moved = true;
         open = try_make(verifier, 0);
+    }
+    verifier->step = 0;
     verifier->tried = &verifier->plan;
     moved_loss_free(moved);
     return open;
@@ -186,9 +218,12 @@ static void conclude(const struct verifier *verifier)
                verifier->missed, verifier->missed[0] != '\0' ? "; " : "", result->survived,
                result->tries, result->needed);
     else
-        answer(result, VERIFY_FIXED, "failed %u of %u before, and survived %u of %u now%s",
+        answer(result, VERIFY_FIXED, "failed %u of %u before, and survived %u of %u now%s%s",
                result->failed_before, result->tries_before, result->survived, result->tries,
-               result->survived < result->tries ? "; the others did not count" : "");
+               result->survived < result->tries ? "; the others did not count" : "",
+               verifier->crashes && !verifier->moved
+                   ? "; the last crash was tried at no other event"
+                   : "");
 }
 
 static void tries_make(struct verifier *verifier)
