@@ -18,11 +18,17 @@ from scenario import Case
 
 FOLDER, SEEDS = pathlib.Path(sys.argv.pop(1)).resolve(), int(sys.argv.pop(1))
 SEARCHED = 128  # A search ends at its first failure.
+# The anomaly of patroni-unreplicated.plan. The checker reports it only if no acknowledged element is lost.
+UNACKNOWLEDGED = r"^lost; \d+ was read, but the last final read lacks it"
+
+
+def keeps_commits(run):
+    return run["verdict"] == "ok" or re.search(UNACKNOWLEDGED, run["why"])
 
 
 class Operations(Case):
-    def search(self, name, last, status):
-        done = self.tool("octo-sim", "--scenario", FOLDER / f"{name}.yaml", "--seeds", f"1..{last}", "--json",
+    def search(self, name, last, status, *words):
+        done = self.tool("octo-sim", "--scenario", FOLDER / f"{name}.yaml", "--seeds", f"1..{last}", "--json", *words,
                          status=status, timeout=None)
         return [run for run in map(json.loads, done.stdout.splitlines()) if not run.get("summary")]
 
@@ -45,11 +51,23 @@ class Operations(Case):
 
     def test_patroni(self):
         published_write("patroni-async", FOLDER)
-        self.fails("patroni-async/patroni", "^consistency: lost$")
+        for seed in self.seeds_until("a lost commit", SEARCHED):
+            run = self.run_seed(scenario=FOLDER / "patroni-async/patroni.yaml", seed=seed, timeout=None)
+            if not keeps_commits(run):
+                break
+        self.assertRegex(run["why"], r"^lost; \d+ was acknowledged", f"seed {seed}")
         # This control is about failovers. The bootstrap has a defect of its own (docs/findings.md).
         (FOLDER / "patroni/control.yaml").write_text(
             (FOLDER / "patroni/patroni.yaml").read_text() + "schedule:\n  from: 2s\n")
-        self.passes("patroni/control", "action-switchover")
+        runs = self.search("patroni/control", SEEDS, None, "--keep-going")
+        self.assertEqual(len(runs), SEEDS)
+        for seed in self.seeds_until("a switchover in a run that passes", SEARCHED):
+            if seed > SEEDS:
+                runs.append(self.run_seed(scenario=FOLDER / "patroni/control.yaml", seed=seed, timeout=None))
+            if runs[seed - 1]["verdict"] == "ok" and runs[seed - 1]["probes"].get("action-switchover"):
+                break
+        print("patroni/control:", dict(collections.Counter(run["verdict"] for run in runs)), flush=True)
+        self.assertEqual([(run["seed"], run["why"]) for run in runs if not keeps_commits(run)], [])
 
     def test_etcd_watch(self):
         self.fails("etcd-watch", "^consistency: (lost|skipped)$")
