@@ -369,7 +369,7 @@ def clients(scope: Scope) -> None:
     """Redis libraries in five languages through kills and partitions; installs them with pip, npm, go, mvn and cargo"""
     RELEASE.make(scope.report, "tools/octod", "tools/octoctl")
     tools = RELEASE.folder / "tools"
-    scope.report.check(Check("client libraries", [
+    scope.report.check(Check("client libraries", show=True, command=[
         sys.executable, "tests/run.py", "tests/clients/test_failover.py", tools / "octod", tools / "octoctl",
         "--libraries", ROOT / "build-check-clients"]))
 
