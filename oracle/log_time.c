@@ -97,7 +97,8 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
      * its successor. */
     const octo_time_ns gone_on =
         oracles->stamped + passed_at_most(oracles, step->seen->time - oracles->stamped_at);
-    if (oracles->members.count > 0 || oracles->inherited > oracles->past.index)
+    if (oracles->members.count > 0 ||
+        (oracles->inherited > 0 && oracle_committed_at(oracles, oracles->inherited)->restored))
         high = octo_max_u64(high, gone_on);
     if (entry->time > high) {
         oracle_break(oracles, OCTO_PROPERTY_LOG_TIME,

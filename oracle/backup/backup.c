@@ -98,6 +98,12 @@ static struct octo_oracles *heir_create(const struct octo_oracles *oracles,
     heir->lease_drift_ppm = oracles->lease_drift_ppm;
     heir->inherited = heir->committed_count = heir->position_count = backup->index;
     heir->unjudged_count = ORACLE_UNJUDGED_MAX + 1; /* No key is known to begin absent. */
+    if (oracles->past.index > 0) { /* A restore may have changed the last entry of the past. */
+        const struct oracle_committed *known = oracle_committed_at(oracles, oracles->past.index);
+        struct oracle_committed *entry = oracle_committed_at(heir, oracles->past.index);
+        entry->chain = known->chain;
+        entry->restored = known->restored;
+    }
     for (octo_index index = oracles->past.index + 1; index <= backup->index; index++) {
         struct oracle_committed *entry = oracle_committed_at(heir, index);
         *entry = *prefix_at(oracles, &backup->prefix, index);
