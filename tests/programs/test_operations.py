@@ -67,7 +67,9 @@ class Operations(Case):
             if runs[seed - 1]["verdict"] == "ok" and runs[seed - 1]["probes"].get("action-switchover"):
                 break
         print("patroni/control:", dict(collections.Counter(run["verdict"] for run in runs)), flush=True)
+        # If a commit is lost, first look for the defects patroni-stale-leader and patroni-replica.
         self.assertEqual([(run["seed"], run["why"]) for run in runs if not keeps_commits(run)], [])
+        self.assertGreaterEqual(2 * sum(run["verdict"] == "ok" for run in runs), len(runs))
 
     def test_etcd_watch(self):
         self.fails("etcd-watch", "^consistency: (lost|skipped)$")
