@@ -446,7 +446,7 @@ def update(scope: Scope) -> None:
 
 
 def run_postponed(scope: Scope) -> None:
-    """Runs the tests that have time bounds, now that no compiler is running, and the postponed checks.
+    """Runs the tests that have time bounds, now that the builds are done, and the postponed checks.
 
     Those tests wait for much of their time. Checks that start meanwhile run at idle priority.
     """
