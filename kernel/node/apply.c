@@ -133,7 +133,9 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
                     entry->sequence);
     octo_node_time_apply(node, step, entry);
     node->newer = node->newer || entry->kind > OCTO_ENTRY_COMMAND;
-    step->probes[OCTO_MARK_SESSION_EXPIRED] += octo_sessions_advance(node->sessions, entry->time);
+    /* A no-op has no time, and neither has a table that was just read from a snapshot. */
+    step->probes[OCTO_MARK_SESSION_EXPIRED] +=
+        octo_sessions_advance(node->sessions, node->machine.time);
     switch (entry->kind) {
     case OCTO_ENTRY_NOOP:
     case OCTO_ENTRY_TICK:
