@@ -65,6 +65,14 @@ static struct load load_for(struct load load, octo_time_ns latency, octo_time_ns
     return load_times(load, gain);
 }
 
+/* Answers come in batches. A request that is admitted in the middle of one counts the rest as in
+ * flight, although their work is done. So the window grows only as far as their latency allows. */
+static octo_time_ns time_taken(const struct ticket *ticket, octo_time_ns latency,
+                               octo_time_ns target)
+{
+    return octo_max_u64(latency, octo_min_u64(ticket->ahead_ns, target));
+}
+
 /* The slope is steep, because a follower may see twice the leader's latency: its answers wait
  * behind the entries on the link. */
 static octo_time_ns fair_target(const struct window *window, const struct ticket *ticket)
@@ -215,12 +223,13 @@ static void measure(struct window *window, octo_time_ns now, const struct ticket
     octo_assert(ticket->with.count > 0);
     window->base_ns = octo_min_u64(window->base_ns, latency);
     octo_time_ns target = target_of(window, fair, latency);
-    struct load load = load_for(ticket->with, latency, target);
+    struct load load = load_for(ticket->with, time_taken(ticket, latency, target), target);
     if (!timed_out)
         start_note(window, now, ticket, latency);
     const bool starts = in_slow_start(window, now) && latency < span(window, LATE);
     if (starts) {
-        load = load_max(load, start_load(window, ticket->with, latency));
+        load = load_max(load, start_load(window, ticket->with,
+                                         time_taken(ticket, latency, start_target(window))));
         target = octo_max_u64(target, start_target(window));
     }
     estimate_add(window, now, load);
@@ -293,6 +302,8 @@ void window_admit(struct window *window, octo_time_ns now, uint32_t command_byte
         if (!window->saturated && now - window->start.first_at > window->timeout_ns)
             window->start.least_ns = OCTO_NEVER;
     }
+    if (window->flying.count == 0)
+        window->ahead_ns = 0;
     ticket->bytes = command_bytes + window->result_bytes;
     load->count++;
     load->bytes += ticket->bytes;
@@ -300,6 +311,7 @@ void window_admit(struct window *window, octo_time_ns now, uint32_t command_byte
     ticket->ended = window->ended;
     ticket->entries = window->entries;
     ticket->at = now;
+    ticket->ahead_ns = window->ahead_ns;
 }
 
 void window_end(struct window *window, octo_time_ns now, const struct ticket *ticket,
@@ -328,6 +340,7 @@ void window_end(struct window *window, octo_time_ns now, const struct ticket *ti
             break;
         window->answered_at = now;
         window->answered_ticket_at = ticket->at;
+        window->ahead_ns = now - ticket->at;
         measure(window, now, ticket, false);
         break;
     case ENDING_TIMED_OUT:

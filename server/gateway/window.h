@@ -29,6 +29,7 @@ struct ticket {
     uint64_t bytes;
     struct load with;        /* load in flight just after its admission */
     uint64_t ended, entries; /* the window's values at that time */
+    octo_time_ns ahead_ns;   /* likewise */
     octo_time_ns at;
     bool opens;  /* The request needs a session first, and will then get another ticket. */
     bool waited; /* The window was full when the request arrived. */
@@ -59,6 +60,7 @@ struct window {
     octo_time_ns period_at;
     octo_time_ns measured_at;
     octo_time_ns answered_at, answered_ticket_at; /* times of the latest answer and its ticket */
+    octo_time_ns ahead_ns; /* latency of that answer, or 0 if the window has been empty since */
 
     struct slow_start {
         octo_time_ns least_ns; /* This is the least latency since `first_at`, or OCTO_NEVER. */

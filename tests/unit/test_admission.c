@@ -344,3 +344,36 @@ Test(admission, a_probe_that_is_answered_times_out_or_is_abandoned_reopens_the_w
         cr_assert(window_open(&window, now + OCTO_MS), "ending %d", ending);
     }
 }
+
+static uint32_t room_of(struct window window, octo_time_ns now)
+{
+    uint32_t room = 0;
+
+    for (; window_open(&window, now); room++)
+        window_admit(&window, now, 10, &(struct ticket){0});
+    return room;
+}
+
+/* A batch takes longer than any target. The request that follows it at once is answered quickly. */
+Test(admission, a_request_that_is_admitted_between_answers_does_not_widen_the_window)
+{
+    const octo_time_ns alone[] = {OCTO_MS, TIMEOUT / 16}; /* The latter causes a slow start. */
+
+    for (uint32_t i = 0; i < 2; i++) {
+        struct window window;
+        struct ticket batch[24] = {0}, next = {0};
+        window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
+        octo_time_ns now = request_time(&window, OCTO_SECOND, alone[i]);
+        for (uint32_t k = 0; k < 24; k++)
+            window_admit(&window, now, 10, &batch[k]);
+        now += TIMEOUT / 3 * 2;
+        window_end(&window, now, &batch[0], ENDING_ANSWERED, 10);
+        window_admit(&window, now, 10, &next);
+        for (uint32_t k = 1; k < 24; k++)
+            window_end(&window, now, &batch[k], ENDING_ANSWERED, 10);
+        const uint32_t before = 1 + room_of(window, now);
+        now += alone[i];
+        window_end(&window, now, &next, ENDING_ANSWERED, 10);
+        cr_expect_eq(room_of(window, now), before, "case %u", i);
+    }
+}
