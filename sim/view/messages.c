@@ -254,10 +254,25 @@ static int by_time(const void *a, const void *b)
     return one->arrived < other->arrived ? -1 : one->arrived > other->arrived;
 }
 
+/* On a slow link, a message waits behind `ahead`, the last one that has arrived. That explains its
+ * absence until the link has been silent for as long as that one took. */
+static bool is_queued(const struct message_row *message, const struct message_row *ahead,
+                      double last)
+{
+    return ahead != NULL && ahead < message && last - ahead->arrived < ahead->arrived - ahead->sent;
+}
+
 bool messages_end(struct view *view)
 {
     const double last =
         view->lines.count == 0 ? 0 : view_line_at(view, view->lines.count - 1)->time;
+    const struct message_row *ahead[VIEW_NODES][VIEW_NODES] = {0};
+
+    for (uint32_t row = 0; row < view->messages.count; row++) {
+        const struct message_row *const message = message_at(view, row);
+        if (message->arrived_line != VIEW_NONE)
+            ahead[message->from][message->to] = message;
+    }
     for (uint32_t row = 0; row < view->messages.count; row++) {
         struct message_row *const message = message_at(view, row);
         if (message->arrived_line != VIEW_NONE)
@@ -271,9 +286,11 @@ bool messages_end(struct view *view)
             message->delivery = DELIVERY_IN_FLIGHT;
         else if (down_between(view, message))
             message->delivery = DELIVERY_NODE_DOWN;
+        else if (is_queued(message, ahead[message->from][message->to], last))
+            message->delivery = DELIVERY_IN_FLIGHT;
         else
             message->delivery = DELIVERY_LOST;
-        if (message->arrived > last)
+        if (message->arrived > last || message->delivery == DELIVERY_IN_FLIGHT)
             message->arrived = last;
     }
     if (view->copies.count == 0)

@@ -64,6 +64,29 @@ Test(view, matches_messages_by_name)
     view_destroy(view);
 }
 
+Test(view, a_message_in_the_queue_of_a_slow_link_is_not_lost)
+{
+    static const char *const lines[] = {
+        "      10       1000.000 n1 L    3 timer    clock=1000000",
+        "      10       1000.000 n1 L    3   send   n3 append-request term=3",
+        "      10       1000.000 n1 L    3   send   n3 append-request term=3",
+        "      10       1000.000 n1 L    3   send   n2 append-request term=3",
+        "      10       1000.000 n1 L    3   send   n2 append-request term=3",
+        "      10       1000.000 n1 L    3   send   n2 append-request term=3",
+        "      11       1000.000 n2 F    3 timer    clock=1000000",
+        "      12       1000.000 n3 F    3 timer    clock=1000000",
+        "      13       1100.000 n3 F    3 message  n1 append-request term=3 sent=10.1",
+        "      14       8000.000 n2 F    3 message  n1 append-request term=3 sent=10.4",
+        "      15       9000.000 n1 L    3 timer    clock=9000000",
+        NULL};
+    struct view *const view = read_trace(lines);
+
+    cr_assert_eq(messages_of(view)[1].delivery, DELIVERY_LOST, "its link is fast");
+    cr_assert_eq(messages_of(view)[2].delivery, DELIVERY_LOST, "a later one has arrived");
+    cr_assert_eq(messages_of(view)[4].delivery, DELIVERY_IN_FLIGHT);
+    view_destroy(view);
+}
+
 /* Traces of the first release name no sending. */
 Test(view, matches_messages_by_their_words)
 {
