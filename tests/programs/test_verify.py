@@ -22,6 +22,7 @@ STEP = 'steps:\n  - when n1 prints compacting restart it\n'
 
 SAVE = "echo 1 >data; echo data;"
 DONE = "echo done;"
+TWO_NODES = f"sleep 0.05; %s {DONE}; 2) sleep 0.04; {SAVE} sync;; esac"
 LOSS = 'wait by=n1 time=5ms trigger="when any node prints done"\ncrash by=n1 time=5ms fault=power-loss down=10ms'
 
 # The client keeps the set itself. The file `server` decides about each add.
@@ -489,6 +490,24 @@ class WrongFixes(Plans):
                            more=f"schedule:\n  crash-target: {target}\n", nodes=3, leader="elected")
                 self.build(server % "echo 1 >data; sync;")
                 self.verify(4, "survived 1 of 1", "--tries", 1)
+
+    def fixed_within(self, limit, server, lines, **keys):
+        """The server has a late sync where the limit allows no crash, and the bug at `%s`."""
+        self.store(server % SAVE, lines + ' loses="write data*"\n', more=f"schedule:\n  {limit}\n", **keys)
+        self.build(server % "echo 1 >data; sync; echo data;")
+        self.verify(4, "survived 1 of 1 tries, but the plan has no rate", "--tries", 1)
+
+    def test_no_variant_fails_before_the_faults_may_begin(self):
+        self.fixed_within("from: 30ms", f"echo 1 >data1; echo data1; {DONE} sync; sleep 0.05; %s {DONE}",
+                          LOSS.replace("5ms", "50ms").replace("done", "done for the 2nd time"))
+
+    def test_no_variant_crashes_a_follower_if_the_target_is_the_leader(self):
+        self.fixed_within("crash-target: leader", f"case $OCTO_NODE in 1) echo elected; {TWO_NODES}",
+                          LOSS.replace("5ms", "50ms"), nodes=2, leader="elected")
+
+    def test_no_variant_crashes_a_second_node_if_the_target_is_the_same(self):
+        self.fixed_within("crash-target: same", f"case $OCTO_NODE in 1) [ -e old ] || {{ : >old; rm ran; exit; }}; {TWO_NODES}",
+                          "crash by=n1 time=10ms fault=kill down=1ms\n" + LOSS.replace("5ms", "60ms"), nodes=2)
 
     def test_a_crash_at_an_operation_follows_the_names_of_a_wait(self):
         self.store(f"[ $OCTO_NODE = 2 ] || exit 0; {DONE} {SAVE} mv data old; mv old data", LOSS.splitlines()[0] +
