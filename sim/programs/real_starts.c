@@ -17,14 +17,14 @@
 #include <unistd.h>
 
 /* A client may use its random bytes for pauses or for the order of its threads. The run with real
- * starts then drifts away, and may miss a real failure, so there are several. Their order changes
- * no verdict. Variant 1 is the closest to the copies, but only 0 can save later confirmations. */
+ * starts then drifts away, and may miss a real failure, so there are several. Variant 1
+ * is the closest to the copies, but only 0 can save later confirmations. */
 #define VARIANTS 3u
 static const uint32_t usual_order[VARIANTS] = {1, 0, 2}, order_if_known[VARIANTS] = {0, 1, 2};
 
 /* A child process writes this. */
 struct answer_of_child {
-    bool given, wrong_at_any_age;
+    bool given, wrong_at_any_age, known;
     uint64_t output_hash;
     struct octo_verdict verdict;
     char evidence[PROGRAMS_EVIDENCE_BYTES];
@@ -37,6 +37,7 @@ struct answer_of_child {
 static struct {
     uint64_t key; /* of the run with copies */
     struct answer_of_child answer;
+    bool met_known; /* The copies or a variant had a known failure. */
 } latest;
 
 /* The trace hash alone would not do. Runs that are equal until the copies fail, such as the seeds
@@ -138,7 +139,7 @@ static bool is_known(const struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
-    return real_starts.unchanged != NULL && run->verdict.property != OCTO_PROPERTY_NONE &&
+    return real_starts.is_known != NULL && run->verdict.property != OCTO_PROPERTY_NONE &&
            real_starts.is_known(run->programs, &run->verdict, world->faults);
 }
 
@@ -146,7 +147,7 @@ static bool is_spared(const struct octo_world *world)
 {
     uint64_t cases[CASES_MAX];
     const size_t count = cases_list(world, cases);
-    bool spared = is_known(world);
+    bool spared = real_starts.unchanged != NULL && is_known(world);
 
     for (size_t i = 0; spared && i < count; i++)
         spared = real_starts.unchanged[cases[i] % REAL_STARTS_CASES] == cases[i];
@@ -187,6 +188,7 @@ static _Noreturn void real_run(const struct octo_world *original, uint32_t varia
     world->engine->checks->cases(world, &answer->cases);
     service_observe(world, &answer->observations);
     answer->wrong_at_any_age = is_wrong_at_any_age(run);
+    answer->known = is_known(world);
     answer->verdict = run->verdict;
     memcpy(answer->evidence, run->evidence, sizeof answer->evidence);
     answer->output_hash = run->output_hash;
@@ -236,30 +238,37 @@ static void child_await(pid_t child)
     cost_confirmation_add(before_ns);
 }
 
-/* Any failure with real starts is the program's. Variant 0 comes first, because `client-copies:
- * off` repeats it. */
+enum { RANK_VARIANT_0 = 1, RANK_KNOWN_FAILURE = 2, RANK_NEW_FAILURE = 4 };
+
+/* Any failure with real starts is the program's. Among equals, variant 0 comes first, because
+ * `client-copies: off` repeats it. */
 static uint32_t answer_rank(const struct programs_run *copied, const struct answer_of_child *real,
                             uint32_t variant)
 {
     const bool fails = real->verdict.property != OCTO_PROPERTY_NONE &&
                        (variant == 0 || !is_wrong_at_any_age(copied) || real->wrong_at_any_age);
+    const uint32_t of_failure = real->known ? RANK_KNOWN_FAILURE : RANK_NEW_FAILURE;
 
-    return (fails ? 2u : 0u) + (variant == 0 ? 1u : 0u);
+    return (fails ? of_failure : 0u) + (variant == 0 ? RANK_VARIANT_0 : 0u);
 }
 
 /* The answer is the failure of the copies if a variant shows it, and else that of the highest rank.
- * There is none if a child dies, since that one might have shown the failure. */
+ * But a search tolerates a known failure or an undecided run, so neither may displace a new
+ * failure. There is no answer if a child dies, since that one might have shown the failure. */
 static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    const uint32_t *const order = is_known(world) ? order_if_known : usual_order;
+    const bool known = is_known(world);
+    const bool tolerated = known || run_of(world)->verdict.property == OCTO_PROPERTY_NONE;
+    const uint32_t *const order = known ? order_if_known : usual_order;
     const size_t count = real_starts.makes_no_retry ? 1 : VARIANTS;
     char real[OCTO_SIGNATURE_BYTES] = "";
     uint32_t highest = 0;
 
     latest.key = run_key(world);
     latest.answer.given = false;
+    latest.met_known = known;
     if (shared == MAP_FAILED)
         return;
     for (size_t i = 0; i < count && strcmp(real, signature) != 0; i++) {
@@ -282,6 +291,9 @@ static void answer_get(const struct octo_world *world, const char *signature)
             latest.answer = *shared;
             highest = rank;
         }
+        latest.met_known |= shared->known;
+        if (tolerated && rank >= RANK_NEW_FAILURE)
+            break;
     }
     (void)munmap(shared, sizeof *shared);
 }
@@ -300,6 +312,24 @@ static void plan_keep(const struct octo_world *world, char name[OBSERVATION_NAME
     if (access(name, F_OK) != 0)
         (void)snprintf(name, OBSERVATION_NAME_BYTES,
                        "seed %" PRIu64 " (its plan cannot be written here)", world->start.own_seed);
+}
+
+/* It may be a real failure that needs certain random bytes, so even a quiet command says so. */
+static void vanished_warn(const struct octo_verdict *copied)
+{
+    const struct answer_of_child *const real = &latest.answer;
+
+    fprintf(stderr,
+            "%s: warning: %s fails only with copies of clients: %s: %s; copies repeat the random "
+            "IDs and the times of the first start, and 'client-copies: off' turns them off\n",
+            program_invocation_short_name, real_starts.vanished,
+            copied->property != OCTO_PROPERTY_NONE ? octo_property_text(copied->property)
+                                                   : "undecided",
+            why_of(copied));
+    if (latest.met_known && !real->known && real->verdict.property != OCTO_PROPERTY_NONE)
+        fprintf(stderr,
+                "%s: note: that run also has a known failure, so repeat it with the same --known\n",
+                program_invocation_short_name);
 }
 
 static bool is_confirmed(const struct octo_world *world, const char *signature)
@@ -348,16 +378,8 @@ void failure_confirm(const struct octo_world *world)
     if (run->verdict.property != OCTO_PROPERTY_NONE)
         run->verdict.event = world->events;
     memcpy(run->evidence, latest.answer.evidence, sizeof run->evidence);
-    /* It may be a real failure that needs certain random bytes, so even a quiet command says so. */
     if (is_new && !real_starts.is_silent)
-        fprintf(stderr,
-                "%s: warning: %s fails only with copies of clients: %s: %s; copies repeat the "
-                "random IDs and the times "
-                "of the first start, and 'client-copies: off' turns them off\n",
-                program_invocation_short_name, real_starts.vanished,
-                copied.property != OCTO_PROPERTY_NONE ? octo_property_text(copied.property)
-                                                      : signature,
-                why_of(&copied));
+        vanished_warn(&copied);
 }
 
 /* ---- The counts ------------------------------------------------------------------------------ */

@@ -24,9 +24,10 @@ struct real_starts {
     uint64_t confirmed;
     bool is_silent; /* A failure that vanishes leaves neither a plan nor a warning. */
     bool makes_no_retry;
-    /* A search with known failures sets both. Such a failure is not confirmed if real starts have
-     * changed nothing in like runs. The engine notes those in `unchanged`, which has
-     * REAL_STARTS_CASES zeroed words of shared memory. `faults` has OCTO_FAULT_COUNT counts. */
+    /* A known failure yields to a new one of another confirming run. A search also sets
+     * `unchanged`: a known failure is then not confirmed if real starts have changed nothing in
+     * like runs. The engine notes those there, in REAL_STARTS_CASES zeroed words of shared memory.
+     * `faults` has OCTO_FAULT_COUNT counts. */
     bool (*is_known)(const struct programs *programs, const struct octo_verdict *verdict,
                      const uint64_t *faults);
     uint64_t *unchanged;

@@ -4,7 +4,8 @@ import json
 import re
 import unittest
 
-from scenario import Case
+from scenario import TOOLS, Case
+from harness import execute
 
 # The set is in files of the only client. It drops a request whose ID it has seen, as an idempotent server does.
 CLIENT = r"""
@@ -314,6 +315,46 @@ class Verdicts(CopiesCase):
             self.client(drops=drops)
             if passes and self.run_seed(seed=seed)["signature"] == "consistency: lost":
                 break
+
+    def test_a_tolerated_verdict_hides_no_failure_of_another_confirming_run(self):
+        def ends(copied, without_copies, others):
+            """The client tells the runs of a seed apart by its ID."""
+            (self.folder / "ending").write_text(f"case $id in {ids['on']}) {copied};; {ids['off']}) {without_copies};; *) {others};; esac")
+
+        old, new, third = (f"echo octo: violated {name} >&2" for name in ("old", "new", "third"))
+        answers_twice = """echo '{"type":"ok"}'"""
+        known, ids = ("--known", "known"), {}
+        (self.folder / "known").write_text("always: old; scenario test\n")
+        (self.folder / "ending").write_text("echo drew $id >&2")
+        for copies in ("off", "on"):
+            self.client(drops="! { [ ${value%%,*} != 5 ] || . $OCTO_FILES/ending; }", **{"client-copies": copies})
+            [ids[copies]] = self.printed("drew")
+
+        ends(old, new, old)
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", *known, status=1)
+        self.assertIn("the same --known", done.stderr)
+        [plan] = self.folder.glob("vanished-*.plan")
+        self.tool("octo-sim", "--replay", ".", *known, status=1)
+        self.assertIn("still fails: in the plan's own run", self.tool("octo-sim", "--verify", plan, *known, status=1).stdout)
+        for endings in (third, old, new), (new, new, old), (answers_twice, answers_twice, new):
+            ends(*endings)
+            self.assertEqual(self.run_seed(*known)["signature"], "always: new", endings)
+
+    def test_a_confirming_run_that_dies_is_no_pass(self):
+        """A fork of the simulator kills itself if it has lost its parent. A wrong result of getpid makes it think so."""
+        self.needs("strace")
+        self.client(key=REPEATED)
+
+        def traced(*words):
+            return json.loads(execute("strace", "-o", "calls", "-e", "trace=getpid,clone", *words, TOOLS / "octo-sim",
+                                      "--scenario", "test.yaml", "--seed", 1, "--json", cwd=self.folder,
+                                      variables={"LSAN_OPTIONS": "detect_leaks=0"}).stdout)
+
+        self.assertEqual(traced()["verdict"], "ok")
+        before_last_run = (self.folder / "calls").read_text().rsplit("clone(", 2)[0]  # The last fork writes the plan.
+        run = traced("-e", f"inject=getpid:retval=1:when={before_last_run.count('getpid(')}")
+        self.assertEqual(run["verdict"], "undecided")
+        self.assertIn("to confirm a failure", run["why"])
 
     def test_the_minimizer_does_not_end_at_a_repeated_id(self):
         self.client(key=REPEATED, drops='{ printf x >>adds; read -r adds <adds; [ $adds = xxxxx ]; }')

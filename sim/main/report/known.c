@@ -251,9 +251,12 @@ bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario
                           const char *teller, char error[SIM_KNOWN_ERROR_BYTES])
 {
     static struct sim_known known;
+    static struct octo_scenario kept;
 
     if (!sim_known_read(&known, path, error))
         return false;
+    kept = *scenario;
+    sim_known_announce(&known, &kept, 1);
     sim_known_avoid(&known, path, scenario, 1, teller);
     return true;
 }

@@ -316,6 +316,7 @@ enum sim_exit sim_folder(const struct sim_program *program)
         sim_plans_free(&plans);
         return SIM_EXIT_USAGE;
     }
+    sim_known_announce(&known, NULL, 0);
     for (size_t i = 0; i < plans.count; i++) {
         struct sim_trial trial;
         sim_plan_try(program->machine, plans.paths[i], &trial);

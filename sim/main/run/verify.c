@@ -237,6 +237,7 @@ static void tries_make(struct verifier *verifier)
         result->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
     }
     real_starts = (struct real_starts){.confirms = CONFIRM_ALL};
+    sim_known_announce(verifier->request->known, NULL, 0);
     verifier->tried = &verifier->plan;
     bool open = try_make(verifier, 0);
     while (open && wants_try(verifier))
