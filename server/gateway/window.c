@@ -65,12 +65,19 @@ static struct load load_for(struct load load, octo_time_ns latency, octo_time_ns
     return load_times(load, gain);
 }
 
-/* Answers come in batches. A request that is admitted in the middle of one counts the rest as in
- * flight, although their work is done. So the window grows only as far as their latency allows. */
-static octo_time_ns time_taken(const struct ticket *ticket, octo_time_ns latency,
-                               octo_time_ns target)
+/* Answers come in batches. A request that is admitted near one counts it as in flight, although
+ * its work is done, and so overrates the cluster. The age of that load may be what it really costs,
+ * or only a stall. So the window still grows, but at that cost it must fit a third of the timeout.
+ */
+static struct load load_in_time(const struct window *window, const struct ticket *ticket,
+                                struct load load)
 {
-    return octo_max_u64(latency, octo_min_u64(ticket->ahead_ns, target));
+    const uint64_t gain = window->timeout_ns / 3 * ONE / octo_max_u64(ticket->age_ns, 1);
+    const struct load most =
+        load_times(ticket->with, octo_max_u64(ONE, octo_min_u64(gain, GAIN_MAX)));
+
+    return (struct load){octo_min_u64(load.count, most.count),
+                         octo_min_u64(load.bytes, most.bytes)};
 }
 
 /* The slope is steep, because a follower may see twice the leader's latency: its answers wait
@@ -223,16 +230,15 @@ static void measure(struct window *window, octo_time_ns now, const struct ticket
     octo_assert(ticket->with.count > 0);
     window->base_ns = octo_min_u64(window->base_ns, latency);
     octo_time_ns target = target_of(window, fair, latency);
-    struct load load = load_for(ticket->with, time_taken(ticket, latency, target), target);
+    struct load load = load_for(ticket->with, latency, target);
     if (!timed_out)
         start_note(window, now, ticket, latency);
     const bool starts = in_slow_start(window, now) && latency < span(window, LATE);
     if (starts) {
-        load = load_max(load, start_load(window, ticket->with,
-                                         time_taken(ticket, latency, start_target(window))));
+        load = load_max(load, start_load(window, ticket->with, latency));
         target = octo_max_u64(target, start_target(window));
     }
-    estimate_add(window, now, load);
+    estimate_add(window, now, load_in_time(window, ticket, load));
     if (ticket->waited)
         window->waited_at = now;
     window->strained = window->strained || (ticket->waited && latency > target);
@@ -302,8 +308,6 @@ void window_admit(struct window *window, octo_time_ns now, uint32_t command_byte
         if (!window->saturated && now - window->start.first_at > window->timeout_ns)
             window->start.least_ns = OCTO_NEVER;
     }
-    if (window->flying.count == 0)
-        window->ahead_ns = 0;
     ticket->bytes = command_bytes + window->result_bytes;
     load->count++;
     load->bytes += ticket->bytes;
@@ -311,7 +315,10 @@ void window_admit(struct window *window, octo_time_ns now, uint32_t command_byte
     ticket->ended = window->ended;
     ticket->entries = window->entries;
     ticket->at = now;
-    ticket->ahead_ns = window->ahead_ns;
+    if (ticket->opens)
+        return;
+    window->admitted_sum += now;
+    ticket->age_ns = (load->count * now - window->admitted_sum) / load->count;
 }
 
 void window_end(struct window *window, octo_time_ns now, const struct ticket *ticket,
@@ -324,6 +331,7 @@ void window_end(struct window *window, octo_time_ns now, const struct ticket *ti
     load->count--;
     load->bytes -= ticket->bytes;
     octo_assert(load->count > 0 || load->bytes == 0);
+    window->admitted_sum -= ticket->opens ? 0 : ticket->at;
     window->ended++;
     switch (ticket->opens ? ENDING_OTHER : ending) {
     case ENDING_OTHER:
@@ -340,7 +348,6 @@ void window_end(struct window *window, octo_time_ns now, const struct ticket *ti
             break;
         window->answered_at = now;
         window->answered_ticket_at = ticket->at;
-        window->ahead_ns = now - ticket->at;
         measure(window, now, ticket, false);
         break;
     case ENDING_TIMED_OUT:

@@ -29,7 +29,7 @@ struct ticket {
     uint64_t bytes;
     struct load with;        /* load in flight just after its admission */
     uint64_t ended, entries; /* the window's values at that time */
-    octo_time_ns ahead_ns;   /* likewise */
+    octo_time_ns age_ns;     /* mean age of the requests in `with` at that time */
     octo_time_ns at;
     bool opens;  /* The request needs a session first, and will then get another ticket. */
     bool waited; /* The window was full when the request arrived. */
@@ -47,6 +47,7 @@ struct window {
     octo_time_ns horizon_ns; /* No request should take this long. It is at most `timeout_ns`. */
     struct load initial;     /* load that is admitted without any measurement */
     struct load flying;
+    uint64_t admitted_sum; /* sum of their times of admission, modulo 2^64 */
     /* These requests will join `flying`. They have the same limit, and are not measured, because
      * a session can cost far less than a command. */
     struct load opening;
@@ -60,7 +61,6 @@ struct window {
     octo_time_ns period_at;
     octo_time_ns measured_at;
     octo_time_ns answered_at, answered_ticket_at; /* times of the latest answer and its ticket */
-    octo_time_ns ahead_ns; /* latency of that answer, or 0 if the window has been empty since */
 
     struct slow_start {
         octo_time_ns least_ns; /* This is the least latency since `first_at`, or OCTO_NEVER. */

@@ -354,26 +354,34 @@ static uint32_t room_of(struct window window, octo_time_ns now)
     return room;
 }
 
-/* A batch takes longer than any target. The request that follows it at once is answered quickly. */
-Test(admission, a_request_that_is_admitted_between_answers_does_not_widen_the_window)
+/* A batch takes longer than any target. Another request is admitted when `ended` of it have ended,
+ * and takes only the time `alone`. Returns the size of the window after that. */
+static uint32_t room_after_batch(octo_time_ns alone, uint32_t ended, enum ending ending)
 {
-    const octo_time_ns alone[] = {OCTO_MS, TIMEOUT / 16}; /* The latter causes a slow start. */
+    struct window window;
+    struct ticket batch[23] = {0}, next = {0};
 
-    for (uint32_t i = 0; i < 2; i++) {
-        struct window window;
-        struct ticket batch[24] = {0}, next = {0};
-        window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
-        octo_time_ns now = request_time(&window, OCTO_SECOND, alone[i]);
-        for (uint32_t k = 0; k < 24; k++)
-            window_admit(&window, now, 10, &batch[k]);
-        now += TIMEOUT / 3 * 2;
-        window_end(&window, now, &batch[0], ENDING_ANSWERED, 10);
-        window_admit(&window, now, 10, &next);
-        for (uint32_t k = 1; k < 24; k++)
-            window_end(&window, now, &batch[k], ENDING_ANSWERED, 10);
-        const uint32_t before = 1 + room_of(window, now);
-        now += alone[i];
-        window_end(&window, now, &next, ENDING_ANSWERED, 10);
-        cr_expect_eq(room_of(window, now), before, "case %u", i);
+    window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
+    octo_time_ns now = request_time(&window, OCTO_SECOND, alone);
+    for (uint32_t i = 0; i < 23; i++)
+        window_admit(&window, now, 10, &batch[i]);
+    now += TIMEOUT / 3 * 2;
+    for (uint32_t i = 0; i < 23; i++) {
+        if (i == ended)
+            window_admit(&window, now, 10, &next);
+        window_end(&window, now, &batch[i], ending, 10);
+    }
+    window_end(&window, now + alone, &next, ENDING_ANSWERED, 10);
+    return room_of(window, now + alone);
+}
+
+Test(admission, a_request_that_is_admitted_as_a_batch_ends_does_not_widen_the_window)
+{
+    for (enum ending ending = ENDING_OTHER; ending <= ENDING_ABANDONED; ending++) {
+        for (uint32_t ended = 0; ended < 2; ended++) {
+            cr_expect_eq(room_after_batch(TIMEOUT / 40, ended, ending), 24, "ending %d", ending);
+            cr_expect_eq(room_after_batch(TIMEOUT / 16, ended, ending), 24,
+                         "ending %d in slow start", ending);
+        }
     }
 }
