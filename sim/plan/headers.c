@@ -92,6 +92,7 @@ int plan_header_parse(const char *text, struct octo_plan *plan, octo_time_ns *no
                            numbers[i].name, numbers[i].least, numbers[i].most, value);
             return -1;
         }
+        octo_assert(numbers[i].wide != NULL || numbers[i].narrow != NULL);
         if (numbers[i].wide != NULL)
             *numbers[i].wide = number;
         else

@@ -123,6 +123,7 @@ static bool crash_read(const struct process *process, int status, struct linux_c
     struct stack_frame frames[FRAMES_MAX];
     char prefix[PATH_BYTES];
 
+    octo_assert(thread != NULL);
     while (thread != NULL && thread != model->stepping)
         thread = thread->next;
     const bool own = thread != NULL; /* Otherwise another process has sent the signal. */

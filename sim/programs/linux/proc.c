@@ -241,6 +241,7 @@ static struct inode *name_find(struct computer *computer, struct inode *director
         inode->hidden = proc_number(name) >= 0;
     }
     if (inode != NULL && inode->proc.process != 0) {
+        octo_assert(view->process != NULL);
         inode->owner = view->process->user.uid.effective;
         inode->group = view->process->user.gid.effective;
     }

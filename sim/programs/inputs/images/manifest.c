@@ -53,7 +53,8 @@ static bool descriptor_take(const struct search *search, const json_t *descripto
 {
     if (!digest_take(search, member_text(descriptor, "digest"), name->packed))
         return false;
-    memcpy(stpcpy(name->file, BLOBS), name->packed, sizeof name->packed);
+    memcpy(name->file, BLOBS, sizeof BLOBS);
+    memcpy(name->file + strlen(BLOBS), name->packed, sizeof name->packed);
     return true;
 }
 

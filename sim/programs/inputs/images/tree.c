@@ -156,6 +156,8 @@ static struct name *directory_walk(struct walk *walk, struct name *at, const cha
                            : name_find(walk->tree, at, path, size);
         if (walk->creates && at != NULL && at->file == NULL)
             file_add(walk->tree, at, &implied);
+        if (at == NULL || at->file == NULL)
+            return NULL;
         if (S_ISLNK(mode_of(at)) && ++walk->links <= LINKS_MAX) {
             const char *const target = layer_entry_target(at->file->entry);
             at = directory_walk(walk, at->parent, target, target + strlen(target));
