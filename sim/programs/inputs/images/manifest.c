@@ -53,8 +53,7 @@ static bool descriptor_take(const struct search *search, const json_t *descripto
 {
     if (!digest_take(search, member_text(descriptor, "digest"), name->packed))
         return false;
-    memcpy(name->file, BLOBS, sizeof BLOBS);
-    memcpy(name->file + strlen(BLOBS), name->packed, sizeof name->packed);
+    memcpy(stpcpy(name->file, BLOBS), name->packed, sizeof name->packed);
     return true;
 }
 
@@ -257,6 +256,7 @@ bool manifest_find(const struct store *store, const char *name, struct manifest 
 {
     const struct search search = {store, name, manifest, error};
 
+    octo_assert(manifest != NULL);
     if (store_has(store, "index.json"))
         return layout_follow(&search, "index.json", 0);
     if (!store_has(store, "manifest.json"))
