@@ -44,6 +44,11 @@ static bool is_below(struct load load, struct load limit)
     return load.count < limit.count && load.bytes < limit.bytes;
 }
 
+static struct load load_min(struct load a, struct load b)
+{
+    return (struct load){octo_min_u64(a.count, b.count), octo_min_u64(a.bytes, b.bytes)};
+}
+
 static struct load load_max(struct load a, struct load b)
 {
     return (struct load){octo_max_u64(a.count, b.count), octo_max_u64(a.bytes, b.bytes)};
@@ -67,17 +72,14 @@ static struct load load_for(struct load load, octo_time_ns latency, octo_time_ns
 
 /* Answers come in batches. A request that is admitted near one counts it as in flight, although
  * its work is done, and so overrates the cluster. The age of that load may be what it really costs,
- * or only a stall. So the window still grows, but at that cost it must fit a third of the timeout.
- */
-static struct load load_in_time(const struct window *window, const struct ticket *ticket,
-                                struct load load)
+ * or only a stall. So the window may grow until that cost would be a third of the timeout. */
+static uint32_t gain_limit(const struct window *window, octo_time_ns now)
 {
-    const uint64_t gain = window->timeout_ns / 3 * ONE / octo_max_u64(ticket->age_ns, 1);
-    const struct load most =
-        load_times(ticket->with, octo_max_u64(ONE, octo_min_u64(gain, GAIN_MAX)));
+    const uint64_t count = window->flying.count;
+    const octo_time_ns mean_age = (count * now - window->admitted_sum) / count;
+    const uint64_t gain = window->timeout_ns / 3 * ONE / octo_max_u64(mean_age, 1);
 
-    return (struct load){octo_min_u64(load.count, most.count),
-                         octo_min_u64(load.bytes, most.bytes)};
+    return (uint32_t)octo_max_u64(ONE, octo_min_u64(gain, GAIN_MAX));
 }
 
 /* The slope is steep, because a follower may see twice the leader's latency: its answers wait
@@ -238,7 +240,7 @@ static void measure(struct window *window, octo_time_ns now, const struct ticket
         load = load_max(load, start_load(window, ticket->with, latency));
         target = octo_max_u64(target, start_target(window));
     }
-    estimate_add(window, now, load_in_time(window, ticket, load));
+    estimate_add(window, now, load_min(load, load_times(ticket->with, ticket->gain_max)));
     if (ticket->waited)
         window->waited_at = now;
     window->strained = window->strained || (ticket->waited && latency > target);
@@ -318,7 +320,7 @@ void window_admit(struct window *window, octo_time_ns now, uint32_t command_byte
     if (ticket->opens)
         return;
     window->admitted_sum += now;
-    ticket->age_ns = (load->count * now - window->admitted_sum) / load->count;
+    ticket->gain_max = gain_limit(window, now);
 }
 
 void window_end(struct window *window, octo_time_ns now, const struct ticket *ticket,

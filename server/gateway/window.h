@@ -29,10 +29,10 @@ struct ticket {
     uint64_t bytes;
     struct load with;        /* load in flight just after its admission */
     uint64_t ended, entries; /* the window's values at that time */
-    octo_time_ns age_ns;     /* mean age of the requests in `with` at that time */
     octo_time_ns at;
-    bool opens;  /* The request needs a session first, and will then get another ticket. */
-    bool waited; /* The window was full when the request arrived. */
+    uint32_t gain_max; /* Its answer may set the window to this many 256ths of `with`. */
+    bool opens;        /* The request needs a session first, and will then get another ticket. */
+    bool waited;       /* The window was full when the request arrived. */
 };
 
 enum ending {
@@ -71,17 +71,18 @@ struct window {
     octo_time_ns waited_at; /* A request that had waited for admission was last measured then. */
 
     /* A probe drains the window and sends one request, whose latency becomes the base latency. */
+    octo_time_ns base_ns, probe_at;
     bool probes;
     bool base_alone; /* No other node's requests were ahead of the latest probe. */
-    octo_time_ns base_ns, probe_at;
+
+    bool saturated; /* The window limits the load, and cannot grow much. */
 
     /* Latencies have been near the horizon since `late_since`. If a second round of requests is
      * also late, the cause was not a stall, and the window is strained: it may shrink below the
      * initial one. It is also strained if a request misses the target after waiting for
      * admission. */
-    octo_time_ns late_since, late_at;
     bool strained;
-    bool saturated; /* The window limits the load, and cannot grow much. */
+    octo_time_ns late_since, late_at;
 };
 
 void window_init(struct window *window, octo_time_ns timeout_ns, octo_time_ns horizon_ns,
