@@ -227,11 +227,13 @@ void octo_wal_boot_completion(struct octo_wal *wal, struct octo_step *step,
 /* ---- The way to READY ------------------------------------------------------------------------ */
 
 /* Data that looks damaged is read a second time, in case the read was misdirected. Unreadable
- * sectors have already been retried enough. */
-static bool read_again(struct octo_wal *wal, struct octo_step *step, bool damaged)
+ * sectors have already been retried enough, unless the boot `needs_others` beside them. */
+static bool read_again(struct octo_wal *wal, struct octo_step *step, bool damaged,
+                       bool needs_others)
 {
     const struct wal_reader *reader = &wal->readers[0];
-    const bool again = damaged && !wal->boot.again && reader->have > 0 && reader->given == 0;
+    const bool again =
+        damaged && !wal->boot.again && reader->have > 0 && (reader->given == 0 || needs_others);
 
     if (wal->boot.again && !damaged)
         octo_step_probe(step, OCTO_MARK_DAMAGE_REREAD);
@@ -244,7 +246,7 @@ static void identity_read(struct octo_wal *wal, struct octo_step *step)
     const enum octo_err err =
         octo_identity_check(wal->boot.identity, wal->readers[0].have, &wal->config, &wal->boot.own);
 
-    if (read_again(wal, step, err != OCTO_ERR_OK)) {
+    if (read_again(wal, step, err != OCTO_ERR_OK, false)) {
         identity_want(wal);
         return;
     }
@@ -265,7 +267,7 @@ static void vote_read(struct octo_wal *wal, struct octo_step *step)
 {
     const enum octo_err err = octo_wal_votes_read(wal, step, wal->readers[0].have);
 
-    if (read_again(wal, step, wal->votes.damaged)) {
+    if (read_again(wal, step, wal->votes.damaged, err != OCTO_ERR_OK)) {
         vote_want(wal);
         return;
     }
