@@ -146,8 +146,10 @@ void admission_leave(struct octo_gateway *gateway, octo_time_ns now, struct clie
         return;
     octo_assert(lists_in(&gateway->client_lists, number_of(gateway, client)) == CLIENTS_BUSY);
     client->admitted = false;
-    if (ending == ENDING_ANSWERED)
+    if (ending == ENDING_ANSWERED) {
         client->served_at = now;
+        gateway->windows[gate_of(client)].leader_lost = false;
+    }
     /* The time for an election is no measure of load. */
     if (gateway->leader == 0 || client->ticket.at < gateway->leader_since)
         ending = ENDING_OTHER;

@@ -104,6 +104,8 @@ void octo_gateway_leader(struct octo_gateway *gateway, octo_time_ns now, octo_no
 {
     if (gateway->leader == leader)
         return;
+    if (gateway->leader != 0)
+        window_leader_lost(&gateway->windows[GATE_WRITES], now);
     gateway->leader = leader;
     gateway->leader_since = now;
     for (uint32_t gate = 0; gate < GATES; gate++)

@@ -19,6 +19,7 @@
 #define GAIN_MAX        (1u << 24) /* This keeps their products within 64 bits. */
 /* Other nodes see the same spare capacity, so each takes only 1 / GROWTH of it. */
 #define GROWTH          4u
+#define BACKOFF         4u  /* Repeated elections divide the window by this. */
 #define NEAR_SHARE      24u /* A latency below this part of the horizon needs no slow start. */
 #define START_GAIN      2u  /* Slow start multiplies the window by this in a round trip, */
 #define START_GAIN_MOST 4u  /* or by this if it has seen that the load does not matter. */
@@ -54,6 +55,14 @@ static struct load load_max(struct load a, struct load b)
     return (struct load){octo_max_u64(a.count, b.count), octo_max_u64(a.bytes, b.bytes)};
 }
 
+static struct load limit_of(const struct window *window, octo_time_ns now)
+{
+    const struct load limit =
+        is_fresh(window, now) ? load_max(window->best[0], window->best[1]) : window->initial;
+
+    return window->strained ? limit : load_max(limit, window->initial);
+}
+
 /* This rounds up, so that small windows can grow. */
 static struct load load_times(struct load load, uint64_t gain)
 {
@@ -72,12 +81,14 @@ static struct load load_for(struct load load, octo_time_ns latency, octo_time_ns
 
 /* Answers come in batches. A request that is admitted near one counts it as in flight, although
  * its work is done, and so overrates the cluster. The age of that load may be what it really costs,
- * or only a stall. So the window may grow until that cost would be a third of the timeout. */
+ * or only a stall. So the window may grow until that cost would be a third of the timeout,
+ * or exceed every target. */
 static uint32_t gain_limit(const struct window *window, octo_time_ns now)
 {
     const uint64_t count = window->flying.count;
     const octo_time_ns mean_age = (count * now - window->admitted_sum) / count;
-    const uint64_t gain = window->timeout_ns / 3 * ONE / octo_max_u64(mean_age, 1);
+    const octo_time_ns most = octo_min_u64(window->timeout_ns / 3, span(window, TARGET_MOST));
+    const uint64_t gain = most * ONE / octo_max_u64(mean_age, 1);
 
     return (uint32_t)octo_max_u64(ONE, octo_min_u64(gain, GAIN_MAX));
 }
@@ -285,16 +296,31 @@ void window_leader_changed(struct window *window)
     window->start.least_ns = OCTO_NEVER;
 }
 
+/* Every new leader gets all that is in flight at once. If that is what makes it yield, no request
+ * is ever measured, and the elections go on for as long as the load does. */
+void window_leader_lost(struct window *window, octo_time_ns now)
+{
+    const struct load sent = load_max(window->flying, window->opening);
+
+    if (sent.count == 0)
+        return;
+    if (!window->leader_lost) {
+        window->leader_lost = true;
+        return;
+    }
+    const struct load limit = load_min(limit_of(window, now), load_max(sent, window->initial));
+    estimate_add(window, now, (struct load){0});
+    window->best[0] = window->best[1] = load_times(limit, ONE / BACKOFF);
+    window->strained = true;
+}
+
 bool window_open(const struct window *window, octo_time_ns now)
 {
-    const bool fresh = is_fresh(window, now);
-    struct load limit = fresh ? load_max(window->best[0], window->best[1]) : window->initial;
+    const struct load limit = limit_of(window, now);
 
-    if (!window->strained)
-        limit = load_max(limit, window->initial);
     if (window->flying.count + window->opening.count == 0)
         return true;
-    return !(window->probes && fresh) && is_below(window->flying, limit) &&
+    return !(window->probes && is_fresh(window, now)) && is_below(window->flying, limit) &&
            is_below(window->opening, limit);
 }
 

@@ -356,12 +356,13 @@ static uint32_t room_of(struct window window, octo_time_ns now)
 
 /* A batch takes longer than any target. Another request is admitted when `ended` of it have ended,
  * and takes only the time `alone`. Returns the size of the window after that. */
-static uint32_t room_after_batch(octo_time_ns alone, uint32_t ended, enum ending ending)
+static uint32_t room_after_batch(octo_time_ns timeout, octo_time_ns alone, uint32_t ended,
+                                 enum ending ending)
 {
     struct window window;
     struct ticket batch[23] = {0}, next = {0};
 
-    window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
+    window_init(&window, timeout, TIMEOUT, (struct load){24, 4096});
     octo_time_ns now = request_time(&window, OCTO_SECOND, alone);
     for (uint32_t i = 0; i < 23; i++)
         window_admit(&window, now, 10, &batch[i]);
@@ -379,9 +380,42 @@ Test(admission, a_request_that_is_admitted_as_a_batch_ends_does_not_widen_the_wi
 {
     for (enum ending ending = ENDING_OTHER; ending <= ENDING_ABANDONED; ending++) {
         for (uint32_t ended = 0; ended < 2; ended++) {
-            cr_expect_eq(room_after_batch(TIMEOUT / 40, ended, ending), 24, "ending %d", ending);
-            cr_expect_eq(room_after_batch(TIMEOUT / 16, ended, ending), 24,
+            cr_expect_eq(room_after_batch(TIMEOUT, TIMEOUT / 40, ended, ending), 24, "ending %d",
+                         ending);
+            cr_expect_eq(room_after_batch(TIMEOUT, TIMEOUT / 16, ended, ending), 24,
                          "ending %d in slow start", ending);
+            cr_expect_eq(room_after_batch(7 * TIMEOUT, TIMEOUT / 40, ended, ending), 24,
+                         "ending %d with a long request timeout", ending);
         }
     }
+}
+
+/* Returns how many requests a new leader gets from 100 clients. It answers none. */
+static uint32_t requests_of_lost_leader(void)
+{
+    struct octo_event event;
+    uint32_t requests = 0;
+
+    for (uint32_t i = 0; i < 100; i++)
+        begin(&world.clients[i], false);
+    while (octo_gateway_event(world.gateway, &event))
+        requests++;
+    octo_gateway_leader(world.gateway, world.now, 0);
+    octo_gateway_tick(world.gateway, world.now += TIMEOUT);
+    octo_gateway_leader(world.gateway, world.now, 1);
+    return requests;
+}
+
+Test(admission, the_window_shrinks_from_the_second_lost_leader_until_one_answers)
+{
+    static const uint32_t expected[] = {24, 24, 6, 2, 1, 1};
+
+    world_make(0, OCTO_MS);
+    for (size_t i = 0; i < sizeof expected / sizeof *expected; i++)
+        cr_expect_eq(requests_of_lost_leader(), expected[i], "leader %zu", i);
+    run(100, 20 * OCTO_MS);
+    run(0, 20 * OCTO_MS);
+    cr_expect_eq(requests_of_lost_leader(), 100);
+    cr_expect_eq(requests_of_lost_leader(), 100, "one failover changes nothing");
+    octo_gateway_free(world.gateway);
 }
