@@ -410,7 +410,7 @@ static bool finish(struct farm_arguments *arguments)
     }
     if (arguments->scenario_count == 0 && !scenario_add_all(arguments))
         return false;
-    if (arguments->command == FARM_RUN && arguments->known.plan_count > 0) {
+    if (arguments->command == FARM_RUN && arguments->known_path != NULL) {
         arguments->known_anywhere = arguments->relative_paths
                                         ? arguments->known_path
                                         : farm_anywhere(arguments->known_path, NULL);

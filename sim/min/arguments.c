@@ -27,7 +27,7 @@ static const struct command_flag flags[] = {
     SIM_SEED_FLAG,
     {"scenario", 0, "NAME", "the scenario of the run: a built-in name or a file", COMMAND_TEXT,
      INTO(scenario), .groups = SIM_GIVEN_RUN},
-    {"known", 0, "FILE", "programs: the known defects that the seed has avoided", COMMAND_TEXT,
+    {"known", 0, "FILE", "programs: the file that the seed's replay command names", COMMAND_TEXT,
      INTO(known), .groups = SIM_GIVEN_RUN},
     SIM_RUN_FLAGS,
 

@@ -49,6 +49,7 @@ static uint64_t run_key(const struct octo_world *world)
     const char *const file = run_of(world)->programs->file;
     const uint64_t facts[] = {world->start.own_seed,
                               file != NULL ? octo_hash(file, strlen(file), 0) : 0,
+                              octo_hash(plan->expect, strlen(plan->expect), 0),
                               plan->base,
                               plan->luck,
                               plan->quiet_ns,
@@ -238,7 +239,14 @@ static void child_await(pid_t child)
     cost_confirmation_add(before_ns);
 }
 
-enum { RANK_VARIANT_0 = 1, RANK_KNOWN_FAILURE = 2, RANK_NEW_FAILURE = 4 };
+enum {
+    RANK_VARIANT_0 = 1,
+    RANK_KNOWN_FAILURE = 2,
+    RANK_NEW_FAILURE = 4,
+    RANK_REPEATS = 8, /* the verdict of the copies */
+    RANK_DISPLACES,   /* a new failure, if a search would tolerate that verdict */
+    RANK_EXPECTED,    /* the failure of the plan, which may once have displaced it */
+};
 
 /* Any failure with real starts is the program's. Among equals, variant 0 comes first, because
  * `client-copies: off` repeats it. */
@@ -252,9 +260,8 @@ static uint32_t answer_rank(const struct programs_run *copied, const struct answ
     return (fails ? of_failure : 0u) + (variant == 0 ? RANK_VARIANT_0 : 0u);
 }
 
-/* The answer is the failure of the copies if a variant shows it, and else that of the highest rank.
- * But a search tolerates a known failure or an undecided run, so neither may displace a new
- * failure. There is no answer if a child dies, since that one might have shown the failure. */
+/* The answer is that of the highest rank. There is none if a child dies, since that one might have
+ * shown the failure. */
 static void answer_get(const struct octo_world *world, const char *signature)
 {
     struct answer_of_child *const shared =
@@ -263,7 +270,10 @@ static void answer_get(const struct octo_world *world, const char *signature)
     const bool tolerated = known || run_of(world)->verdict.property == OCTO_PROPERTY_NONE;
     const uint32_t *const order = known ? order_if_known : usual_order;
     const size_t count = real_starts.makes_no_retry ? 1 : VARIANTS;
-    char real[OCTO_SIGNATURE_BYTES] = "";
+    const char *const expected = world->plan != NULL ? world->plan->source.expect : "";
+    const bool expects_other = expected[0] != '\0' && strcmp(expected, signature) != 0;
+    const uint32_t enough = expects_other ? RANK_EXPECTED : RANK_REPEATS;
+    char real[OCTO_SIGNATURE_BYTES];
     uint32_t highest = 0;
 
     latest.key = run_key(world);
@@ -271,7 +281,7 @@ static void answer_get(const struct octo_world *world, const char *signature)
     latest.met_known = known;
     if (shared == MAP_FAILED)
         return;
-    for (size_t i = 0; i < count && strcmp(real, signature) != 0; i++) {
+    for (size_t i = 0; i < count && highest < enough; i++) {
         const uint32_t variant = order[i];
         shared->given = false;
         const pid_t child = sim_child_fork();
@@ -286,14 +296,18 @@ static void answer_get(const struct octo_world *world, const char *signature)
         if (variant == 0 && strcmp(real, signature) == 0 &&
             shared->output_hash == run_of(world)->output_hash)
             unchanged_note(world);
-        const uint32_t rank = answer_rank(run_of(world), shared, variant);
-        if (rank >= highest || strcmp(real, signature) == 0) {
+        uint32_t rank = answer_rank(run_of(world), shared, variant);
+        if (rank >= RANK_NEW_FAILURE && strcmp(real, expected) == 0)
+            rank = RANK_EXPECTED;
+        else if (rank >= RANK_NEW_FAILURE && tolerated)
+            rank = RANK_DISPLACES;
+        else if (strcmp(real, signature) == 0)
+            rank = RANK_REPEATS;
+        if (rank >= highest) {
             latest.answer = *shared;
             highest = rank;
         }
         latest.met_known |= shared->known;
-        if (tolerated && rank >= RANK_NEW_FAILURE)
-            break;
     }
     (void)munmap(shared, sizeof *shared);
 }
@@ -317,8 +331,6 @@ static void plan_keep(const struct octo_world *world, char name[OBSERVATION_NAME
 /* It may be a real failure that needs certain random bytes, so even a quiet command says so. */
 static void vanished_warn(const struct octo_verdict *copied)
 {
-    const struct answer_of_child *const real = &latest.answer;
-
     fprintf(stderr,
             "%s: warning: %s fails only with copies of clients: %s: %s; copies repeat the random "
             "IDs and the times of the first start, and 'client-copies: off' turns them off\n",
@@ -326,10 +338,6 @@ static void vanished_warn(const struct octo_verdict *copied)
             copied->property != OCTO_PROPERTY_NONE ? octo_property_text(copied->property)
                                                    : "undecided",
             why_of(copied));
-    if (latest.met_known && !real->known && real->verdict.property != OCTO_PROPERTY_NONE)
-        fprintf(stderr,
-                "%s: note: that run also has a known failure, so repeat it with the same --known\n",
-                program_invocation_short_name);
 }
 
 static bool is_confirmed(const struct octo_world *world, const char *signature)
@@ -367,6 +375,7 @@ void failure_confirm(const struct octo_world *world)
         return;
     }
     signature_of(&latest.answer.verdict, real);
+    run->needs_known = latest.met_known && !latest.answer.known && real[0] != '\0';
     if (strcmp(real, signature) == 0) {
         real_starts.confirmed = world->hash;
         return;
@@ -380,6 +389,11 @@ void failure_confirm(const struct octo_world *world)
     memcpy(run->evidence, latest.answer.evidence, sizeof run->evidence);
     if (is_new && !real_starts.is_silent)
         vanished_warn(&copied);
+}
+
+bool verdict_needs_known(const struct octo_world *world)
+{
+    return run_of(world)->needs_known;
 }
 
 /* ---- The counts ------------------------------------------------------------------------------ */

@@ -111,6 +111,7 @@ struct programs_run {
     struct octo_verdict verdict;
     bool unconfirmed;     /* A client has been copied, so a failure has yet to be confirmed. */
     bool replaced;        /* Its failure has vanished, and a run with real starts counts instead. */
+    bool needs_known;     /* Without --known, confirming may give another verdict. */
     bool client_asserted; /* A client has reported a false assertion. */
     uint64_t output_hash; /* of the model, once that has been destroyed */
     uint32_t clients;
@@ -325,9 +326,11 @@ void run_repeat(const struct octo_world *original);
 /* world_again is for a fork of the simulator. It returns the same world at its beginning, or NULL.
  * `recording` may be NULL. */
 struct octo_world *world_again(const struct octo_world *original, struct octo_plan *recording);
-/* These are the observer's `started`, and `confirm` of struct programs_support. */
+/* These are the observer's `started`, and `confirm` and `needs_known` of struct programs_support.
+ */
 void client_started(struct octo_world *world, uint32_t computer, bool copied, const char *why);
 void failure_confirm(const struct octo_world *world);
+bool verdict_needs_known(const struct octo_world *world);
 /* If the run was replaced, these overwrite its counts with those of the run that gave the verdict.
  * Call them before another run is confirmed. */
 void real_result(const struct octo_world *world, struct octo_sim_result *out);

@@ -358,6 +358,8 @@ struct programs_support {
                              char error[OCTO_SCENARIO_ERROR_BYTES]);
     /* This makes the verdict final, as destroying the world does; see real_starts.h. */
     void (*confirm)(const struct octo_world *world);
+    /* This says whether the final verdict has passed over a known failure. */
+    bool (*needs_known)(const struct octo_world *world);
 };
 
 void programs_support_use(const struct programs_support *support);

@@ -332,9 +332,14 @@ class Verdicts(CopiesCase):
 
         ends(old, new, old)
         done = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", *known, status=1)
-        self.assertIn("the same --known", done.stderr)
+        self.assertRegex(done.stdout, r"replay .* --seed 1 .* --known known\n")
+        done = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1, *known, status=1)
+        self.assertRegex(done.stdout, r"--seed 1 .* --known /\S+/known")
+        self.assertNotIn("does not repeat", done.stdout + done.stderr)
         [plan] = self.folder.glob("vanished-*.plan")
         self.tool("octo-sim", "--replay", ".", *known, status=1)
+        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json", status=1).stdout)["signature"], "always: new")
+        self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--check-determinism", *known, status=1)
         self.assertIn("still fails: in the plan's own run", self.tool("octo-sim", "--verify", plan, *known, status=1).stdout)
         for endings in (third, old, new), (new, new, old), (answers_twice, answers_twice, new):
             ends(*endings)

@@ -435,13 +435,14 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
         .arguments = {.scenario_name = arguments->given[number] == NULL
                                            ? arguments->scenarios[number].name
                                            : arguments->given[number],
-                      .scenario = arguments->scenarios[number]},
+                      .scenario = arguments->scenarios[number],
+                      .known = arguments->known_anywhere},
     };
     char replay[SIM_REPLAY_BYTES];
     /* The scenario's own host is not known here, so the line names the host of the run. */
     if (arguments->host_given)
         program.arguments.scenario.options.host = OCTO_SIM_HOST_SERVER;
-    sim_replay_text(&program, &result->outcome.options, replay);
+    sim_outcome_replay(&program, &result->outcome, replay);
     bind_text(put, 8, replay);
 }
 

@@ -8,7 +8,7 @@
 #include <sys/types.h>
 
 /* In SQL, this says of a row with a column `replay` that its seed has avoided no known defect. */
-#define FARM_AVOIDS_NOTHING "NOT instr(replay, '" SIM_REPLAY_AVOIDS "')"
+#define FARM_AVOIDS_NOTHING "(replay NOT GLOB '" SIM_REPLAY_AVOIDS "')"
 
 struct farm_store {
     sqlite3 *db;

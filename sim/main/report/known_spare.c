@@ -18,9 +18,9 @@ static bool is_known(const struct programs *programs, const struct octo_verdict 
                      const uint64_t *faults)
 {
     const struct verdict_finding finding = verdict_finding(verdict);
-    struct sim_known_run run = {search.count == 0 ? plan_scenario_name() : NULL, faults};
+    struct sim_known_run run = {plan_scenario_name(), faults};
 
-    for (uint32_t i = 0; i < search.count && run.scenario == NULL; i++) {
+    for (uint32_t i = 0; i < search.count; i++) {
         if (programs_of(&search.scenarios[i].options) == programs)
             run.scenario = search.scenarios[i].name;
     }

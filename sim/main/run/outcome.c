@@ -20,6 +20,7 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
     outcome->cases = cases_so_far(world);
     outcome->memory_hash = programs_inspection.memory_hash;
     if (options->host == OCTO_SIM_HOST_PROGRAMS) {
+        outcome->needs_known = programs_support()->needs_known(world);
         programs_support()->observe(world, &outcome->observations);
         (void)snprintf(outcome->evidence, sizeof outcome->evidence, "%s",
                        programs_support()->evidence(world));
@@ -165,14 +166,12 @@ __attribute__((format(printf, 2, 3))) static void line_add(struct command_text *
     line->used += (size_t)size;
 }
 
-static void known_add(struct command_text *line, const struct avoidances *avoided)
+static void known_add(struct command_text *line, const char *path)
 {
     char word[500];
 
-    if (avoided == NULL)
-        return;
-    shell_word(avoided->path, word, sizeof word);
-    line_add(line, SIM_REPLAY_AVOIDS "%s", word);
+    shell_word(path, word, sizeof word);
+    line_add(line, " --known %s", word);
 }
 
 /* Options that have their default values are omitted. */
@@ -208,7 +207,9 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         usual = arguments->scenario.options;
         shell_word(arguments->scenario_name, word, sizeof word);
         line_add(&line, " --scenario %s", word);
-        known_add(&line, avoidances_of(options, options->seed));
+        const struct avoidances *const avoided = avoidances_of(options, options->seed);
+        if (avoided != NULL)
+            known_add(&line, avoided->path);
     }
     line_add(&line, " --seed %llu --nodes %u", (unsigned long long)options->seed,
              options->node_count);
@@ -237,4 +238,16 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         octo_sim_options_seed(&usual, options->seed);
     if (options->host != OCTO_SIM_HOST_KERNEL || usual.host != OCTO_SIM_HOST_KERNEL)
         line_add(&line, " --host %s", octo_sim_host_text(options->host));
+}
+
+void sim_outcome_replay(const struct sim_program *program, const struct sim_outcome *outcome,
+                        char *out)
+{
+    const struct octo_sim_options *const options = &outcome->options;
+
+    sim_replay_text(program, options, out);
+    if (outcome->needs_known && program->arguments.known != NULL &&
+        program->arguments.replay == NULL && avoidances_of(options, options->seed) == NULL)
+        known_add(&(struct command_text){.out = out, .used = strlen(out)},
+                  program->arguments.known);
 }

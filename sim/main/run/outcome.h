@@ -40,7 +40,8 @@ struct sim_outcome {
     char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
     char caveat[OCTO_WHY_BYTES]; /* why a replay of programs that passed shows nothing, or "" */
     enum sim_repeats repeats;
-    bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */
+    bool needs_known; /* Without --known, a known failure may be reported instead. */
+    bool only_stale;  /* --strict: the plan is stale, and nothing else is wrong */
 };
 
 /* sim_outcome_take fills *outcome from the current state of the world. */
@@ -80,9 +81,12 @@ const char *sim_excuse_text(enum octo_excuse excuse);
 #define SIM_REPLAY_BYTES  8192u /* Nearly all of it is for --env. */
 /* The command line of a seed ends like this if and only if the run has servers. */
 #define SIM_REPLAY_SERVER " --host server"
-/* It has this if and only if the seed avoids known defects. */
-#define SIM_REPLAY_AVOIDS " --known "
+/* It matches this pattern if and only if the seed avoids known defects. */
+#define SIM_REPLAY_AVOIDS "* --known * --seed *"
 void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
                      char *out);
+/* sim_outcome_replay writes the command line that also repeats the verdict. */
+void sim_outcome_replay(const struct sim_program *program, const struct sim_outcome *outcome,
+                        char *out);
 
 #endif

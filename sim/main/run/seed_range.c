@@ -141,7 +141,7 @@ static void confirm(struct many *many)
 
     if (sim_outcome_exit(outcome) != SIM_EXIT_BROKEN)
         return;
-    sim_replay_text(many->program, &outcome->options, command);
+    sim_outcome_replay(many->program, outcome, command);
     octo_sim_signature(&outcome->result.verdict, signature);
     outcome->repeats = had_copies(outcome) ? SIM_REPEATS_ALIKE : sim_confirm(command, signature, 0);
 }
