@@ -29,6 +29,8 @@ static const char help[] =
     "  --json     one JSON object instead of the report\n"
     "  --help     show this text\n"
     "\n"
+    "Example: octo-bench --runs 50 --nodes 3\n"
+    "\n"
     "Exit status: 0 measured; 1 a property broke in one of the runs; 2 bad usage; 3 failed.\n";
 
 struct bench {

@@ -3,6 +3,7 @@
  * usage: octo-bench-list-append
  */
 #include "bench/append_store.h"
+#include "bench/usage.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -49,7 +50,7 @@ static void measure(struct store_options options)
     store_release(&store);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     static const struct store_options loads[] = {
         {.clients = 10, .keys = 20, .key_appends = 32},
@@ -57,6 +58,8 @@ int main(void)
         {.clients = 4, .keys = 3, .key_appends = 1000},
     };
 
+    if (argc > 1)
+        return usage_print(argv, "Times the checker of list-append histories.");
     printf("%u transactions, checked for strict serializability\n", TRANSACTIONS);
     printf("%-20s %7s %5s %7s %9s %6s  %s\n", "store", "clients", "keys", "appends", "committed",
            "CPU ms", "verdict");

@@ -4,6 +4,7 @@
  * usage: octo-bench-resp
  */
 #include "server/resp/resp.h"
+#include "bench/usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -99,7 +100,7 @@ static double measure(const struct row *row)
     return (double)spent / COMMANDS;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     static const struct row rows[] = {
         {"GET, 16 bytes", 16, 1, false},
@@ -110,6 +111,8 @@ int main(void)
         {"SET, 16 KiB", VALUE_MAX, 1, true},
     };
 
+    if (argc > 1)
+        return usage_print(argv, "Times the parsing and answering of Redis commands.");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         printf("%-30s %7.0f ns\n", rows[i].name, measure(&rows[i]));
     return 0;

@@ -4,6 +4,7 @@
  * usage: octo-bench-transport
  */
 #include "server/transport/transport.h"
+#include "bench/usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,7 +117,7 @@ static void row(uint32_t size)
            seconds * 1e6 / (double)count);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct octo_transport_peer peers[] = {{1, {1}}, {2, {2}}};
     const struct octo_transport_config config = {.cluster_id = 1,
@@ -124,6 +125,9 @@ int main(void)
                                                  .peers = peers,
                                                  .peer_count = 2,
                                                  .message_bytes_max = MESSAGE_MAX};
+
+    if (argc > 1)
+        return usage_print(argv, "Times the handshakes and messages between two nodes.");
     const size_t size = octo_align_up(noise->bytes(&config), 64);
     void *const blocks[2] = {aligned_alloc(64, size), aligned_alloc(64, size)};
     static const uint32_t sizes[] = {64, 256, 4096, 65000, 1u << 20};

@@ -35,6 +35,8 @@ static const char help[] =
     "  --json      one JSON object instead of the report\n"
     "  --help      show this text\n"
     "\n"
+    "Example: octo-bench-wal --quick --only appends\n"
+    "\n"
     "Exit status: 0 measured, whether the targets were reached or not; 2 bad usage; 3 failed.\n";
 
 struct bench {
