@@ -267,6 +267,8 @@ static void vote_read(struct octo_wal *wal, struct octo_step *step)
 {
     const enum octo_err err = octo_wal_votes_read(wal, step, wal->readers[0].have);
 
+    /* The second read may show less than the first. */
+    wal->boot.in_use |= octo_wal_votes_newest(wal) >= GENERATION_IN_USE;
     if (read_again(wal, step, wal->votes.damaged, err != OCTO_ERR_OK)) {
         vote_want(wal);
         return;
@@ -275,7 +277,6 @@ static void vote_read(struct octo_wal *wal, struct octo_step *step)
         octo_wal_fail(wal, err);
         return;
     }
-    wal->boot.in_use = octo_wal_votes_newest(wal) >= GENERATION_IN_USE;
     if (!wal->boot.identified) {
         if (!wal->boot.format || wal->boot.in_use)
             octo_wal_fail(wal, OCTO_ERR_UNFORMATTED);

@@ -582,6 +582,26 @@ Test(wal, refusals)
     free(world);
 }
 
+/* A damaged copy of the vote causes a second read, which is the one that may be misdirected. */
+Test(wal, one_misdirected_read_does_not_format_a_used_directory)
+{
+    struct world *world = world_make();
+
+    for (uint32_t at = 0; at < 8; at++) {
+        begin(world, 2);
+        world_settle(world);
+        world_power_loss(world, LOSE_ALL);
+        do_damage(world, DAMAGE_IDENTITY);
+        do_damage(world, DAMAGE_VOTE_VERSION_ROTS);
+        world->injection = (struct world_injection){
+            .operation = world->operations + at, .kind = OCTO_CHANCE_MISDIRECTED_READ, .answer = 1};
+        world_boot(world, true);
+        world_settle(world);
+        cr_assert_eq(octo_wal_reason(world->wal), OCTO_ERR_UNFORMATTED, "read %u", at);
+    }
+    free(world);
+}
+
 /* A disk that answers nowhere is waited for, and nothing is concluded; completions that nobody
  * waits for are ignored. */
 Test(wal, unreadable_and_unknown)
