@@ -85,7 +85,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 	For programs, a line *avoid* _PLAN_ names a minimized plan, from the folder of _FILE_. Its failure is expected,
 	and seven seeds in eight leave out the loss or the fault that it needs. The report counts that, and JSON does in _avoided_.
-	With *--seed*, the flag only selects that run.
+	With *--seed* or one plan, the flag only selects that run.
 
 *--scenario* _NAME|FILE_
 	Run a built-in scenario or a scenario file. An argument that contains a slash or

@@ -76,7 +76,7 @@ struct window {
     bool base_alone; /* No other node's requests were ahead of the latest probe. */
 
     bool saturated;   /* The window limits the load, and cannot grow much. */
-    bool leader_lost; /* The owner clears this at every answer, even if that is not measured. */
+    bool leader_lost; /* The owner clears this whenever a command is answered. */
 
     /* Latencies have been near the horizon since `late_since`. If a second round of requests is
      * also late, the cause was not a stall, and the window is strained: it may shrink below the
@@ -92,8 +92,8 @@ void window_init(struct window *window, octo_time_ns timeout_ns, octo_time_ns ho
 /* window_leader_changed forgets the distance to the previous leader. */
 void window_leader_changed(struct window *window);
 
-/* window_leader_lost shrinks the window if requests are in flight, and none has been answered since
- * the previous such loss. */
+/* window_leader_lost shrinks the window if requests are in flight, and no command was answered
+ * since the previous such loss. */
 void window_leader_lost(struct window *window, octo_time_ns now);
 
 /* window_open returns true if one more request may be admitted. That is always so if none is in

@@ -432,7 +432,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     else if (arguments->many && looks)
         text = "--until and --dump are for one run: give --seed, not --seeds";
     else if (arguments->known != NULL && !several && arguments->verify == NULL &&
-             !sim_is_folder(arguments->replay) && programs_of(&arguments->options) == NULL)
+             arguments->replay == NULL && programs_of(&arguments->options) == NULL)
         text = "--known is for many runs: give --seeds A..B, or --replay FOLDER";
     else if (arguments->keep_going && !several)
         text = "--keep-going is for many runs: give --seeds A..B";
@@ -545,15 +545,16 @@ bool sim_inspection_fits(const struct sim_program *program)
     return true;
 }
 
-/* One seed makes the run that it makes in a range. Its failure is never expected. */
+/* One seed or plan makes the run that it makes among many. Its failure is never expected. */
 static bool single_avoids(const struct sim_program *program)
 {
     const struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
+    const bool plan = arguments->replay != NULL && !sim_is_folder(arguments->replay);
 
-    if (arguments->known == NULL || arguments->scenario_name == NULL || arguments->many ||
-        arguments->sweep != NULL ||
-        sim_known_avoid_file(arguments->known, &arguments->scenario,
+    if (arguments->known == NULL || (arguments->scenario_name == NULL && !plan) ||
+        arguments->many || arguments->sweep != NULL ||
+        sim_known_avoid_file(arguments->known, plan ? NULL : &arguments->scenario,
                              arguments->quiet ? NULL : program->name, error))
         return true;
     sim_complain(program, "%s", error);

@@ -38,6 +38,7 @@ static struct {
     uint64_t key; /* of the run with copies */
     struct answer_of_child answer;
     bool met_known; /* The copies or a variant had a known failure. */
+    bool repeated;  /* A variant had the verdict of the copies. */
 } latest;
 
 /* The trace hash alone would not do. Runs that are equal until the copies fail, such as the seeds
@@ -279,6 +280,7 @@ static void answer_get(const struct octo_world *world, const char *signature)
     latest.key = run_key(world);
     latest.answer.given = false;
     latest.met_known = known;
+    latest.repeated = false;
     if (shared == MAP_FAILED)
         return;
     for (size_t i = 0; i < count && highest < enough; i++) {
@@ -307,6 +309,7 @@ static void answer_get(const struct octo_world *world, const char *signature)
             latest.answer = *shared;
             highest = rank;
         }
+        latest.repeated |= strcmp(real, signature) == 0;
         latest.met_known |= shared->known;
     }
     (void)munmap(shared, sizeof *shared);
@@ -331,6 +334,13 @@ static void plan_keep(const struct octo_world *world, char name[OBSERVATION_NAME
 /* It may be a real failure that needs certain random bytes, so even a quiet command says so. */
 static void vanished_warn(const struct octo_verdict *copied)
 {
+    if (latest.repeated) {
+        fprintf(
+            stderr,
+            "%s: warning: with other random bytes for its clients, this run ends differently: %s\n",
+            program_invocation_short_name, why_of(copied));
+        return;
+    }
     fprintf(stderr,
             "%s: warning: %s fails only with copies of clients: %s: %s; copies repeat the random "
             "IDs and the times of the first start, and 'client-copies: off' turns them off\n",
@@ -381,7 +391,8 @@ void failure_confirm(const struct octo_world *world)
         return;
     }
     plan_keep(world, real_starts.vanished);
-    observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
+    if (!latest.repeated)
+        observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
     run->replaced = true;
     run->verdict = latest.answer.verdict;
     if (run->verdict.property != OCTO_PROPERTY_NONE)

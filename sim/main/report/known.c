@@ -255,6 +255,10 @@ bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario
 
     if (!sim_known_read(&known, path, error))
         return false;
+    if (scenario == NULL) {
+        sim_known_announce(&known, NULL, 0);
+        return true;
+    }
     kept = *scenario;
     sim_known_announce(&known, &kept, 1);
     sim_known_avoid(&known, path, scenario, 1, teller);

@@ -53,7 +53,7 @@ bool sim_known_plan_read(struct sim_known_plan *plan, const char *path,
 /* sim_known_avoid makes the seeds of these scenarios avoid the plans that apply to each, until the
  * process ends. `path` names the file in replay commands, and must last as long. Unless `teller` is
  * NULL, a note of that program says what each entry does. sim_known_avoid_file first reads and
- * announces the file, and fails like sim_known_read. */
+ * announces the file, and fails like sim_known_read. For a plan, its `scenario` is NULL. */
 void sim_known_avoid(const struct sim_known *known, const char *path,
                      const struct octo_scenario *scenarios, uint32_t count, const char *teller);
 bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario,

@@ -240,14 +240,20 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         line_add(&line, " --host %s", octo_sim_host_text(options->host));
 }
 
+void sim_replay_known_add(const struct sim_program *program, char *command)
+{
+    struct command_text line = {.out = command, .used = strlen(command)};
+
+    if (program->arguments.known != NULL)
+        known_add(&line, program->arguments.known);
+}
+
 void sim_outcome_replay(const struct sim_program *program, const struct sim_outcome *outcome,
                         char *out)
 {
     const struct octo_sim_options *const options = &outcome->options;
 
     sim_replay_text(program, options, out);
-    if (outcome->needs_known && program->arguments.known != NULL &&
-        program->arguments.replay == NULL && avoidances_of(options, options->seed) == NULL)
-        known_add(&(struct command_text){.out = out, .used = strlen(out)},
-                  program->arguments.known);
+    if (outcome->needs_known && avoidances_of(options, options->seed) == NULL)
+        sim_replay_known_add(program, out);
 }

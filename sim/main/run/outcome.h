@@ -85,6 +85,8 @@ const char *sim_excuse_text(enum octo_excuse excuse);
 #define SIM_REPLAY_AVOIDS "* --known * --seed *"
 void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
                      char *out);
+/* sim_replay_known_add appends --known to such a line, if it was given. */
+void sim_replay_known_add(const struct sim_program *program, char *command);
 /* sim_outcome_replay writes the command line that also repeats the verdict. */
 void sim_outcome_replay(const struct sim_program *program, const struct sim_outcome *outcome,
                         char *out);

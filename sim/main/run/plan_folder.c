@@ -114,6 +114,7 @@ static enum sim_exit attempt_run(void *context)
     const struct octo_verdict *const verdict = &outcome.result.verdict;
     const enum sim_exit status = sim_outcome_exit(&outcome);
     attempt->trial->warns = status == SIM_EXIT_OK && sim_outcome_warns(&outcome);
+    attempt->trial->needs_known = outcome.needs_known;
     memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
     if (real_starts.vanished[0] != '\0')
         (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s: %s",
@@ -232,6 +233,8 @@ static void trial_print(const struct sim_program *program, const char *path,
 
     single.arguments.replay = path;
     sim_replay_text(&single, &single.arguments.options, replay);
+    if (trial->needs_known)
+        sim_replay_known_add(program, replay);
     if (program->arguments.json) {
         struct octo_json object = octo_json_to(program->out);
         octo_json_text(&object, "plan", path);
