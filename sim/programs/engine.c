@@ -305,19 +305,21 @@ void programs_use(void)
 {
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
                                      led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
-    static const struct programs_support support = {tracer_unsupported,
-                                                    &plain,
-                                                    &led,
-                                                    inputs_digest,
-                                                    tracer_processor,
-                                                    setup_prepare,
-                                                    observe,
-                                                    evidence,
-                                                    &bundle_support,
-                                                    inputs_fact_digest,
-                                                    containers_check,
-                                                    failure_confirm,
-                                                    verdict_needs_known};
+    static const struct programs_support support = {
+        .unsupported = tracer_unsupported,
+        .engine = &plain,
+        .engine_led = &led,
+        .digest = inputs_digest,
+        .processor = tracer_processor,
+        .prepare = setup_prepare,
+        .observe = observe,
+        .evidence = evidence,
+        .bundles = &bundle_support,
+        .fact_digest = inputs_fact_digest,
+        .containers_check = containers_check,
+        .confirm = failure_confirm,
+        .needs_known = verdict_needs_known,
+    };
 
     programs_support_use(&support);
     programs_inspector = &debug_inspector;
