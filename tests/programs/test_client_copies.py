@@ -337,7 +337,7 @@ class Verdicts(CopiesCase):
         self.assertRegex(done.stdout, r"--seed 1 .* --known /\S+/known")
         self.assertNotIn("does not repeat", done.stdout + done.stderr)
         [plan] = self.folder.glob("vanished-*.plan")
-        self.tool("octo-sim", "--replay", ".", *known, status=1)
+        self.assertIn("that vanish", self.tool("octo-sim", "--replay", ".", *known, status=1).stdout)
         self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json", status=1).stdout)["signature"], "always: new")
         self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--check-determinism", *known, status=1)
         self.assertIn("still fails: in the plan's own run", self.tool("octo-sim", "--verify", plan, *known, status=1).stdout)
@@ -346,6 +346,7 @@ class Verdicts(CopiesCase):
         self.assertIn(f"{plan.name} --known known", self.tool("octo-sim", "--replay", ".", *known, status=1).stdout)
         self.assertIn('"signature":"always: new"', self.tool("octo-sim", "--replay", plan, *known, "--json", status=1).stdout)
         self.assertIn("ends differently: new", self.tool("octo-sim", "--replay", plan, status=1).stderr)
+        self.assertNotIn("that vanish", self.tool("octo-sim", "--replay", ".", status=1).stdout)
         for endings in (third, old, new), (new, new, old), (answers_twice, answers_twice, new):
             ends(*endings)
             self.assertEqual(self.run_seed(*known)["signature"], "always: new", endings)

@@ -6,7 +6,6 @@
 #include "common/json/json.h"
 #include "sim/main/run/replay.h"
 #include "sim/plan/folder.h"
-#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -116,9 +115,12 @@ static enum sim_exit attempt_run(void *context)
     attempt->trial->warns = status == SIM_EXIT_OK && sim_outcome_warns(&outcome);
     attempt->trial->needs_known = outcome.needs_known;
     memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
-    if (real_starts.vanished[0] != '\0')
+    uint32_t count;
+    const struct observation *const vanished =
+        observations_of(&outcome.observations, OBSERVED_VANISHED, &count);
+    if (count > 0)
         (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s: %s",
-                       observation_heading(OBSERVED_VANISHED), real_starts.vanished);
+                       observation_heading(OBSERVED_VANISHED), vanished->name);
     if (status == SIM_EXIT_BROKEN) {
         const struct verdict_finding finding = verdict_finding(verdict);
         memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);
