@@ -80,6 +80,10 @@ class Grown(Cluster):
 octoctl = functools.partial(execute, OCTOCTL)
 
 
+def flipped(content, at):
+    return content[:at] + bytes([content[at] ^ 1]) + content[at + 1:]
+
+
 class Backup(FolderCase):
     def cluster(self, count=3, settings="", start=True, kind=Cluster):
         path = self.home / f"cluster{len(list(self.home.iterdir()))}"
@@ -170,9 +174,8 @@ class Backup(FolderCase):
         whole = file.read_bytes()
         bad = cluster.path / "bad"
         cases = {"not a backup": b"something else entirely" * 9, "is empty": b"",
-                 "incomplete": whole[:-100], "first bytes": whole[:40] + b"?" + whole[41:],
-                 "follows": whole + b"x",
-                 "damaged": whole[:len(whole) // 2] + b"???" + whole[len(whole) // 2 + 3:]}
+                 "incomplete": whole[:-100], "first bytes": flipped(whole, 40),
+                 "follows": whole + b"x", "damaged": flipped(whole, len(whole) // 2)}
         new = cluster.path / "new"
         for why, content in cases.items():
             with self.subTest(why):
