@@ -148,6 +148,7 @@ struct fs_change {
     bool exposed;            /* It reaches beyond a size that the file may have on the disk. */
     bool alone; /* It is exposed but no append, and brings its own size: up to its last block. */
     bool sized; /* Its new size is certain, but its data is not. */
+    bool last;  /* With `size_follows_data`: after a power loss, this append gives the size. */
 
     enum fs_outcome outcome;
     enum fs_cause cause;

@@ -192,6 +192,13 @@ static void land_units(const struct fs_rules *rules, const struct fs_change *wri
                   simfs_page(content, from / FS_BLOCK)->bytes[FS_CACHED] + from % FS_BLOCK,
                   octo_min_u64(unit, content->size[FS_DURABLE] - from));
     }
+    /* The size has waited for the whole last block, including the sectors of earlier writes. */
+    if (write->last && reach == content->size[FS_DURABLE] &&
+        reach > octo_max_u64(write->old_size, write->offset)) {
+        const uint64_t block = (reach - 1) / FS_BLOCK;
+        simfs_put(content, FS_DURABLE, block * FS_BLOCK,
+                  simfs_page(content, block)->bytes[FS_CACHED], reach - block * FS_BLOCK);
+    }
 }
 
 /* A write inside an unsynced append may reach the disk without that: as whole blocks, or only as
@@ -296,6 +303,19 @@ static void survivals_spread(struct fs *fs)
     }
 }
 
+static void last_appends_mark(struct fs *fs)
+{
+    fs->pass++;
+    for (struct fs_change *change = fs->newest; change != NULL; change = change->older) {
+        struct fs_group *const sizes = &change->inode->sizes;
+        if (change->outcome == FS_LOST || simfs_changes_name(change))
+            continue;
+        change->last = change->appends && !change->sized && sizes->pass != fs->pass;
+        if (change->appends || change->alone || change->op != OCTO_FS_WRITE)
+            sizes->pass = fs->pass;
+    }
+}
+
 static void cache_reset(struct fs *fs, bool names)
 {
     for (struct fs_inode *inode = &fs->root; inode != NULL; inode = inode->next) {
@@ -317,6 +337,8 @@ void simfs_power_loss(struct fs *fs, const struct fs_judge *judge)
     }
     losses_spread(fs);
     survivals_spread(fs);
+    if (fs->rules.size_follows_data)
+        last_appends_mark(fs);
     if (fs->rules.atomic_bytes != 0)
         cache_reset(fs, false);
     for (const struct fs_change *change = fs->oldest; change != NULL; change = change->newer)

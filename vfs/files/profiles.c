@@ -4,6 +4,9 @@
  * - Ferrite: the model of ext4 that belongs to Bornholt et al., ASPLOS 2016.
  * - seen: the program of this name in tests/files/litmus.txt, on a real image.
  *
+ * XFS logs a new size when the write of the block that holds it has completed; see
+ * xfs_setfilesize in Linux.
+ *
  * Dirty data expires after 30 s, and the flusher looks every 5 s. The commit that makes it
  * reachable follows within 5 s on ext4, and within 30 s on XFS and btrfs. `write_back_seconds` is
  * that sum with a margin, and tests/files/write_back.py measures it.
