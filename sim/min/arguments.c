@@ -129,7 +129,7 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (take_all(arguments, argc, argv) != 0 && arguments->plan != NULL)
         refuse("%s", "the plan says which run it is, so it cannot be combined with --seed, "
-                     "--nodes, --ops and the like");
+                     "--nodes, --ops, --known and the like");
     if (arguments->html != NULL &&
         ((arguments->output != NULL && command_same_file(arguments->html, arguments->output)) ||
          (arguments->plan != NULL && command_same_file(arguments->html, arguments->plan))))

@@ -324,13 +324,18 @@ static int search_run(struct program *program, struct min_search *search, struct
     return EXIT_OK;
 }
 
+static bool verdict_was_replaced(void)
+{
+    return real_starts.vanished[0] != '\0' || real_starts.displaced[0] != '\0';
+}
+
 static bool best_vanishes(const struct min_search *search)
 {
     struct octo_sim_result result;
 
     real_starts.confirms = CONFIRM_ALL;
     return min_run(&search->best, search->machine, UINT64_MAX, NULL, &result) &&
-           real_starts.vanished[0] != '\0';
+           verdict_was_replaced();
 }
 
 /* Confirming each candidate with real starts of clients would undo the gain of checkpoints. That
@@ -342,7 +347,7 @@ static int search_with_copies(struct program *program, struct min_search *search
 
     real_starts.is_silent = true;
     real_starts.confirms = CONFIRM_ALL;
-    if (real_starts.vanished[0] != '\0' || !min_copy(&given, search))
+    if (verdict_was_replaced() || !min_copy(&given, search))
         return search_run(program, search, summary);
     real_starts.confirms = CONFIRM_NONE;
     int status = search_run(program, search, summary);

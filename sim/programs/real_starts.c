@@ -22,6 +22,8 @@
 #define VARIANTS 3u
 static const uint32_t usual_order[VARIANTS] = {1, 0, 2}, order_if_known[VARIANTS] = {0, 1, 2};
 
+#define DISPLACED "with other random bytes for its clients, this run ends differently: "
+
 /* A child process writes this. */
 struct answer_of_child {
     bool given, wrong_at_any_age, known;
@@ -335,10 +337,7 @@ static void plan_keep(const struct octo_world *world, char name[OBSERVATION_NAME
 static void vanished_warn(const struct octo_verdict *copied)
 {
     if (latest.repeated) {
-        fprintf(
-            stderr,
-            "%s: warning: with other random bytes for its clients, this run ends differently: %s\n",
-            program_invocation_short_name, why_of(copied));
+        fprintf(stderr, "%s: warning: %s\n", program_invocation_short_name, real_starts.displaced);
         return;
     }
     fprintf(stderr,
@@ -390,9 +389,13 @@ void failure_confirm(const struct octo_world *world)
         real_starts.confirmed = world->hash;
         return;
     }
-    plan_keep(world, real_starts.vanished);
-    if (!latest.repeated)
+    if (latest.repeated) {
+        (void)snprintf(real_starts.displaced, sizeof real_starts.displaced, DISPLACED "%.*s",
+                       (int)(sizeof real_starts.displaced - sizeof DISPLACED), why_of(&copied));
+    } else {
+        plan_keep(world, real_starts.vanished);
         observations_add(&run->reached, OBSERVED_VANISHED, real_starts.vanished, 1);
+    }
     run->replaced = true;
     run->verdict = latest.answer.verdict;
     if (run->verdict.property != OCTO_PROPERTY_NONE)

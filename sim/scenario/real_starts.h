@@ -11,7 +11,8 @@
 /* Such names of OBSERVED_CLIENT_START count copies. */
 #define START_COPIED "copied"
 
-#define REAL_STARTS_CASES 4096u
+#define REAL_STARTS_CASES         4096u
+#define REAL_STARTS_WARNING_BYTES 512u
 
 struct real_starts {
     enum {
@@ -38,6 +39,8 @@ struct real_starts {
     /* The engine sets these, for the runs of this process. */
     bool has_copied;
     char vanished[OBSERVATION_NAME_BYTES]; /* the plan of the latest failure that did, or "" */
+    /* the latest warning that a confirmed verdict has yielded to another, or "" */
+    char displaced[REAL_STARTS_WARNING_BYTES];
 };
 extern struct real_starts real_starts;
 

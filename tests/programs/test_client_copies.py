@@ -346,7 +346,10 @@ class Verdicts(CopiesCase):
         self.assertIn(f"{plan.name} --known known", self.tool("octo-sim", "--replay", ".", *known, status=1).stdout)
         self.assertIn('"signature":"always: new"', self.tool("octo-sim", "--replay", plan, *known, "--json", status=1).stdout)
         self.assertIn("ends differently: new", self.tool("octo-sim", "--replay", plan, status=1).stderr)
-        self.assertNotIn("that vanish", self.tool("octo-sim", "--replay", ".", status=1).stdout)
+        report = self.tool("octo-sim", "--replay", ".", status=1).stdout
+        self.assertNotIn("that vanish", report)
+        self.assertRegex(report, r"ends\s+differently:\s+new")
+        self.assertEqual(list(self.folder.glob("*.plan")), [plan])
         for endings in (third, old, new), (new, new, old), (answers_twice, answers_twice, new):
             ends(*endings)
             self.assertEqual(self.run_seed(*known)["signature"], "always: new", endings)

@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "sim/main/run/replay.h"
 #include "sim/plan/folder.h"
+#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -121,6 +122,9 @@ static enum sim_exit attempt_run(void *context)
     if (count > 0)
         (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s: %s",
                        observation_heading(OBSERVED_VANISHED), vanished->name);
+    else if (real_starts.displaced[0] != '\0')
+        (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s",
+                       real_starts.displaced);
     if (status == SIM_EXIT_BROKEN) {
         const struct verdict_finding finding = verdict_finding(verdict);
         memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);

@@ -207,6 +207,8 @@ static void conclude(const struct verifier *verifier)
                "a try (%s) fails only with copies of clients, which repeat random IDs; add "
                "'client-copies: off' to the scenario",
                real_starts.vanished);
+    else if (real_starts.displaced[0] != '\0')
+        answer(result, VERIFY_CANNOT_TELL, "in a try, %s", real_starts.displaced);
     else if (result->survived == 0)
         answer(result, VERIFY_CANNOT_TELL, "%s; none of %u tries counted", verifier->missed,
                result->tries);
