@@ -29,6 +29,12 @@ PATTERNS = [b"*", b"key:*", b"key:?", b"key:[0-1]", b"key:[^1]*", b"*:*", b"?", 
             b"x[[]1]", b"*o*t*r", b"[", b"[a", b"a]", b"", b"**", b"*\x00*", b"[\\a-c]", b"long*long", b"n[12]", b"a\\"]
 
 
+def await_tick(words):
+    """GT compares expiry times in milliseconds. For equal lifetimes, its reply shows whether the clock has ticked."""
+    if words[0].upper() in (b"EXPIRE", b"PEXPIRE") and b"gt" in words[3:]:
+        time.sleep(0.001)
+
+
 class Redis:
     """A server of our own, on a port that is free, and one connection to it that speaks RESP3."""
 
@@ -50,6 +56,7 @@ class Redis:
         return line
 
     def send(self, words):
+        await_tick(words)
         self.socket.sendall(Client.encode(*words))
 
     def ask(self, words):
@@ -62,6 +69,8 @@ class Machine:
         self.process = Process(program, text=False)
 
     def ask(self, calls, everything=False):
+        for words in calls:
+            await_tick(words)
         text = struct.pack("<QBH", time.time_ns(), everything, len(calls))
         for words in calls:
             text += struct.pack("<H", len(words))
