@@ -530,7 +530,7 @@ if shim_sources.length() > 0
   faulty_machine = executable('octo-faulty-machine', 'cli/faulty_machine.c', dependencies: shim, c_args: strict,
     kwargs: plain)
   test('directory', python, args: [runner, files('cli/test_directory.py'), octod, octoctl, octo_wal], suite: 'cli',
-    kwargs: usual)
+    priority: 1, kwargs: usual)
   test('settings', python, args: [runner, files('cli/test_settings.py'), octod, octoctl],
     suite: ['cli', 'timed', 'unsanitized'], kwargs: usual)
   test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],

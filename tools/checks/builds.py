@@ -131,8 +131,10 @@ RELEASE = Build("release", "gcc",
                 ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dlto_all=false",
                  f"-Dc_args={NATIVE}"],
                 {"short", "unsanitized", "slow", "unit", "golden", "view", "lint", "fuzz", "bench", "cluster"}, {"cli"})
+# xxHash would read each word through the sanitizer's memcpy. Its direct loads are checked too, and are much faster.
 SANITIZE = Build("sanitize", "gcc",
-                 ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1 -finline-small-functions",
+                 ["--buildtype=plain", "-Doptimization=1",
+                  "-Dc_args=-g1 -finline-small-functions -DXXH_FORCE_MEMORY_ACCESS=1",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
                  {"unit", "golden", "cli", "lint", "fuzz"}, {"slow"})
 # Another compiler and no optimization. Clang's warnings do not depend on optimization.
