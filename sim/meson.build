@@ -240,6 +240,7 @@ sim_sources = elf_sources + files(
   'results/cost.c',
   'results/input_log.c',
   'results/observations.c',
+  'run/judge.c',
   'scenario/actions.c',
   'scenario/apply.c',
   'scenario/damage.c',

@@ -43,6 +43,7 @@ SIM_LAYERS = {
     "data": ["scenario", "plan", "history", "results", "coverage", "view"],
     "world": ["world", "decisions", "faults", "workload", "files"],
     "engines": ["octo", "release", "programs", "engine", "foreign", "machine"],
+    "run": ["run"],
     "commands": ["farm", "min", "main"],
 }
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
