@@ -67,6 +67,7 @@ unit_tests = {
   'left_behind': [hook, vfs],
   'limits': [hook, kernel],
   'linearizable': [hook, oracle],
+  'judge': sim,
   'list_append': [hook, oracle],
   'list_append_random': [hook, oracle],
   'load': [kernel, declare_dependency(sources: files('../tools/load/answer.c', '../tools/load/histogram.c',
