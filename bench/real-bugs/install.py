@@ -1,0 +1,49 @@
+"""Assembles the folder that a scenario sees as $OCTO_FILES, from the layers of its packages and from its sources."""
+import pathlib
+import re
+
+import packages
+from cache import Cache
+from catalog import SCENARIO, Bug, test_read
+
+CALM = "calm.yaml"
+
+
+def layers_link(layers: list[pathlib.Path], folder: pathlib.Path) -> None:
+    for layer in layers:
+        packages.execute(["cp", "--archive", "--link", "--remove-destination", f"{layer}/.", "."], folder)
+
+
+def without_faults(scenario: str) -> str:
+    """`--faults none` leaves the section `faults` on, so this removes it."""
+    return re.sub(r"(?m)^faults:.*\n(?:(?:[ #].*)?\n)*", "", scenario + "\n")
+
+
+def install(cache: Cache, bug: Bug, release: str) -> pathlib.Path:
+    """Returns the folder. The name of its parent changes with the version, the packages and the sources."""
+    test = test_read(bug, release)
+    debian = packages.debian(test)
+    conda, jars = packages.conda(cache, test), packages.maven(cache, test)
+    layers = [layer for layer in (conda, jars, packages.pypi(cache, test, conda), packages.npm(cache, test, conda),
+                                  packages.go(cache, test), packages.cargo(cache, test),
+                                  packages.java(cache, test, jars)) if layer]
+    script = test.manifest.get("build")
+
+    def programs_make(out: pathlib.Path) -> None:
+        layers_link(layers, out)
+        packages.files_copy(test.files, out)
+        if script:
+            packages.execute(["sh", "-ec", script], out, PACKAGE=test.package, VERSION=test.version)
+        if any(name.endswith(".py") for name in test.files):
+            packages.byte_compile(packages.runtime("python3", conda), out, "-l", "-d", "/octo/files")
+
+    # The scenario is a layer of its own, so that an edit of it builds nothing.
+    programs = cache.layer("programs", [[layer.parent.name for layer in layers], test.files, script, test.package,
+                                        test.version], programs_make)
+
+    def test_make(out: pathlib.Path) -> None:
+        layers_link([programs], out)
+        packages.files_copy({SCENARIO: test.scenario}, out)
+        (out / CALM).write_text(without_faults(test.scenario.read_text()))
+
+    return cache.layer(f"{bug.name}-{release}", [programs.parent.name, test.scenario, debian], test_make)

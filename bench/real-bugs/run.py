@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""Scores a build of Octo on real, fixed bugs of public projects. README.md in this folder has the rules.
+
+The exit status is 1 if something could not be installed or run, or if fewer bugs are found than --at-least demands.
+It is 2 for bad usage.
+"""
+import argparse
+import math
+import os
+import pathlib
+import shlex
+import signal
+import sys
+import tempfile
+import textwrap
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import TypeVar
+
+from cache import Cache, default_folder
+from catalog import RELEASES, Bug, Problem, bugs_read
+from install import CALM, install
+from score import Measurement, Score, Settings, replay
+from subject import LAST_SEED, RUN_SECONDS, Subject
+from symptom import Symptom
+
+Result = TypeVar("Result")
+Report = tuple[bool, list[str]]  # whether all went well, and the lines to print
+
+
+def arguments() -> tuple[argparse.Namespace, list[Bug]]:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
+                                     allow_abbrev=False)
+    add, mode = parser.add_argument, parser.add_mutually_exclusive_group().add_argument
+    add("build", type=pathlib.Path, nargs="?", metavar="BUILD", help="a folder with tools/octo-sim and tools/octo-min")
+    mode("--loop", action="store_true", help="also minimize each find, and verify it with the bug and with the fix")
+    mode("--install", action="store_true", help="only install both releases; needs no BUILD")
+    mode("--try", action="store_true", dest="tries", help="only run one seed without faults on both releases")
+    mode("--aimed", action="store_true", help="only replay the plans KIND/aimed/NAME.plan on both releases")
+    add("--only", action="append", metavar="NAME|KIND", help="this bug or this kind; may be repeated")
+    add("--set-aside", action="store_true", help="score the set-aside bugs instead, and print only their total")
+    add("--first-seed", type=int, default=1, metavar="N", help="default: 1")
+    add("--seconds", type=float, default=60, metavar="S", help="the CPU time for each search; default: 60")
+    add("--at-least", type=int, default=0, metavar="N", help="fail if fewer bugs are found")
+    add("--jobs", type=int, default=1, metavar="N", help="so many bugs at a time; default: 1")
+    add("--cache", type=pathlib.Path, default=default_folder(), metavar="FOLDER", help="default: %(default)s")
+    add("--bugs", type=pathlib.Path, default=pathlib.Path(__file__).parent, metavar="FOLDER",
+        help="take the kinds from this folder, such as that of another checkout")
+    options = parser.parse_args()
+    if not options.install:
+        if options.build is None:
+            parser.error("give the folder of a build")
+        for tool in "octo-sim", "octo-min":
+            if not os.access(options.build / "tools" / tool, os.X_OK):
+                parser.error(f"{options.build}/tools/{tool} is missing")
+        options.build = options.build.resolve()
+    if not 0 <= options.first_seed <= LAST_SEED or not 0 < options.seconds < math.inf or options.jobs < 1:
+        parser.error("--first-seed must be a seed, and --seconds and --jobs must be positive")
+    if options.set_aside and (options.only or options.install or options.tries or options.aimed):
+        parser.error("--set-aside gives only the total score, and takes no --only, --install, --try or --aimed")
+    if any(options.cache.resolve().is_relative_to(folder) for folder in ("/var/tmp", "/dev/shm")):
+        parser.error("simulated programs cannot see a cache in /var/tmp or /dev/shm")
+    try:
+        return options, bugs_choose(options, bugs_read(options.bugs.resolve()))
+    except Problem as problem:
+        parser.error(str(problem))
+
+
+def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
+    if not options.install and not options.tries:
+        bugs = [bug for bug in bugs if bug.is_set_aside == options.set_aside]
+    for word in options.only or []:
+        if not any(word in (bug.name, bug.folder.name) for bug in bugs):
+            raise Problem(f"--only {word}: no bug or kind has this name, or it is set aside")
+    chosen = [bug for bug in bugs if not options.only or {bug.name, bug.folder.name} & set(options.only)]
+    if not chosen:
+        raise Problem("there are no such bugs")
+    return chosen
+
+
+def each(bugs: list[Bug], jobs: int, work: Callable[[Bug], Result]) -> Iterator[tuple[Bug, Result | Problem]]:
+    def attempt(bug: Bug) -> Result | Problem:
+        try:
+            return work(bug)
+        except Problem as problem:
+            return problem
+        except OSError as error:
+            return Problem(str(error))
+    with ThreadPoolExecutor(jobs) as pool:
+        yield from zip(bugs, pool.map(attempt, bugs))
+
+
+def show(heading: str, lines: list[str]) -> None:
+    print("\n".join([heading, *(textwrap.indent(line, "    ") for line in lines)]), flush=True)
+
+
+def installed(settings: Settings, bug: Bug) -> Report:
+    return True, [f"{release} {bug.entry[release]}: {install(settings.cache, bug, release)}" for release in RELEASES]
+
+
+def tried(settings: Settings, bug: Bug) -> Report:
+    passed, lines = True, []
+    for release in RELEASES:
+        folder = install(settings.cache, bug, release)
+        with tempfile.TemporaryDirectory() as scratch:
+            subject = Subject(settings.build, folder, pathlib.Path(scratch))
+            with subject.command("octo-sim", subject.calm_words(settings.first_seed), RUN_SECONDS) as command:
+                report = [line for _, line in command]
+        passed &= command.status == 0
+        by_hand = [subject.tools / "octo-sim", "--scenario", folder / CALM, *command.words[3:]]
+        lines += [f"{release} {bug.entry[release]}, {command.seconds:.1f} CPU seconds: {folder}",
+                  *(f"  {line}" for line in [shlex.join(map(str, by_hand)), *report, *command.errors.splitlines()])]
+    return passed, lines
+
+
+def aimed(settings: Settings, bug: Bug) -> Report:
+    """The plan has to show the symptom in the buggy release. The result of the fixed one is for the reader."""
+    symptom, shown, lines = Symptom(bug.entry.get("match")), [], []
+    for release in RELEASES:
+        with tempfile.TemporaryDirectory() as scratch:
+            subject = Subject(settings.build, install(settings.cache, bug, release), pathlib.Path(scratch))
+            run = replay(subject, symptom, subject.plan_adopt(aimed_plan(bug)))
+        shown.append(run["shown"])
+        lines.append(f"{release}: {'the symptom' if run['shown'] else 'no symptom'}: {run['why'] or run['verdict']}")
+    return shown[0], lines
+
+
+def aimed_plan(bug: Bug) -> pathlib.Path:
+    return bug.folder / "aimed" / f"{bug.name}.plan"
+
+
+def reports_print(bugs: list[Bug], jobs: int, work: Callable[[Bug], Report]) -> bool:
+    failed = 0
+    for bug, report in each(bugs, jobs, work):
+        passed, lines = (False, [str(report)]) if isinstance(report, Problem) else report
+        show(f"{bug.name}: {'ok' if passed else 'error'}", lines)
+        failed += not passed
+    print(f"{len(bugs) - failed} ok, {failed} failed")
+    return failed == 0
+
+
+def score_print(bug: Bug, score: Score, loop: bool) -> None:
+    search = score.search
+    outcome = "found" if score.found else "not counted" if search.find else "missed"
+    if score.found and loop:
+        outcome += ", verified" if score.verified else ", not verified"
+    elif not score.found and "cause" in bug.entry:
+        outcome += f" (recorded cause: {bug.entry['cause']})"
+    others = [f"other failure, {count} times: {signature}" for signature, count in search.others.items()]
+    show(f"{bug.name}: {outcome}, {search.seconds:.1f} CPU seconds", [
+        *score.notes, *others, *(f"error: {text}" for text in score.defects),
+        f"{search.runs} runs, {search.undecided} undecided: {score.folder}"])
+
+
+def total_text(title: str, results: list[Score | Problem], loop: bool) -> str:
+    scores = [result for result in results if isinstance(result, Score)]
+    errors = len(results) - sum(not score.defects for score in scores)
+    text = f"{title}: found {sum(score.found for score in scores)} of {len(results)}"
+    text += f", verified {sum(score.verified for score in scores)}" * loop
+    text += f", {sum(score.search.seconds for score in scores):.0f} CPU seconds of search"
+    text += f" and {sum(score.loop_seconds for score in scores):.0f} in the loop" * loop
+    return text + f"; {errors} with errors" * (errors > 0)
+
+
+def scores_print(bugs: list[Bug], options: argparse.Namespace, settings: Settings) -> bool:
+    kinds: dict[str, list[Score | Problem]] = {}
+    for bug, result in each(bugs, options.jobs, lambda bug: Measurement(settings, bug).score()):
+        kinds.setdefault(bug.folder.name, []).append(result)
+        if options.set_aside:
+            continue
+        if isinstance(result, Problem):
+            show(f"{bug.name}: error", [str(result)])
+        else:
+            score_print(bug, result, settings.loop)
+    if len(kinds) > 1 and not options.set_aside:
+        for kind, results in kinds.items():
+            print(total_text(kind, results, settings.loop))
+    results = [result for results in kinds.values() for result in results]
+    print(total_text("set aside" if options.set_aside else "open bugs", results, settings.loop))
+    sound = [result for result in results if isinstance(result, Score) and not result.defects]
+    return len(sound) == len(results) and sum(score.found for score in sound) >= options.at_least
+
+
+def main() -> bool:
+    options, bugs = arguments()
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # The supervisors stop their commands, and finished steps are stored.
+    settings = Settings(options.build, Cache(options.cache), options.first_seed, options.seconds, options.loop)
+    if options.aimed:
+        bugs = [bug for bug in bugs if aimed_plan(bug).exists() or bug.name in (options.only or [])]
+    if work := installed if options.install else tried if options.tries else aimed if options.aimed else None:
+        return reports_print(bugs, options.jobs, lambda bug: work(settings, bug))
+    return scores_print(bugs, options, settings)
+
+
+if __name__ == "__main__":
+    sys.exit(0 if main() else 1)

@@ -1,0 +1,137 @@
+"""Measures one bug: the search, the check of the fixed release, and the rest of the loop. Keeps each step's result."""
+import dataclasses
+import json
+import pathlib
+from collections.abc import Callable
+
+import meter
+from cache import Cache, digest, locked
+from catalog import RELEASES, Bug, Problem, Table
+from install import install
+from subject import Search, Subject, failure_text
+from symptom import Symptom
+
+METHOD = 1  # Raise this when stored results no longer mean the same.
+CHECK_FACTOR = 10     # The fixed release gets so many times the CPU time of the find,
+CHECK_FLOOR = 1 / 6   # but at least this share of the budget, and at most all of it.
+LOOP_FACTOR = 10      # The minimizer and each --verify get so many budgets.
+
+
+@dataclasses.dataclass(frozen=True)
+class Settings:
+    build: pathlib.Path
+    cache: Cache
+    first_seed: int
+    budget: float  # CPU seconds
+    loop: bool
+
+
+@dataclasses.dataclass
+class Score:
+    folder: pathlib.Path
+    search: Search
+    found: bool = False
+    verified: bool = False
+    loop_seconds: float = 0.0
+    notes: list[str] = dataclasses.field(default_factory=list)
+    defects: list[str] = dataclasses.field(default_factory=list)  # of Octo itself
+
+
+def run_text(run: Table) -> str:
+    return f"{'the sweep of ' * run['sweep']}seed {run['seed']}, hash {run['hash']}: {run['property']}: {run['why']}"
+
+
+class Measurement:
+    def __init__(self, settings: Settings, bug: Bug) -> None:
+        self.settings, self.bug, self.symptom = settings, bug, Symptom(bug.entry.get("match"))
+        self.explanations = bug.entry.get("told-apart", {})
+        if not isinstance(self.explanations, dict):
+            raise Problem("'told-apart' must be a table from trace hashes to explanations")
+        self.installed = [install(settings.cache, bug, release) for release in RELEASES]
+        key = digest(METHOD, [settings.build / "tools" / tool for tool in ("octo-sim", "octo-min")], bug.entry["match"],
+                     [folder.parent.name for folder in self.installed], settings.first_seed, float(settings.budget))
+        self.folder = settings.cache.folder / ("set-aside" if bug.is_set_aside else "results") / f"{bug.name}-{key}"
+
+    def step(self, name: str, make: Callable[[], Table | None]) -> Table:
+        path = self.folder / f"{name}.json"
+        if not path.exists():
+            path.with_suffix(".new").write_text(json.dumps(make() or {}, indent=1) + "\n")
+            path.with_suffix(".new").replace(path)
+        return dict(json.loads(path.read_text()))
+
+    def search(self, subject: Subject, budget: float) -> Search:
+        name = f"search-{subject.folder.name}{'-short' * (budget < self.settings.budget)}"
+        return Search(**self.step(name, lambda: dataclasses.asdict(
+            subject.search(self.symptom, self.settings.first_seed, budget))))
+
+    def score(self) -> Score:
+        with locked(self.folder):
+            buggy, fixed = (Subject(self.settings.build, installed, self.folder / release)
+                            for release, installed in zip(RELEASES, self.installed))
+            self.step("start-buggy", lambda: buggy.start_check(self.symptom))
+            self.step("start-fixed", lambda: fixed.start_check(None))
+            search = self.search(buggy, self.settings.budget)
+            score = Score(self.folder, search, defects=list(search.defects))
+            if search.find:
+                score.notes.append(run_text(search.find))
+                budget = self.settings.budget
+                check = self.search(fixed, min(budget, max(budget * CHECK_FLOOR, search.seconds * CHECK_FACTOR)))
+                score.found = self.is_lacking(score, search.find, check)
+                if score.found and self.settings.loop:
+                    self.loop(score, search.find, buggy, fixed)
+            return score
+
+    def is_lacking(self, score: Score, find: Table, fixed: Search) -> bool:
+        """Says whether a search of the fixed release has shown that it lacks the bug."""
+        score.defects += [text for text in fixed.defects if text not in score.defects]
+        explanation = self.explanations.get(find["hash"])
+        if fixed.find:
+            notes = [f"the fixed release has the symptom too: {run_text(fixed.find)}"]
+            notes += [f"told apart: {explanation}"] if explanation else []
+            score.notes += [note for note in notes if note not in score.notes]
+            return bool(explanation)
+        if fixed.runs == 0:
+            score.notes.append("no run of the fixed release has ended in time")
+        return fixed.runs > 0
+
+    def tool(self, score: Score, name: str, subject: Subject, tool: str, *words: object) -> Table:
+        """Returns the tool's JSON, which is empty if it has given none in time."""
+        def make() -> Table:
+            result, command = subject.result(tool, words, self.settings.budget * LOOP_FACTOR)
+            return {"seconds": command.seconds, "result": result or {}, "stopped": command.status == meter.STOPPED,
+                    "failure": None if result else failure_text(command)}
+        step = self.step(name, make)
+        score.loop_seconds += step["seconds"]
+        if step["stopped"]:
+            score.notes.append(f"{name}: no answer within {self.settings.budget * LOOP_FACTOR:g} CPU seconds")
+        elif step["failure"]:
+            score.defects.append(step["failure"])
+        return dict(step["result"])
+
+    def answers(self, score: Score, subject: Subject, answer: str, *words: object) -> bool:
+        name = f"verify-{subject.folder.name}"
+        result = self.tool(score, name, subject, "octo-sim", "--verify", "../minimized.plan", "--record",
+                           "verify.plan", *words)
+        if result and result["answer"] != answer:
+            score.notes.append(f"{name}: {result['answer'].replace('_', ' ')}: {result['why']}")
+        return result.get("answer") == answer
+
+    def loop(self, score: Score, find: Table, buggy: Subject, fixed: Subject) -> None:
+        if not self.tool(score, "minimize", buggy, "octo-min", "find.plan", "-o", "../minimized.plan"):
+            return
+        if not self.step("minimized", lambda: replay(buggy, self.symptom, "../minimized.plan"))["shown"]:
+            score.notes.append("the minimized plan has lost the symptom")
+            return
+        fails = self.answers(score, buggy, "still_fails")
+        search = self.search(fixed, self.settings.budget)
+        score.loop_seconds += search.seconds
+        lacks = self.is_lacking(score, find, search)
+        # A user would list the fixed release's other defects, which otherwise end --verify.
+        (fixed.folder / "others.known").write_text(
+            "".join(f"{signature}\n" for signature in search.others if signature != find["signature"]))
+        score.verified = self.answers(score, fixed, "fixed", "--known", "others.known") and fails and lacks
+
+
+def replay(subject: Subject, symptom: Symptom, plan: str) -> Table:
+    run, output = subject.inspect("--replay", plan)
+    return run | {"shown": symptom.is_shown(run, lambda: output)}
