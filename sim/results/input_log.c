@@ -10,6 +10,7 @@
 
 struct record {
     struct input_fact fact;
+    struct input_listing listing;
     struct record *next;
 };
 
@@ -77,13 +78,18 @@ void input_log_add(const struct input_fact *fact, uint64_t version)
     if (shared == NULL || input_log_has(fact, version))
         return;
     const uint64_t size = strlen(fact->key) + 1, hash = hash_of(fact, version);
+    const uint64_t names_size = fact->listing != NULL ? strlen(fact->listing->names) + 1 : 0;
     const uint64_t number = atomic_fetch_add(&shared->count, 1);
-    const uint64_t at = atomic_fetch_add(&shared->text_used, size);
+    const uint64_t at = atomic_fetch_add(&shared->text_used, size + names_size);
     if (!is_whole())
         return;
     struct record *const record = &shared->records[number];
-    *record = (struct record){*fact, shared->untaken};
+    *record = (struct record){.fact = *fact, .next = shared->untaken};
     record->fact.key = memcpy(shared->text + at, fact->key, size);
+    if (fact->listing != NULL) {
+        record->listing.names = memcpy(shared->text + at + size, fact->listing->names, names_size);
+        record->fact.listing = &record->listing;
+    }
     while (!atomic_compare_exchange_weak(&shared->untaken, &record->next, record)) {
     }
     *slot_of(hash) = hash;

@@ -11,14 +11,23 @@
 /* Databases store these numbers. */
 enum input_aspect {
     INPUT_NAME = 1, /* whether it exists, its type, whether it is executable, and a link's target */
-    INPUT_CONTENTS, /* the bytes of a file, or the names in a directory */
+    INPUT_CONTENTS, /* the bytes of a file; in release 0.5.0 also the names in a directory */
+    INPUT_LISTING,  /* the names in a directory, which has the digest 1 if it can be listed */
+    INPUT_ENTRY,    /* only in databases: one name of a listing */
+};
+
+/* Each text has a slash before, between and after its names, or is a single slash. */
+struct input_listing {
+    char *names;
+    char *outputs; /* what Octo has written or is writing; NULL in the log */
 };
 
 struct input_fact {
     const struct programs *programs; /* the scenario */
     enum input_aspect aspect;
-    const char *key; /* the path at which programs see it */
-    uint64_t digest; /* 0: it is missing or unreadable */
+    const char *key;               /* the path at which programs see it */
+    uint64_t digest;               /* 0: it is missing or unreadable */
+    struct input_listing *listing; /* for INPUT_LISTING; otherwise NULL */
 };
 
 /* input_log_open starts a log for this process and its later forks. False: there is no memory. */

@@ -39,9 +39,9 @@ class Farms(Case):
     def rebuild(self):
         """Keeps the size and the time of the file."""
         before = (self.folder / "server").stat()
-        (self.folder / "new").write_text(BAD)
-        os.utime(self.folder / "new", ns=(before.st_atime_ns, before.st_mtime_ns))
-        (self.folder / "new").rename(self.folder / "server")
+        (self.outside / "new").write_text(BAD)
+        os.utime(self.outside / "new", ns=(before.st_atime_ns, before.st_mtime_ns))
+        (self.outside / "new").rename(self.folder / "server")
 
     def is_noticed(self, change, words):
         self.farm(status=0)
@@ -68,6 +68,73 @@ class Farms(Case):
 
     def test_a_listed_folder(self):
         self.is_noticed((self.folder / "conf.d/a").touch, "conf.d has changed")
+
+    def lists(self, pattern):
+        """The node fails unless a.conf is the only match of the pattern. It looks up no match."""
+        (self.folder / "a.conf").touch()
+        self.scenario(check="true", time="100ms",
+                      node=f"cd $OCTO_FILES; set -- {pattern}; test $#${{1##*/}} = 1a.conf && exec sleep 9")
+
+    def test_a_new_name_beside_the_scenario(self):
+        self.lists("*.conf")
+        self.is_noticed((self.folder / "b.conf").touch, "/octo/files has changed: b.conf is new")
+
+    def test_a_removed_name(self):
+        self.lists("*.conf")
+        self.is_noticed((self.folder / "a.conf").unlink, "a.conf is missing")
+
+    def test_a_renamed_file(self):
+        self.lists("*.conf")
+        self.is_noticed(lambda: (self.folder / "a.conf").rename(self.folder / "b.conf"), "b.conf is new")
+
+    def test_a_new_name_outside_the_folder(self):
+        (self.outside / "a.conf").touch()
+        self.lists(f"{self.outside}/*.conf")
+        self.is_noticed((self.outside / "b.conf").touch, "outside has changed: b.conf is new")
+
+    def test_a_new_name_in_a_bind_mount(self):
+        (self.folder / "test.yaml").write_text(
+            "name: test\nsummary: a test\nhost: programs\nmix: none\nprograms: {time: 100ms, check: 'true'}\n"
+            "roles:\n  app:\n    command: [sh, -c, 'test -z \"$(ls /conf)\" && exec sleep 9']\n"
+            "    volumes: ['./conf.d:/conf:ro']\n")
+        self.is_noticed((self.folder / "conf.d/a").touch, "conf has changed: a is new")
+
+    def test_a_new_log_where_logs_are_inputs(self):
+        (self.folder / "a.log").write_text("true")
+        self.scenario(check="true", time="100ms", node="for f in $OCTO_FILES/*.log; do . $f; done; exec sleep 9")
+        self.is_noticed(lambda: (self.folder / "b.log").write_text(BAD), "b.log is new")
+
+    def test_outputs_and_logs_keep_the_results(self):
+        def redirected(out, *words):
+            with open(self.folder / out, "w") as file:
+                command = TOOLS / "octo-farm", "--scenario", "test.yaml", "--seeds", "1..2", "--db", "db", "-q", *words
+                self.assertEqual(subprocess.run(command, cwd=self.folder, stdout=file, stderr=file).returncode, 0,
+                                 (self.folder / out).read_text())
+
+        self.run_seed()
+        (self.folder / "old.log").touch()
+        (self.folder / "teed").touch()
+        redirected("first", "--plans", "plans", "--html", "page", "--junit", "unit", "--markdown", "summary",
+                   "--ndjson", "lines")
+        runs = self.sql("db", "SELECT * FROM run")
+        (self.folder / "teed").write_text(self.farm(status=0).stdout)
+        (self.folder / "old.log").rename(self.folder / "old.log.1")
+        for name in "nohup.out", "out2.txt", "other.db", ".server.swp", "conf.d/.nfs01", "known":
+            (self.folder / name).write_text("# unrelated\n")
+        self.run_seed("--record", "one", "--trace", "trace")
+        redirected("second", "--known", "known")
+        redirected("third", "--mended")
+        self.assertEqual(self.sql("db", "SELECT * FROM run"), runs)
+
+    def test_a_merge_wants_equal_listings(self):
+        self.farm("--shard", "1/2", db="1", status=0)
+        (self.folder / "job.log").touch()
+        self.farm("--shard", "2/2", db="2", status=0)
+        self.tool("octo-farm", "merge", "both", "1", "2", status=0)
+        (self.folder / "b.conf").touch()
+        self.farm("--shard", "2/2", db="other", status=0)
+        for shards in ("1", "other"), ("other", "1"):
+            self.assertIn("b.conf differs", self.tool("octo-farm", "merge", "mixed", *shards, status=2).stderr)
 
     def test_a_shared_library_of_the_simulator(self):
         source = re.search(r"/\S*/libsqlite3\.so\S*", execute("ldd", TOOLS / "octo-farm").stdout)[0]
@@ -121,15 +188,21 @@ class Farms(Case):
         self.assertIn("server has changed", self.farm(status=2).stderr)
         self.assertIn("[known]", self.farm("--baseline", "out", db="next", status=1).stdout)
 
-    def test_a_rebuild_stops_a_running_farm(self):
+    def is_stopped(self, change, message):
         self.run_seed()
         words = TOOLS / "octo-farm", "--scenario", "test.yaml", "--for", "2m", "--jobs", "1", "--db", "db"
         with subprocess.Popen(words, cwd=self.folder, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as farm:
             wait_for(lambda: self.sql("db", "SELECT 1 FROM sqlite_master") and self.sql("db", "SELECT 1 FROM run"), "a run")
-            self.rebuild()
-            self.assertIn("stopped, because /octo/files/server has changed", farm.communicate()[1])
+            change()
+            self.assertIn(f"stopped, because {message}", farm.communicate()[1])
         self.assertEqual(farm.returncode, 3)
         self.assertEqual(self.sql("db", "SELECT DISTINCT verdict FROM run"), [("ok",)])
+
+    def test_a_rebuild_stops_a_running_farm(self):
+        self.is_stopped(self.rebuild, "/octo/files/server has changed")
+
+    def test_a_new_name_stops_a_running_farm(self):
+        self.is_stopped((self.folder / "b.conf").touch, "/octo/files has changed: b.conf is new")
 
 
 class Plans(Case):

@@ -1,5 +1,6 @@
 #include "sim/farm/database/inputs.h"
 
+#include "sim/farm/database/listings.h"
 #include "sim/farm/shard.h"
 
 #include <errno.h>
@@ -90,9 +91,21 @@ static bool are_unknown(struct farm_store *store, const char *database)
     return farm_store_count(store, query) != 0;
 }
 
-static void change_find(struct farm_store *store, const struct octo_scenario *scenario,
-                        char change[FARM_CHANGE_BYTES])
+static bool fact_differs(const struct input_fact *fact, char how[FARM_CHANGE_BYTES])
 {
+    const uint64_t digest = programs_support()->fact_digest(fact);
+
+    (void)snprintf(how, FARM_CHANGE_BYTES, "%s",
+                   digest == 0         ? "is missing"
+                   : fact->digest == 0 ? "is new"
+                                       : "has changed");
+    return digest != fact->digest;
+}
+
+static void change_find(struct farm_store *store, const struct farm_arguments *arguments,
+                        const struct octo_scenario *scenario, char change[FARM_CHANGE_BYTES])
+{
+    char how[FARM_CHANGE_BYTES];
     struct input_fact fact = {.programs = programs_of(&scenario->options)};
 
     if (fact.programs == NULL)
@@ -103,19 +116,22 @@ static void change_find(struct farm_store *store, const struct octo_scenario *sc
     if (stored[0] != '\0' && strcmp(stored, avoided.value) != 0)
         (void)snprintf(change, FARM_CHANGE_BYTES,
                        "other inputs (the lines 'avoid' of --known differ)");
+    /* The sort reads all rows before a listing adds any, and names a file before its directory. */
     sqlite3_stmt *const rows = farm_store_prepare(
-        store, "SELECT ifnull(path, ''), aspect, digest FROM input WHERE scenario=?1");
+        store, "SELECT ifnull(path, ''), aspect, digest FROM input"
+               " WHERE scenario=?1 AND aspect BETWEEN ?2 AND ?3 ORDER BY aspect=?3, path");
     (void)sqlite3_bind_text(rows, 1, scenario->name, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_int(rows, 2, INPUT_NAME);
+    (void)sqlite3_bind_int(rows, 3, INPUT_LISTING);
     while (change[0] == '\0' && farm_store_step(store, rows)) {
         fact.key = (const char *)sqlite3_column_text(rows, 0);
-        fact.aspect = sqlite3_column_int(rows, 1) == INPUT_NAME ? INPUT_NAME : INPUT_CONTENTS;
+        fact.aspect = (enum input_aspect)sqlite3_column_int(rows, 1);
         fact.digest = (uint64_t)sqlite3_column_int64(rows, 2);
-        const uint64_t digest = programs_support()->fact_digest(&fact);
-        if (digest != fact.digest)
-            (void)snprintf(change, FARM_CHANGE_BYTES, "other inputs (%.400s %s)", fact.key,
-                           digest == 0        ? "is missing"
-                           : fact.digest == 0 ? "is new"
-                                              : "has changed");
+        if (fact.aspect == INPUT_LISTING
+                ? farm_listing_differs(store, arguments, scenario->name, &fact, how)
+                : fact_differs(&fact, how))
+            (void)snprintf(change, FARM_CHANGE_BYTES, "other inputs (%.300s %.190s)", fact.key,
+                           how);
     }
     (void)sqlite3_finalize(rows);
 }
@@ -132,7 +148,7 @@ bool farm_inputs_differ(struct farm_store *store, const struct farm_arguments *a
     else if (are_unknown(store, "main"))
         (void)snprintf(change, FARM_CHANGE_BYTES, "unknown inputs");
     for (uint32_t i = 0; i < arguments->scenario_count && change[0] == '\0'; i++)
-        change_find(store, &arguments->scenarios[i], change);
+        change_find(store, arguments, &arguments->scenarios[i], change);
     return change[0] != '\0';
 }
 
@@ -157,10 +173,28 @@ struct intake {
     bool changed;
 };
 
+/* Stores a fact if it is new, and says whether the stored one differs. */
+static bool digest_put(struct intake *intake, const char *scenario, const struct input_fact *fact)
+{
+    if (intake->put == NULL)
+        intake->put = farm_store_prepare(
+            intake->store, "INSERT INTO input VALUES(?1, ?2, ?3, ?4)"
+                           " ON CONFLICT DO UPDATE SET digest=digest RETURNING digest<>?4");
+    (void)sqlite3_bind_text(intake->put, 1, scenario, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_text(intake->put, 2, fact->key, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_int(intake->put, 3, (int)fact->aspect);
+    (void)sqlite3_bind_int64(intake->put, 4, (sqlite3_int64)fact->digest);
+    const bool differs =
+        farm_store_step(intake->store, intake->put) && sqlite3_column_int(intake->put, 0) != 0;
+    (void)sqlite3_reset(intake->put);
+    return differs;
+}
+
 static void fact_put(void *context, const struct input_fact *fact)
 {
     struct intake *const intake = context;
     const struct octo_scenario *scenario = intake->arguments->scenarios;
+    char how[FARM_CHANGE_BYTES] = "has changed";
 
     if (intake->changed || intake->store->failed)
         return;
@@ -168,21 +202,13 @@ static void fact_put(void *context, const struct input_fact *fact)
         scenario++;
         octo_assert(scenario < intake->arguments->scenarios + intake->arguments->scenario_count);
     }
-    if (intake->put == NULL)
-        intake->put = farm_store_prepare(
-            intake->store, "INSERT INTO input VALUES(?1, ?2, ?3, ?4)"
-                           " ON CONFLICT DO UPDATE SET digest=digest RETURNING digest<>?4");
-    (void)sqlite3_bind_text(intake->put, 1, scenario->name, -1, SQLITE_STATIC);
-    (void)sqlite3_bind_text(intake->put, 2, fact->key, -1, SQLITE_STATIC);
-    (void)sqlite3_bind_int(intake->put, 3, (int)fact->aspect);
-    (void)sqlite3_bind_int64(intake->put, 4, (sqlite3_int64)fact->digest);
     intake->changed =
-        farm_store_step(intake->store, intake->put) && sqlite3_column_int(intake->put, 0) != 0;
-    (void)sqlite3_reset(intake->put);
+        fact->aspect == INPUT_LISTING
+            ? farm_listing_differs(intake->store, intake->arguments, scenario->name, fact, how)
+            : digest_put(intake, scenario->name, fact);
     if (intake->changed)
-        farm_complain(
-            "stopped, because %s has changed; the results so far are of its earlier state",
-            fact->key);
+        farm_complain("stopped, because %s %s; the results so far are of its earlier state",
+                      fact->key, how);
 }
 
 bool farm_inputs_put(struct farm_store *store, const struct farm_arguments *arguments)
@@ -203,11 +229,25 @@ bool farm_inputs_put(struct farm_store *store, const struct farm_arguments *argu
 
 /* ---- Merging --------------------------------------------------------------------------------- */
 
+static bool digests_conflict(struct farm_store *store, char path[FARM_CHANGE_BYTES])
+{
+    sqlite3_stmt *const row = farm_store_prepare(
+        store, "SELECT path FROM other.input o JOIN main.input m USING(scenario, path, aspect)"
+               " WHERE o.digest<>m.digest AND aspect<>?1");
+
+    (void)sqlite3_bind_int(row, 1, INPUT_ENTRY);
+    const bool found = farm_store_step(store, row);
+    if (found)
+        (void)snprintf(path, FARM_CHANGE_BYTES, "%s", sqlite3_column_text(row, 0));
+    (void)sqlite3_finalize(row);
+    return found;
+}
+
 /* Shards of an earlier release can still be merged with each other. They keep their build. */
 bool farm_inputs_merge(struct farm_store *store, const char *from)
 {
     const bool has_table = farm_store_has_table(store, "other", "input");
-    char build[256];
+    char build[256], path[FARM_CHANGE_BYTES];
 
     farm_store_says(store, "build", build, sizeof build);
     if (are_unknown(store, "other")) {
@@ -221,14 +261,12 @@ bool farm_inputs_merge(struct farm_store *store, const char *from)
     }
     if (!has_table)
         return !store->failed;
-    sqlite3_stmt *const row =
-        farm_store_prepare(store, "SELECT path FROM other.input o JOIN main.input m"
-                                  " USING(scenario, path, aspect) WHERE o.digest<>m.digest");
-    const bool differs = farm_store_step(store, row);
-    if (differs)
-        farm_complain("%s is of other inputs than those before it: %s differs", from,
-                      sqlite3_column_text(row, 0));
-    (void)sqlite3_finalize(row);
-    return !differs && !store->failed &&
-           farm_store_execute(store, "INSERT OR IGNORE INTO main.input SELECT * FROM other.input");
+    if (digests_conflict(store, path) || farm_listings_conflict(store, path)) {
+        farm_complain("%s is of other inputs than those before it: %s differs", from, path);
+        return false;
+    }
+    return !store->failed &&
+           farm_store_execute(store,
+                              "INSERT INTO main.input SELECT * FROM other.input WHERE true"
+                              " ON CONFLICT DO UPDATE SET digest=max(digest, excluded.digest)");
 }

@@ -1,9 +1,10 @@
 /* A result belongs to the programs that gave it. Private to sim/farm/.
  *
  * The table `input` has the facts of sim/results/input_log.h for each scenario of programs. They
- * are committed no later than the runs that depend on them, and never change. The inputs of a
- * scenario are unknown if it has finished runs but no facts, as in databases up to release 0.4.0,
- * or if the log has overflowed, which a row with the aspect 0 says. */
+ * are committed no later than the runs that depend on them, and never change; listings.h has
+ * the rules for directories. The inputs of a scenario are unknown if it has finished runs but no
+ * facts, as in databases up to release 0.4.0, or if the log has overflowed, which a row with the
+ * aspect 0 says. */
 #ifndef OCTO_SIM_FARM_DATABASE_INPUTS_H
 #define OCTO_SIM_FARM_DATABASE_INPUTS_H
 

@@ -3,6 +3,7 @@
 #include "sim/programs/tracer/storage.h"
 
 #include <limits.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 /* These differ between hosts that have the same programs, and stand for files that count. */
@@ -15,18 +16,6 @@ static bool is_cache(const char *key)
 static uint64_t name_digest(uint32_t mode, const char *target)
 {
     return mode == 0 ? 0 : octo_hash(target, strlen(target), mode & (S_IFMT | S_IXUSR));
-}
-
-uint64_t inputs_fact_digest(const struct input_fact *fact)
-{
-    struct input_facts facts;
-    uint64_t digest;
-
-    if (fact->aspect == INPUT_CONTENTS)
-        return inputs_digest(fact->programs, fact->key, &digest) ? digest | 1 : 0;
-    return inputs_examine(fact->programs, fact->key, &facts) == 0
-               ? name_digest(facts.mode, facts.target)
-               : 0;
 }
 
 static bool is_source(const char *name)
@@ -45,7 +34,8 @@ void inputs_note_name(const struct programs *programs, const char *directory, co
         (size_t)snprintf(key, sizeof key, "%s/%s", directory, name) >= sizeof key || is_cache(key))
         return;
     struct input_fact fact = {programs, INPUT_NAME, key,
-                              name_digest(found->mode, found->target != NULL ? found->target : "")};
+                              name_digest(found->mode, found->target != NULL ? found->target : ""),
+                              NULL};
     input_log_add(&fact, fact.digest);
     if (!S_ISREG(found->mode) || !is_source(name))
         return;
@@ -55,13 +45,13 @@ void inputs_note_name(const struct programs *programs, const char *directory, co
         storage_close(handle);
 }
 
-void inputs_note_file(const struct programs *programs, const char *key, int handle)
+void inputs_note_contents(const struct programs *programs, const char *key, int handle)
 {
-    struct input_fact fact = {programs, INPUT_CONTENTS, key, 0};
+    struct input_fact fact = {programs, INPUT_CONTENTS, key, 0, NULL};
     struct storage_facts facts;
 
-    if (!input_log_is_open() || handle < 0 || is_cache(key) ||
-        storage_examine_open(handle, &facts) != 0 || !S_ISREG(facts.mode))
+    if (!input_log_is_open() || handle < 0 || storage_examine_open(handle, &facts) != 0 ||
+        !S_ISREG(facts.mode))
         return;
     const uint64_t words[] = {facts.device, facts.number, facts.size, facts.changed_ns};
     const uint64_t version = octo_hash(words, sizeof words, 0);
@@ -71,14 +61,113 @@ void inputs_note_file(const struct programs *programs, const char *key, int hand
     input_log_add(&fact, version);
 }
 
-/* Python lists the folder of its script and those of the system. Logs and unrelated packages come
- * and go there, so only the folders below the scenario's count. */
-void inputs_note_listing(const struct programs *programs, const char *key)
+void inputs_note_file(const struct programs *programs, const char *key, int handle)
 {
-    struct input_fact fact = {programs, INPUT_CONTENTS, key, 0};
+    if (!is_cache(key))
+        inputs_note_contents(programs, key, handle);
+}
 
-    if (!input_log_is_open() || strncmp(key, INPUTS_FILES "/", strlen(INPUTS_FILES "/")) != 0)
+/* ---- Listings -------------------------------------------------------------------------------- */
+
+/* Unrelated packages come and go in the system's folders, and in those of Python. An image has a
+ * digest as a whole. */
+static bool listing_counts(const struct programs *programs, const char *key)
+{
+    const char *root, *rest;
+    const char *const within = host_split(programs, key, &root);
+
+    return *within != '\0' && !path_is_of_system(within) && !is_cache(key) &&
+           strcmp(key, INPUTS_TOOLS) != 0 && strstr(key, "/site-packages") == NULL &&
+           image_split(programs, key, &rest) == NULL;
+}
+
+/* This sorts the names of a directory into the two texts of a listing. */
+struct sorter {
+    const struct input_fact *fact;
+    FILE *names, *outputs;
+    size_t names_size, outputs_size;
+};
+
+static void sorter_open(struct sorter *sorter, const struct input_fact *fact)
+{
+    sorter->fact = fact;
+    sorter->names = open_memstream(&fact->listing->names, &sorter->names_size);
+    sorter->outputs = open_memstream(&fact->listing->outputs, &sorter->outputs_size);
+    octo_assert(sorter->names != NULL && sorter->outputs != NULL);
+    fputc('/', sorter->names);
+    fputc('/', sorter->outputs);
+}
+
+static void sorter_add(void *context, const char *name)
+{
+    const struct sorter *const sorter = context;
+    const struct programs *const programs = sorter->fact->programs;
+    struct input_facts facts;
+    char key[PATH_MAX];
+
+    if ((size_t)snprintf(key, sizeof key, "%s/%s", sorter->fact->key, name) >= sizeof key ||
+        is_cache(key) || inputs_examine(programs, key, &facts) != 0)
         return;
-    fact.digest = inputs_fact_digest(&fact);
-    input_log_add(&fact, fact.digest);
+    char *const path = host_path(programs, key);
+    fprintf(path != NULL && file_is_output(path) ? sorter->outputs : sorter->names, "%s/", name);
+    free(path);
+}
+
+static void sorter_close(struct sorter *sorter)
+{
+    const int errors = fclose(sorter->names) | fclose(sorter->outputs);
+
+    octo_assert(errors == 0);
+}
+
+void inputs_note_listing(const struct programs *programs, const char *key, char *const *names,
+                         size_t count)
+{
+    struct input_listing listing;
+    const struct input_fact fact = {programs, INPUT_LISTING, key, 1, &listing};
+    struct sorter sorter;
+    uint64_t version = 0;
+
+    if (!input_log_is_open() || !listing_counts(programs, key))
+        return;
+    for (size_t i = 0; i < count; i++)
+        version += octo_hash(names[i], strlen(names[i]), 0);
+    if (input_log_has(&fact, version))
+        return;
+    sorter_open(&sorter, &fact);
+    for (size_t i = 0; i < count; i++)
+        sorter_add(&sorter, names[i]);
+    sorter_close(&sorter);
+    input_log_add(&fact, version);
+    free(listing.names);
+    free(listing.outputs);
+}
+
+/* Unlike inputs_list, this also meets the outputs. */
+static bool listing_read(const struct input_fact *fact)
+{
+    char *const path = host_path(fact->programs, fact->key);
+    struct sorter sorter;
+
+    sorter_open(&sorter, fact);
+    const bool listed = path == NULL || storage_list(path, sorter_add, &sorter) == 0;
+    sorter_close(&sorter);
+    free(path);
+    return listed;
+}
+
+/* ---- The present state ----------------------------------------------------------------------- */
+
+uint64_t inputs_fact_digest(const struct input_fact *fact)
+{
+    struct input_facts facts;
+    uint64_t digest;
+
+    if (fact->aspect == INPUT_LISTING)
+        return listing_read(fact);
+    if (fact->aspect == INPUT_CONTENTS)
+        return inputs_digest(fact->programs, fact->key, &digest) ? digest | 1 : 0;
+    return inputs_examine(fact->programs, fact->key, &facts) == 0
+               ? name_digest(facts.mode, facts.target)
+               : 0;
 }

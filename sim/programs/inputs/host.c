@@ -50,6 +50,19 @@ const char *host_split(const struct programs *programs, const char *key, const c
     return *root != NULL ? rest : key;
 }
 
+/* /etc is not among them, because it has keys and passwords. */
+bool path_is_of_system(const char *path)
+{
+    static const char *const folders[] = {"usr", "bin", "sbin", "lib", "lib32", "lib64"};
+    const size_t size = *path == '/' ? strcspn(path + 1, "/") : 0;
+
+    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
+        if (strlen(folders[i]) == size && strncmp(path + 1, folders[i], size) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* The source of a bind mount may be a link itself. */
 static char *bind_path(const struct programs *programs, const char *source, const char *rest)
 {

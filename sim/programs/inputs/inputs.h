@@ -76,8 +76,13 @@ struct input_name {
 void inputs_note_name(const struct programs *programs, const char *directory, const char *name,
                       const struct input_name *found);
 void inputs_note_file(const struct programs *programs, const char *key, int handle);
-void inputs_note_listing(const struct programs *programs, const char *key);
-/* inputs_fact_digest returns the digest that a fact would have now. */
+void inputs_note_listing(const struct programs *programs, const char *key, char *const *names,
+                         size_t count);
+/* inputs_note_file leaves out the files that only stand for others, such as the loader's cache.
+ * inputs_note_contents takes any. */
+void inputs_note_contents(const struct programs *programs, const char *key, int handle);
+/* inputs_fact_digest returns the digest that a fact would have now. For a listing, it also sets
+ * both texts of fact->listing, which the caller frees. */
 uint64_t inputs_fact_digest(const struct input_fact *fact);
 
 #endif

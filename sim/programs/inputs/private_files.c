@@ -5,19 +5,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* /etc is not among them, because it has keys and passwords. */
-static bool is_of_system(const char *path)
-{
-    static const char *const folders[] = {"usr", "bin", "sbin", "lib", "lib32", "lib64"};
-    const size_t size = *path == '/' ? strcspn(path + 1, "/") : 0;
-
-    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
-        if (strlen(folders[i]) == size && strncmp(path + 1, folders[i], size) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* Returns where an input has come from. Its key stands for that in a bundle. */
 static char *origin_of(const struct programs *programs, const struct bundle_entry *entry)
 {
@@ -52,9 +39,9 @@ static void entry_print(const struct programs *programs, const struct bundle_ent
     }
     char *const origin = origin_of(programs, entry);
     within = host_split(programs, entry->path, &root);
-    if (root != NULL && is_of_system(within)) {
+    if (root != NULL && path_is_of_system(within)) {
         tally->of_roots += S_ISREG(entry->mode) && entry->result >= 0;
-    } else if (root != NULL || !is_of_system(origin)) {
+    } else if (root != NULL || !path_is_of_system(origin)) {
         if (entry->result < 0) {
             tally->examined++;
         } else {

@@ -18,6 +18,8 @@ void host_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES])
  * the part of a key within its tree, and sets *root to the `root` of that, or to NULL. */
 char *host_path(const struct programs *programs, const char *key);
 const char *host_split(const struct programs *programs, const char *key, const char **root);
+/* path_is_of_system says whether such a part lies in /usr, /bin, /sbin or /lib*. */
+bool path_is_of_system(const char *path);
 
 /* ---- containers.c ---- */
 

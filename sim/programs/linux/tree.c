@@ -415,7 +415,8 @@ int directory_complete(struct linux_model *model, struct inode *directory)
         if (inode != NULL)
             inode->hidden = false;
     }
-    inputs_note_listing(model->settings.inputs, directory->input);
+    if (error == 0)
+        inputs_note_listing(model->settings.inputs, directory->input, names, count);
     directory->listed = error == 0;
     return error;
 }
