@@ -83,7 +83,6 @@ sim_sources = elf_sources + files(
   'main/report/known.c',
   'main/report/known_offer.c',
   'main/report/known_plan.c',
-  'main/report/known_spare.c',
   'main/main.c',
   'main/run/seed_range.c',
   'main/run/inspection.c',

@@ -368,8 +368,8 @@ test('programs-evidence', python, args: [runner, files('programs/test_evidence.p
   depends: [guests, octo_sim, octo_check], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-checkpoints', python, args: [runner, files('programs/test_checkpoints.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_view], suite: 'cli', kwargs: usual)
-test('programs-client-copies', python,
-  args: [runner, files('programs/test_client_copies.py'), meson.project_build_root()],
+test('programs-client-starts', python,
+  args: [runner, files('programs/test_client_starts.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min, octo_farm], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
   depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)

@@ -9,6 +9,7 @@
 #include "sim/scenario/programs.h"
 #include "sim/world/survey.h"
 #include "sim/world/vacuous.h"
+#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -418,7 +419,7 @@ static struct judge judge_draw(struct fs_volume *volume, const struct octo_key *
     const uint32_t names_ppm[] = {0, PPM - one, half, half, half, PPM - one, half, PPM - one};
     if (volume->tears)
         return (struct judge){volume, PPM, names_ppm[bits % 8], PPM, false, false};
-    if (bits / 32 % 2 == 0 && programs_rules(&world->options) >= 3 &&
+    if (bits / 32 % 2 == 0 && !has_quirk(&world->options, QUIRK_LOSSES_NEVER_PREFER_OVERTAKING) &&
         overtaking_propose(&volume->fs, bits))
         return (struct judge){.volume = volume, .proposed = true};
     return (struct judge){

@@ -9,7 +9,6 @@
 #include "sim/min/program.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
-#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -324,49 +323,6 @@ static int search_run(struct program *program, struct min_search *search, struct
     return EXIT_OK;
 }
 
-static bool verdict_was_replaced(void)
-{
-    return real_starts.vanished[0] != '\0' || real_starts.displaced[0] != '\0';
-}
-
-static bool best_vanishes(const struct min_search *search)
-{
-    struct octo_sim_result result;
-
-    real_starts.confirms = CONFIRM_ALL;
-    return min_run(&search->best, search->machine, UINT64_MAX, NULL, &result) &&
-           verdict_was_replaced();
-}
-
-/* Confirming each candidate with real starts of clients would undo the gain of checkpoints. That
- * is done only in a second search, if the first has ended at a failure that needs the copies. */
-static int search_with_copies(struct program *program, struct min_search *search,
-                              struct summary *summary)
-{
-    struct min_search given;
-
-    real_starts.is_silent = true;
-    real_starts.confirms = CONFIRM_ALL;
-    if (verdict_was_replaced() || !min_copy(&given, search))
-        return search_run(program, search, summary);
-    real_starts.confirms = CONFIRM_NONE;
-    int status = search_run(program, search, summary);
-    if (status == EXIT_OK && best_vanishes(search)) {
-        min_progress_clear(program);
-        min_complain("note: the shortest plan fails only with copies of clients, so the search "
-                     "begins again; it is faster with 'client-copies: off'");
-        real_starts.makes_no_retry = true;
-        min_exchange(search, &given);
-        min_pool_destroy(given.pool);
-        if (program->arguments->for_ns == OCTO_NEVER)
-            program->limit_ms += 2 * min_elapsed_ms(program);
-        status = search_run(program, search, summary);
-    }
-    real_starts.confirms = CONFIRM_NONE;
-    octo_plan_free(&given.best);
-    return status;
-}
-
 static bool programs_confirm(struct min_search *search, struct min_times *times)
 {
     const struct octo_watch watch = min_times_begin(times, &search->best);
@@ -434,8 +390,7 @@ static int search_and_finish(struct program *program, struct min_search *search,
         min_output_drop(output);
         program->output = output;
     }
-    int status = real_starts.has_copied ? search_with_copies(program, search, summary)
-                                        : search_run(program, search, summary);
+    int status = search_run(program, search, summary);
     if (status == EXIT_OK)
         status = plan_finish(program, search, summary);
     if (saves && !min_output_reopen(output) && status == EXIT_OK)

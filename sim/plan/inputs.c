@@ -4,7 +4,7 @@
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/real_starts.h"
+#include "sim/scenario/quirks.h"
 
 #include <limits.h>
 
@@ -84,7 +84,7 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     fprintf(file, "clients %" PRIu64 "\n", options->tuning.engine_values[PROGRAMS_CLIENTS]);
     if (options->tuning.engine_values[PROGRAMS_START] != PROGRAMS_START_OWN)
         fprintf(file, "start %s\n", starts[options->tuning.engine_values[PROGRAMS_START]]);
-    if (!programs_rules_are_old(options))
+    if (programs_rules(options) > 1)
         fprintf(file, "rules %" PRIu64 "\n", programs_rules(options));
     if (options->tuning.file_system == OCTO_FS_DEFAULT && programs_have_disks(options) &&
         programs_profile(options) != OCTO_FS_ANY)
@@ -98,8 +98,6 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
         setting_escape(environment->settings[i], path);
         fprintf(file, "env %s\n", path);
     }
-    if (real_starts.confirmed != 0)
-        fprintf(file, "confirmed %016" PRIx64 "\n", real_starts.confirmed);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     for (const char *line = programs->inputs; line != NULL && *line != '\0';
          line = strchr(line, '\n') + 1) {
@@ -154,11 +152,12 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         if (value[0] >= '1' && value[0] <= '0' + PROGRAMS_NEWEST_RULES && value[1] == '\0')
             plan->options.tuning.engine_values[PROGRAMS_RULES] = (uint64_t)(value[0] - '1');
         else
-            wants = "rules needs 1, 2 or 3";
+            wants = "rules needs 1, 2, 3 or 4";
     } else if (strncmp(text, "folder ", 7) == 0) {
         plan_folder_recorded(plan, value);
     } else if (strncmp(text, "confirmed ", 10) == 0) {
-        if (!plan_number(value, 16, UINT64_MAX, &real_starts.confirmed))
+        uint64_t ignored; /* Release 0.5.0 wrote it. */
+        if (!plan_number(value, 16, UINT64_MAX, &ignored))
             wants = "confirmed needs a hexadecimal trace hash";
     } else if (strncmp(text, "processor ", 10) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &processor))

@@ -16,12 +16,6 @@ struct writer {
     uint32_t computer;
 };
 
-static void violation_note(struct octo_world *world, uint32_t computer)
-{
-    output_trace(world, computer, "cites", "output");
-    run_of(world)->client_asserted |= run_of(world)->computers[computer].command == PROGRAMS_INVOKE;
-}
-
 /* ---- Printed lines --------------------------------------------------------------------------- */
 
 /* Returns where a message ends that a logger may have put into quotes, brackets or a tag. */
@@ -70,7 +64,7 @@ void assertions_printed(struct octo_world *world, uint32_t computer, const char 
     if (!message_find(text, "octo: violated", message))
         return;
     const size_t length = strcspn(message, " ;\\");
-    violation_note(world, computer);
+    output_trace(world, computer, "cites", "output");
     world_break(world, OCTO_PROPERTY_ALWAYS, "%s%.*s; %s reports it%s%s",
                 length == 0 ? "unnamed" : "", (int)octo_min_u64(length, 100), message,
                 linux_name(run_of(world)->model, computer), message[length] != '\0' ? ":" : "",
@@ -91,7 +85,7 @@ static void violation_report(const struct writer *writer, const struct sdk_recor
         *to++ = *at;
     }
     *to = '\0';
-    violation_note(writer->world, writer->computer);
+    output_trace(writer->world, writer->computer, "cites", "output");
     world_break(writer->world, OCTO_PROPERTY_ALWAYS, "%s; %s %s%s", name,
                 linux_name(run_of(writer->world)->model, writer->computer),
                 record->kind == SDK_ALWAYS ? ASSERTION_IS_FALSE

@@ -56,6 +56,7 @@ void command_reset(struct octo_world *world, uint32_t computer)
     state->last_line[0] = '\0';
     state->fatal = (struct fatal_line){.at = 0};
     state->started = world->now;
+    state->senders = 0;
 }
 
 static void shell_start(struct octo_world *world, uint32_t computer, enum programs_text command)

@@ -62,7 +62,7 @@ static octo_time_ns generation_end(const struct octo_world *world)
     return world->quiet ? world->quiet_since + after_healing_ns(world) : OCTO_NEVER;
 }
 
-/* A move starts a process, so a client leaves the nodes of other processes to them. */
+/* A move starts a process or makes a connection, so a client leaves the nodes of others to them. */
 static octo_node_id final_node(const struct octo_world *world, uint32_t number)
 {
     const struct driver *const driver = driver_of(world);
@@ -189,6 +189,20 @@ static void process_end(struct octo_world *world, uint32_t number)
     client->exit[0] = '\0';
 }
 
+static void process_start(struct octo_world *world, uint32_t number, octo_node_id node)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+
+    observations_add(&run_of(world)->reached, OBSERVED_CLIENT_START,
+                     client->node != 0         ? "real: the client moves to another node"
+                     : client->first_node != 0 ? "real: the one before it has ended"
+                                               : "real: the first on its computer",
+                     1);
+    process_end(world, number);
+    client->first_node = node;
+    command_start(world, FIRST_CLIENT + number, PROGRAMS_INVOKE);
+}
+
 static void operation_begin(struct octo_world *world, uint32_t number, struct generated_op op,
                             enum driver_purpose purpose)
 {
@@ -199,10 +213,10 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
     octo_assert(op.node >= 1 && op.node <= world->options.node_count);
     if (purpose == PURPOSE_WORK)
         op_lines_record(world, number, &op);
-    if (client->node != op.node) {
-        process_end(world, number);
-        command_start(world, FIRST_CLIENT + number, PROGRAMS_INVOKE);
-    }
+    if (client->node == 0 || (client->node != op.node && !run_of(world)->programs->clients_move))
+        process_start(world, number, op.node);
+    else if (client->node != op.node) /* It waits for nothing from the previous node. */
+        run_of(world)->computers[FIRST_CLIENT + number].heard = 0;
     if (world->over)
         return;
     client->node = op.node;
@@ -319,7 +333,6 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     const struct generated_op *const op = &client->op;
     const bool ok = answer->type == ANSWER_OK;
 
-    driver->copies_answered[op->function][answer->type] |= client->copied;
     client->busy = false;
     client->lost = lost;
     client->ended = world->now;
@@ -339,6 +352,7 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     client->fenced = op->function == FUNCTION_ACQUIRE ? answer->count > 0 : client->fenced;
     client->refusals = client->holds && !ok ? client->refusals + 1 : 0;
     client->probed |= ok;
+    client->answered_elsewhere |= ok && op->node != client->first_node;
     /* A broker may wait for an acknowledgement as long as its consumer lives. */
     if (op->function == FUNCTION_ABANDON && !lost &&
         (answer->count > 0 || answer->type == ANSWER_INFO)) {

@@ -14,8 +14,7 @@ enum driver_purpose {
 };
 
 struct driver_client {
-    octo_node_id node; /* of its process; 0: it has none */
-    bool copied;       /* That process is a copy. */
+    octo_node_id node; /* of the latest operation of its process; 0: it has no process */
     bool busy;         /* `op` is in flight. */
     bool lost;         /* Its process has exited or been killed, in `op`. */
     bool holds;        /* The process holds the lock. */
@@ -31,6 +30,8 @@ struct driver_client {
     uint32_t probes;              /* so far */
     uint32_t setbacks;            /* pauses since its last success */
     char exit[ANSWER_TEXT_BYTES]; /* how the process has just exited, or "" */
+    octo_node_id first_node;      /* of its process */
+    bool answered_elsewhere;      /* A process has answered `ok` for another node than that. */
     bool garbled;                 /* It has printed something like an answer that is not JSON. */
 };
 
@@ -39,7 +40,6 @@ struct driver {
     bool planned; /* `lines` replaces the generator. */
     struct op_lines lines;
     uint32_t generated;
-    bool copies_answered[FUNCTION_COUNT][ANSWER_INFO + 1]; /* how operations of copies have ended */
     struct answer answer;
     struct driver_client clients[GENERATOR_CLIENTS_MAX];
 };

@@ -12,6 +12,7 @@
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
 #include "sim/world/socket.h"
+#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -108,7 +109,6 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
     out->engine_checks = run_of(world)->checks | drawn_notice(world) |
                          (uint32_t)claim_was_judged(world) << PROGRAMS_CHECKED_AVAILABILITY;
-    real_result(world, out);
 }
 
 /* Each start of a node is a case of `crash`. An undecided run may have ended at an exit. */
@@ -120,13 +120,6 @@ static void cases(const struct octo_world *world, struct case_counts *counts)
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         cases_add(counts, OCTO_PROPERTY_CRASH,
                   verdict(world)->undecided ? 0 : world->hosts[id].incarnation);
-    real_cases(world, counts);
-}
-
-static void observe(const struct octo_world *world, struct observations *out)
-{
-    service_observe(world, out);
-    real_observe(world, out);
 }
 
 static const char *evidence(const struct octo_world *world)
@@ -151,11 +144,9 @@ static void input(struct octo_world *world, const char *path)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,        command_exited,   input,
-        node_power_fails,   service_received, service_refused,
-        service_unwatched,  assertions_line,  run_repeat,
-        events_heard,       event_tell,       client_started,
-        promises_unfinished};
+        output_line,     command_exited,     input,           node_power_fails, service_received,
+        service_refused, service_unwatched,  assertions_line, run_repeat,       events_heard,
+        event_tell,      promises_unfinished};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
@@ -176,9 +167,8 @@ static bool create(struct octo_world *world)
     const struct environment *const given = environment_in_use(&run->programs->environment);
     for (uint32_t i = 0; i < given->count; i++)
         settings.environment[2 + run->programs->vary.count + i] = given->settings[i];
-    if (programs_rules(&world->options) >= 3)
-        settings.starts = run->programs->starts_really ? LINUX_STARTS_REAL : LINUX_STARTS_COPIED;
-    settings.logs_draw = programs_rules_are_old(&world->options);
+    settings.aligns_starts = has_quirk(&world->options, QUIRK_CLIENT_STARTS_ARE_ALIGNED);
+    settings.logs_draw = has_quirk(&world->options, QUIRK_LOGS_ARE_SCHEDULED);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
     settings.tests_threads =
@@ -216,10 +206,8 @@ static void destroy(struct octo_world *world)
     operations_end(world);
     assertions_end(world);
     driver_destroy(world);
-    run->output_hash = linux_output_hash(run->model);
     linux_destroy(run->model);
     run->model = NULL;
-    failure_confirm(world);
 }
 
 static bool survives(const struct octo_world *world, enum octo_fault fault)
@@ -312,13 +300,11 @@ void programs_use(void)
         .digest = inputs_digest,
         .processor = tracer_processor,
         .prepare = setup_prepare,
-        .observe = observe,
+        .observe = service_observe,
         .evidence = evidence,
         .bundles = &bundle_support,
         .fact_digest = inputs_fact_digest,
         .containers_check = containers_check,
-        .confirm = failure_confirm,
-        .needs_known = verdict_needs_known,
     };
 
     programs_support_use(&support);

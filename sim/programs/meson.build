@@ -40,7 +40,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'gdb/server.c', 'gdb/session.c',
     'coverage/debug_info.c', 'coverage/points.c', 'coverage/scope.c', 'tracer/traps.c',
     'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/services.c',
-    'real_starts.c', 'linux/duplicate.c', 'linux/start_calls.c', 'linux/starts.c',
+    'linux/start_calls.c', 'linux/starts.c',
     'census.c', 'deliveries.c', 'promises.c', 'recovery.c',
     'faults/avoid.c',
     'faults/actions.c', 'faults/clients.c', 'faults/cluster.c', 'faults/damage.c', 'faults/events.c', 'faults/exits.c',

@@ -1,5 +1,6 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
 #include "sim/programs/supervisor.h"
+#include "sim/scenario/quirks.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -120,7 +121,7 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     run->leader = computer;
     run->leader_incarnation = world->hosts[computer].incarnation;
     output_trace(world, computer, "leader", "is the leader");
-    if (!changes && programs_rules(&world->options) < 3) /* Older plans count only changes. */
+    if (!changes && has_quirk(&world->options, QUIRK_ONLY_NEW_LEADERS_COUNT))
         return;
     world->elections++;
     event_tell(world, &(struct node_event){.kind = EVENT_LEADER, .node = computer});

@@ -1,12 +1,12 @@
-/* A copy of the simulator repeats a run from its start, for linux/loops.c and real_starts.c. */
+/* A copy of the simulator repeats a run from its start, for linux/loops.c. */
 #include "sim/decisions/table.h"
 #include "sim/programs/state.h"
-#include "sim/scenario/real_starts.h"
 #include "sim/world/sampler.h"
 
 #include <sys/mman.h>
 
-struct octo_world *world_again(const struct octo_world *original, struct octo_plan *recording)
+/* Returns the same world at its beginning, or NULL. */
+static struct octo_world *world_again(const struct octo_world *original)
 {
     const struct octo_plan *const plan = original->plan != NULL ? &original->plan->source : NULL;
     const size_t size =
@@ -21,18 +21,17 @@ struct octo_world *world_again(const struct octo_world *original, struct octo_pl
         return NULL;
     programs_inspection.keep = programs_inspection.history = NULL;
     world_sampler = (struct world_sampler){.due = OCTO_NEVER};
-    octo_plan_record(recording);
+    octo_plan_record(NULL);
     return plan != NULL ? octo_world_create_planned(block, size, plan, original->machine)
                         : octo_world_create(block, size, &options, original->machine);
 }
 
 void run_repeat(const struct octo_world *original)
 {
-    struct octo_world *const world = world_again(original, NULL);
+    struct octo_world *const world = world_again(original);
 
     if (world == NULL)
         return;
-    real_starts.confirms = CONFIRM_NONE;
     linux_repeats(run_of(world)->model, run_of(original)->model);
     octo_world_run(world, UINT64_MAX);
     octo_world_destroy(world);

@@ -27,6 +27,8 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
         return;
     census_sent(world, sender);
     aims_sent(&run_of(world)->policies, sender);
+    computers[computer].senders |= 1u << sender;
+    computers[computer].changes_node |= computers[computer].senders != 1u << sender;
     computers[computer].heard = sender;
     computers[computer].heard_event = world->events;
 }
@@ -215,6 +217,9 @@ void service_observe(const struct octo_world *world, struct observations *out)
     for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients; i++) {
         if (!run->computers[i].served && run->computers[i].operates)
             computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);
+        if (run->driver.clients[i - FIRST_CLIENT].answered_elsewhere &&
+            run->computers[i].connected && !run->computers[i].changes_node)
+            computer_observe(run, out, OBSERVED_FIXED_CLIENT, i);
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const bool serves = (programs_serving(&world->options) >> id & 1) != 0;

@@ -54,6 +54,8 @@ struct computer_state {
     bool connected;       /* It has exchanged data with another computer. */
     octo_node_id heard;   /* The latest data from a node came from this one, */
     uint64_t heard_event; /* at this event. */
+    uint32_t senders;     /* Its present command has got data from these nodes. */
+    bool changes_node;    /* One of its commands has got data from several. */
     FILE *log;            /* for programs_inspection.keep */
 };
 
@@ -109,11 +111,6 @@ struct programs_run {
     struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
     struct octo_verdict verdict;
-    bool unconfirmed;     /* A client has been copied, so a failure has yet to be confirmed. */
-    bool replaced;        /* Its failure has vanished, and a run with real starts counts instead. */
-    bool needs_known;     /* Without --known, confirming may give another verdict. */
-    bool client_asserted; /* A client has reported a false assertion. */
-    uint64_t output_hash; /* of the model, once that has been destroyed */
     uint32_t clients;
     enum phase phase;
     octo_time_ns phase_since;
@@ -319,23 +316,8 @@ void setup_begin(struct octo_world *world);
 bool setup_load(struct octo_world *world, octo_node_id id);
 void setup_save(struct octo_world *world, octo_node_id id);
 
-/* ---- repeat.c, real_starts.c ---- */
-
-/* run_repeat is the observer's `repeat`. */
+/* run_repeat (repeat.c) is the observer's `repeat`. */
 void run_repeat(const struct octo_world *original);
-/* world_again is for a fork of the simulator. It returns the same world at its beginning, or NULL.
- * `recording` may be NULL. */
-struct octo_world *world_again(const struct octo_world *original, struct octo_plan *recording);
-/* These are the observer's `started`, and `confirm` and `needs_known` of struct programs_support.
- */
-void client_started(struct octo_world *world, uint32_t computer, bool copied, const char *why);
-void failure_confirm(const struct octo_world *world);
-bool verdict_needs_known(const struct octo_world *world);
-/* If the run was replaced, these overwrite its counts with those of the run that gave the verdict.
- * Call them before another run is confirmed. */
-void real_result(const struct octo_world *world, struct octo_sim_result *out);
-void real_cases(const struct octo_world *world, struct case_counts *out);
-void real_observe(const struct octo_world *world, struct observations *out);
 
 /* ---- output.c -------------------------------------------------------------------------------- */
 

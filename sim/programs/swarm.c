@@ -2,6 +2,7 @@
  * so faults last longer and are further apart than for Octo's own nodes. */
 #include "sim/faults/claim.h"
 #include "sim/programs/state.h"
+#include "sim/scenario/quirks.h"
 
 #define US             1000ull
 #define FAULTS_FROM_NS (2 * OCTO_SECOND) /* Most programs have started by then. */
@@ -129,7 +130,7 @@ void programs_draw(struct octo_world *world)
     swarm->client_count = claim_made(world) ? run->clients : 1;
     swarm->clockless = false;
     swarm->whole_pauses = true;
-    swarm->aimed_lines = !programs_rules_are_old(&world->options);
+    swarm->aimed_lines = !has_quirk(&world->options, QUIRK_LINES_ARE_NOT_AIMED);
     swarm->timed_clients = true;
     if (claim_made(world) && !world->start.shared)
         permanent_draw(world);

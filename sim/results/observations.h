@@ -37,8 +37,10 @@
     K(KILLED_SHUTDOWN, "killed_shutdowns", "nodes that were killed, because they did not stop after SIGTERM") \
     K(FAILED_ACTION, "failed_actions", "actions that ran, but never succeeded") \
     K(CPUID_LEAK, "cpuid_leaks", "programs with code in which cpuid would show the host's processor") \
-    K(VANISHED, "vanished_failures", "failures that vanish with real starts of clients ('client-copies: off' turns copies off)") \
-    K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them")
+    K(VANISHED, "vanished_failures", "failures that vanished") /* Only release 0.5.0 had any. */ \
+    K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them") \
+    K(FAILING_FUNCTION, "failing_functions", "functions that never succeeded") \
+    K(FIXED_CLIENT, "fixed_clients", "clients that keep to one node in spite of 'client-nodes: any'")
 /* clang-format on */
 
 enum observation_kind {

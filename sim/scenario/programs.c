@@ -1,6 +1,5 @@
 /* This reads the section `programs`, and refuses what programs cannot do. */
 #include "sim/scenario/programs.h"
-#include "sim/scenario/real_starts.h"
 
 #include "sim/scenario/accepted.h"
 #include "sim/scenario/values.h"
@@ -15,7 +14,6 @@
 #define TIMEOUT_DEFAULT  (5 * OCTO_SECOND)
 
 struct programs_inspection programs_inspection;
-struct real_starts real_starts;
 
 static const struct programs_support *registered;
 static struct programs **sections;

@@ -46,7 +46,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
     T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
     T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose") \
-    T(CLIENT_COPIES, "client-copies")
+    T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes")
 /* clang-format on */
 
 enum programs_text {
@@ -68,7 +68,7 @@ enum programs_value {
     PROGRAMS_START, /* an enum programs_start */
     PROGRAMS_VARY,  /* This and the next have a byte for each variable; see vary_pin. */
     PROGRAMS_VARY_LAST,
-    PROGRAMS_RULES, /* a plan's header `rules`, less 1 */
+    PROGRAMS_RULES, /* a plan's header `rules`, less 1; see quirks.h */
 };
 
 /* A plan without the header `start` has the first of these. */
@@ -83,20 +83,6 @@ enum programs_start {
 void programs_start_choose(struct octo_sim_options *options);
 bool programs_start_is_shared(const struct octo_sim_options *options);
 uint64_t programs_start_seed(const struct octo_sim_options *options);
-
-/* A plan keeps the meaning of the rules that its header `rules` names. Seeds have the newest. */
-enum { PROGRAMS_NEWEST_RULES = 3 };
-
-static inline uint64_t programs_rules(const struct octo_sim_options *options)
-{
-    return options->tuning.engine_values[PROGRAMS_RULES] + 1;
-}
-
-/* These are the rules up to release 0.4.0, whose plans have no such header. */
-static inline bool programs_rules_are_old(const struct octo_sim_options *options)
-{
-    return programs_rules(options) == 1;
-}
 
 /* programs_aim says whether seeds aim faults. programs_profile returns the profile of the file
  * system, or OCTO_FS_ANY if the run draws it. */
@@ -221,7 +207,7 @@ struct programs {
     uint64_t min_serving; /* 0: not given */
     bool preempts;        /* if the key `preemption` is given */
     bool aims;            /* This is `aim`, if that is given. */
-    bool starts_really;   /* `client-copies` is off. */
+    bool clients_move;    /* This is `client-nodes: any`. */
     bool time_is_stated;
     uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
     char **images_paths; /* This is `images`, as a list of service.h. */
@@ -356,10 +342,6 @@ struct programs_support {
     /* This reads all images, and says why if it returns false. It may be NULL. */
     bool (*containers_check)(const struct programs *programs,
                              char error[OCTO_SCENARIO_ERROR_BYTES]);
-    /* This makes the verdict final, as destroying the world does; see real_starts.h. */
-    void (*confirm)(const struct octo_world *world);
-    /* This says whether the final verdict has passed over a known failure. */
-    bool (*needs_known)(const struct octo_world *world);
 };
 
 void programs_support_use(const struct programs_support *support);

@@ -1,6 +1,7 @@
 /* This chooses how a seed of programs starts (docs/programs/checkpoints.md). */
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
+#include "sim/scenario/quirks.h"
 
 bool programs_start_is_ordered(const struct programs *programs)
 {
@@ -93,7 +94,7 @@ bool programs_aim(const struct octo_sim_options *options)
     const struct programs *const programs = programs_of(options);
 
     return (programs->aims || programs->texts[PROGRAMS_AIM] == NULL) &&
-           !(programs_rules_are_old(options) && states_schedule(&options->tuning));
+           !(has_quirk(options, QUIRK_SCHEDULE_TURNS_AIM_OFF) && states_schedule(&options->tuning));
 }
 
 /* A group has one profile, so groups take them in turn. btrfs allows nearly all states of the other
@@ -108,6 +109,7 @@ enum octo_fs_profile programs_profile(const struct octo_sim_options *options)
         return stated;
     if (!programs_start_is_shared(options) || !programs_aim(options))
         return OCTO_FS_ANY;
-    return turns[programs_rules_are_old(options) ? programs_start_group(options->seed) % 4
-                                                 : vary_turn(options, 4)];
+    return turns[has_quirk(options, QUIRK_PROFILE_IGNORES_VARY)
+                     ? programs_start_group(options->seed) % 4
+                     : vary_turn(options, 4)];
 }

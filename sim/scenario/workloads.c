@@ -10,6 +10,7 @@ static const char *const models[] = {"register", "cas-register", "kv",   "set", 
                                      "log",      "queue",        "lock", "bank", NULL};
 static const char *const isolations[] = {"read-committed", "snapshot-isolation", "serializable",
                                          "strict-serializable", NULL};
+static const char *const client_nodes[] = {"one", "any", NULL};
 static const char *const consistencies[] = {"eventual", "linearizable", NULL};
 
 /* These are Jepsen's names of workloads that Octo cannot check. */
@@ -33,11 +34,9 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
     const char *const *words = NULL, *wants = NULL;
     uint32_t number = 0;
 
-    if (key == PROGRAMS_CLIENT_COPIES) {
-        bool copies = true;
-        const bool read = value_switch(apply, &copies);
-        programs->starts_really = !copies;
-        return read;
+    if (key == PROGRAMS_CLIENT_COPIES) { /* This key of release 0.5.0 has no effect. */
+        bool ignored = false;
+        return value_switch(apply, &ignored);
     }
     if (key == PROGRAMS_DUPLICATES)
         return value_switch(apply, &programs->duplicates);
@@ -57,6 +56,9 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
     } else if (key == PROGRAMS_CONSISTENCY) {
         words = consistencies;
         wants = "eventual or linearizable";
+    } else if (key == PROGRAMS_CLIENT_NODES) {
+        words = client_nodes;
+        wants = "one or any";
     }
     if (words == NULL || !value_word(apply, words, wants, &number))
         return words == NULL;
@@ -64,6 +66,7 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
     if (key == PROGRAMS_WORKLOAD)
         programs->workload = (enum generated_kind)(number + 1);
     programs->linearizable |= key == PROGRAMS_CONSISTENCY && number == 1;
+    programs->clients_move |= key == PROGRAMS_CLIENT_NODES && number == 1;
     return true;
 }
 
@@ -137,8 +140,8 @@ static bool model_keys_fit(const struct entries *entries, const struct programs 
 
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
 {
-    static const char *const generated[] = {"invoke", "functions", "timeout", "min-serving",
-                                            "client-copies"};
+    static const char *const generated[] = {"invoke",      "functions",     "timeout",
+                                            "min-serving", "client-copies", "client-nodes"};
     static const char *const printed[] = {"client", "model"};
     struct programs *const programs = programs_of(&scenario->options);
 

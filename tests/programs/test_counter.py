@@ -28,8 +28,7 @@ class Counter(Case):
                 self.assertLess(self.passes(f"{program} shapes")["events"], 2500)
 
     def test_each_start_of_a_client_has_the_same_stops(self):
-        """Otherwise real starts would not take the time of copies."""
-        self.scenario(workload="set", functions="read", clients=1, time="4s", **{"client-copies": "off"},
+        self.scenario(workload="set", functions="read", clients=1, time="4s",
                       invoke=f"""{COUNTER} atomics; echo started >&2; read op; echo '{{"type":"ok","value":[]}}'""")
         self.run_seed("--trace", "trace", "--calls")
         starts = (self.folder / "trace").read_text().split("c1 started")[1:-1]

@@ -442,7 +442,7 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
     /* The scenario's own host is not known here, so the line names the host of the run. */
     if (arguments->host_given)
         program.arguments.scenario.options.host = OCTO_SIM_HOST_SERVER;
-    sim_outcome_replay(&program, &result->outcome, replay);
+    sim_replay_text(&program, &result->outcome.options, replay);
     bind_text(put, 8, replay);
 }
 

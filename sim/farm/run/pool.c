@@ -164,8 +164,6 @@ static void work(void *context, uint32_t number, int socket)
                                       .runner = &pool->runners[number]});
     (void)setrlimit(RLIMIT_CORE, &none);
     coverage_images_renew();
-    sim_known_spare(&pool->arguments->known, pool->arguments->scenarios,
-                    pool->arguments->scenario_count);
     if (cache == NULL || !map_largest(pool->arguments, &block))
         _exit(SIM_EXIT_HARNESS);
     while (sim_worker_receive(socket, &result.task, sizeof result.task)) {
@@ -177,7 +175,6 @@ static void work(void *context, uint32_t number, int socket)
         result.worker_cpu_ns = farm_cpu_ns(0);
         sim_worker_send(socket, &result, sizeof result);
     }
-    sim_known_spare_end();
     checkpoints_destroy(cache);
 }
 

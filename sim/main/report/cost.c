@@ -24,9 +24,9 @@ static const struct remedy {
     {COST_COMMANDS, MEASURE_START, "node", "*", "starting nodes",
      "move preparations to 'setup-once', and give a JVM an archive of its classes"},
     {COST_COMMANDS, MEASURE_START, "invoke", "*", "starting clients",
-     "load less, and connect only after reading an operation, so that a client can be copied"},
+     "set 'client-nodes: any', answer errors instead of exiting, and load less"},
     {COST_COMMANDS, MEASURE_START, "client", "*", "starting clients",
-     "use 'workload' and 'invoke', whose clients are copied"},
+     "keep a client running after an error, and load less"},
     {COST_COMMANDS, MEASURE_TIME, "setup", "*", "'setup'",
      "use 'setup-once', which runs once for all seeds"},
     {COST_COMMANDS, MEASURE_TIME, "setup-once", "*", "'setup-once'",
@@ -136,9 +136,7 @@ static uint64_t remedy_amount(const struct summary *summary, const struct remedy
 static void summarize(struct summary *summary)
 {
     static const struct remedy known = {.cause = "confirming failures",
-                                        .advice =
-                                            "list those that you know in a file for --known; "
-                                            "if that does not help, set 'client-copies: off'"};
+                                        .advice = "list those that you know in a file for --known"};
     const uint64_t total_ns = cost_total_ns() - cost_account->opened_ns;
 
     for (size_t table = 0; table < COST_TABLES; table++)

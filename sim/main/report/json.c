@@ -105,7 +105,7 @@ static void put_verdict(struct octo_json *object, const struct sim_program *prog
     const char *why = broken ? verdict->why : verdict->undecided ? verdict->undecided_why : NULL;
     const struct verdict_finding finding = verdict_finding(verdict);
     char replay[SIM_REPLAY_BYTES];
-    sim_outcome_replay(program, outcome, replay);
+    sim_replay_text(program, &outcome->options, replay);
 
     octo_json_text(object, "verdict", sim_outcome_text(outcome));
     octo_json_text(object, "property", broken ? octo_property_text(verdict->property) : NULL);

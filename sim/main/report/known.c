@@ -251,17 +251,11 @@ bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario
                           const char *teller, char error[SIM_KNOWN_ERROR_BYTES])
 {
     static struct sim_known known;
-    static struct octo_scenario kept;
 
     if (!sim_known_read(&known, path, error))
         return false;
-    if (scenario == NULL) {
-        sim_known_announce(&known, NULL, 0);
-        return true;
-    }
-    kept = *scenario;
-    sim_known_announce(&known, &kept, 1);
-    sim_known_avoid(&known, path, scenario, 1, teller);
+    if (scenario != NULL)
+        sim_known_avoid(&known, path, scenario, 1, teller);
     return true;
 }
 

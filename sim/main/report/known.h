@@ -52,24 +52,12 @@ bool sim_known_plan_read(struct sim_known_plan *plan, const char *path,
 
 /* sim_known_avoid makes the seeds of these scenarios avoid the plans that apply to each, until the
  * process ends. `path` names the file in replay commands, and must last as long. Unless `teller` is
- * NULL, a note of that program says what each entry does. sim_known_avoid_file first reads and
- * announces the file, and fails like sim_known_read. For a plan, its `scenario` is NULL. */
+ * NULL, a note of that program says what each entry does. sim_known_avoid_file first reads the
+ * file, and fails like sim_known_read. With NULL for `scenario`, it only checks the file. */
 void sim_known_avoid(const struct sim_known *known, const char *path,
                      const struct octo_scenario *scenarios, uint32_t count, const char *teller);
 bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario,
                           const char *teller, char error[SIM_KNOWN_ERROR_BYTES]) OCTO_MUST_USE;
-
-/* sim_known_announce (known_spare.c) makes confirming runs prefer a failure that `known`, which may
- * be NULL, does not list. Without scenarios, it is for plans. It keeps the pointers. */
-void sim_known_announce(const struct sim_known *known, const struct octo_scenario *scenarios,
-                        uint32_t count);
-
-/* sim_known_spare also lets the seeds of these scenarios, in this process and its forks,
- * save runs that would confirm a known failure (sim/scenario/real_starts.h). Its arguments must
- * last until sim_known_spare_end. */
-void sim_known_spare(const struct sim_known *known, const struct octo_scenario *scenarios,
-                     uint32_t count);
-void sim_known_spare_end(void);
 
 /* This is what the limits of an entry ask about. */
 struct sim_known_run {

@@ -210,7 +210,7 @@ static void failure_lines(const struct sim_program *program, const struct sim_ou
         return;
     }
     char replay[SIM_REPLAY_BYTES];
-    sim_outcome_replay(program, outcome, replay);
+    sim_replay_text(program, &outcome->options, replay);
     fprintf(program->out, "  replay    %s\n", replay);
     if (sim_repeats_warning(outcome->repeats) != NULL)
         fprintf(program->out, "  warning   %s\n", sim_repeats_warning(outcome->repeats));

@@ -541,7 +541,7 @@ void sim_determinism_report(const struct sim_program *program, const struct sim_
                             const struct sim_difference *difference)
 {
     char replay[SIM_REPLAY_BYTES];
-    sim_outcome_replay(program, outcome, replay);
+    sim_replay_text(program, &outcome->options, replay);
     fprintf(program->out,
             "seed %" PRIu64 ": not deterministic: the %s differs at event %" PRIu64 "\n",
             outcome->options.seed, difference->where, difference->event);

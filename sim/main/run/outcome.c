@@ -14,13 +14,10 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
 {
     *outcome = (struct sim_outcome){
         .options = *options, .wall_ns = wall_ns, .stopped = !octo_world_over(world)};
-    if (options->host == OCTO_SIM_HOST_PROGRAMS)
-        programs_support()->confirm(world);
     octo_world_result(world, &outcome->result);
     outcome->cases = cases_so_far(world);
     outcome->memory_hash = programs_inspection.memory_hash;
     if (options->host == OCTO_SIM_HOST_PROGRAMS) {
-        outcome->needs_known = programs_support()->needs_known(world);
         programs_support()->observe(world, &outcome->observations);
         (void)snprintf(outcome->evidence, sizeof outcome->evidence, "%s",
                        programs_support()->evidence(world));
@@ -238,22 +235,4 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         octo_sim_options_seed(&usual, options->seed);
     if (options->host != OCTO_SIM_HOST_KERNEL || usual.host != OCTO_SIM_HOST_KERNEL)
         line_add(&line, " --host %s", octo_sim_host_text(options->host));
-}
-
-void sim_replay_known_add(const struct sim_program *program, char *command)
-{
-    struct command_text line = {.out = command, .used = strlen(command)};
-
-    if (program->arguments.known != NULL)
-        known_add(&line, program->arguments.known);
-}
-
-void sim_outcome_replay(const struct sim_program *program, const struct sim_outcome *outcome,
-                        char *out)
-{
-    const struct octo_sim_options *const options = &outcome->options;
-
-    sim_replay_text(program, options, out);
-    if (outcome->needs_known && avoidances_of(options, options->seed) == NULL)
-        sim_replay_known_add(program, out);
 }

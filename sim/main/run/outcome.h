@@ -40,8 +40,7 @@ struct sim_outcome {
     char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
     char caveat[OCTO_WHY_BYTES]; /* why a replay of programs that passed shows nothing, or "" */
     enum sim_repeats repeats;
-    bool needs_known; /* Without --known, a known failure may be reported instead. */
-    bool only_stale;  /* --strict: the plan is stale, and nothing else is wrong */
+    bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */
 };
 
 /* sim_outcome_take fills *outcome from the current state of the world. */
@@ -85,10 +84,5 @@ const char *sim_excuse_text(enum octo_excuse excuse);
 #define SIM_REPLAY_AVOIDS "* --known * --seed *"
 void sim_replay_text(const struct sim_program *program, const struct octo_sim_options *options,
                      char *out);
-/* sim_replay_known_add appends --known to such a line, if it was given. */
-void sim_replay_known_add(const struct sim_program *program, char *command);
-/* sim_outcome_replay writes the command line that also repeats the verdict. */
-void sim_outcome_replay(const struct sim_program *program, const struct sim_outcome *outcome,
-                        char *out);
 
 #endif

@@ -6,7 +6,6 @@
 #include "common/json/json.h"
 #include "sim/main/run/replay.h"
 #include "sim/plan/folder.h"
-#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -114,17 +113,7 @@ static enum sim_exit attempt_run(void *context)
     const struct octo_verdict *const verdict = &outcome.result.verdict;
     const enum sim_exit status = sim_outcome_exit(&outcome);
     attempt->trial->warns = status == SIM_EXIT_OK && sim_outcome_warns(&outcome);
-    attempt->trial->needs_known = outcome.needs_known;
     memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
-    uint32_t count;
-    const struct observation *const vanished =
-        observations_of(&outcome.observations, OBSERVED_VANISHED, &count);
-    if (count > 0)
-        (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s: %s",
-                       observation_heading(OBSERVED_VANISHED), vanished->name);
-    else if (real_starts.displaced[0] != '\0')
-        (void)snprintf(attempt->trial->caveat, sizeof attempt->trial->caveat, "%s",
-                       real_starts.displaced);
     if (status == SIM_EXIT_BROKEN) {
         const struct verdict_finding finding = verdict_finding(verdict);
         memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);
@@ -239,8 +228,6 @@ static void trial_print(const struct sim_program *program, const char *path,
 
     single.arguments.replay = path;
     sim_replay_text(&single, &single.arguments.options, replay);
-    if (trial->needs_known)
-        sim_replay_known_add(program, replay);
     if (program->arguments.json) {
         struct octo_json object = octo_json_to(program->out);
         octo_json_text(&object, "plan", path);
@@ -325,7 +312,6 @@ enum sim_exit sim_folder(const struct sim_program *program)
         sim_plans_free(&plans);
         return SIM_EXIT_USAGE;
     }
-    sim_known_announce(&known, NULL, 0);
     for (size_t i = 0; i < plans.count; i++) {
         struct sim_trial trial;
         sim_plan_try(program->machine, plans.paths[i], &trial);

@@ -22,7 +22,7 @@ struct sim_trial {
     enum sim_exit status;
     char signature[OCTO_SIGNATURE_BYTES]; /* with SIM_EXIT_BROKEN */
     char former[OCTO_SIGNATURE_BYTES];
-    bool warns, needs_known;
+    bool warns;
     char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" */
     uint64_t faults[OCTO_FAULT_COUNT];
     char note[2 * OCTO_WHY_BYTES]; /* of plan_folder_note, or "" */

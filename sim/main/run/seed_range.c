@@ -13,7 +13,6 @@
 #include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
 #include "sim/base/host_limits.h"
-#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -124,16 +123,6 @@ static bool run(struct many *many, const struct octo_sim_options *options)
     return true;
 }
 
-static bool had_copies(const struct sim_outcome *outcome)
-{
-    uint32_t count;
-    const struct observation *const starts =
-        observations_of(&outcome->observations, OBSERVED_CLIENT_START, &count);
-
-    return count > 0 && strncmp(starts->name, START_COPIED, strlen(START_COPIED)) == 0;
-}
-
-/* The engine has already repeated a run with copies of clients, from its beginning. */
 static void confirm(struct many *many)
 {
     struct sim_outcome *const outcome = &many->outcome;
@@ -141,9 +130,9 @@ static void confirm(struct many *many)
 
     if (sim_outcome_exit(outcome) != SIM_EXIT_BROKEN)
         return;
-    sim_outcome_replay(many->program, outcome, command);
+    sim_replay_text(many->program, &outcome->options, command);
     octo_sim_signature(&outcome->result.verdict, signature);
-    outcome->repeats = had_copies(outcome) ? SIM_REPEATS_ALIKE : sim_confirm(command, signature, 0);
+    outcome->repeats = sim_confirm(command, signature, 0);
 }
 
 /* Reports a single run: every run with --json, and otherwise only runs that did not pass. */
@@ -286,12 +275,10 @@ static enum sim_exit run_and_sum(void *context)
     }
     if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */
         (void)sim_crash_settle(&many->outcome);
-    sim_known_spare(&many->groups.known, &program->arguments.scenario, 1);
     kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
     const bool good = run_all(many);
     kinds_watch(NULL);
     sim_progress_clear(&many->progress);
-    sim_known_spare_end();
     checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     const bool saved = sim_coverage_save(program, many->sums.runs);

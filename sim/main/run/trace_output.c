@@ -110,7 +110,7 @@ static void last_lines(const struct sim_program *program, struct sim_watching *w
         take_line(watching, result->events, line);
     }
     anywhere.path = program->name;
-    sim_outcome_replay(&anywhere, outcome, command);
+    sim_replay_text(&anywhere, &outcome->options, command);
     octo_sim_last_lines(&outcome->result, command, &watch);
 }
 

@@ -6,7 +6,6 @@
 #include "sim/base/child.h"
 #include "sim/main/run/moved_loss.h"
 #include "sim/plan/folder.h"
-#include "sim/scenario/real_starts.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -202,14 +201,7 @@ static void conclude(const struct verifier *verifier)
 {
     struct verification *const result = verifier->result;
 
-    if (real_starts.vanished[0] != '\0')
-        answer(result, VERIFY_CANNOT_TELL,
-               "a try (%s) fails only with copies of clients, which repeat random IDs; add "
-               "'client-copies: off' to the scenario",
-               real_starts.vanished);
-    else if (real_starts.displaced[0] != '\0')
-        answer(result, VERIFY_CANNOT_TELL, "in a try, %s", real_starts.displaced);
-    else if (result->survived == 0)
+    if (result->survived == 0)
         answer(result, VERIFY_CANNOT_TELL, "%s; none of %u tries counted", verifier->missed,
                result->tries);
     else if (result->needed == 0)
@@ -238,8 +230,6 @@ static void tries_make(struct verifier *verifier)
         result->tries_before = rate->tries;
         result->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
     }
-    real_starts = (struct real_starts){.confirms = CONFIRM_ALL};
-    sim_known_announce(verifier->request->known, NULL, 0);
     verifier->tried = &verifier->plan;
     bool open = try_make(verifier, 0);
     while (open && wants_try(verifier))

@@ -3,6 +3,7 @@
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/state.h"
 #include "sim/world/network.h"
+#include "sim/scenario/quirks.h"
 
 #define FLAPS 6u /* A flapping partition has this many periods. */
 
@@ -15,10 +16,10 @@ bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind)
     return beyond != 0 && world->faults[kind] + steps_ahead(world, kind) + 1 >= beyond;
 }
 
-/* Under the old rules, a step extends no pause, and its end starts the node in any case. */
 static bool is_old_step(const struct octo_world *world, const struct fault *fault)
 {
-    return fault->origin == FROM_STEP && programs_rules_are_old(&world->options);
+    return fault->origin == FROM_STEP &&
+           has_quirk(&world->options, QUIRK_STEPS_IGNORE_OTHER_FAULTS);
 }
 
 static const char *stop_obstacle(const struct octo_world *world, const struct fault *fault)
@@ -163,7 +164,7 @@ static void partition_apply(struct octo_world *world, const struct fault *fault)
     const octo_time_ns until = world->now + fault->length_ns;
     const octo_time_ns period = flaps ? fault->length_ns / FLAPS + 1 : fault->length_ns;
 
-    if (programs_rules_are_old(&world->options))
+    if (has_quirk(&world->options, QUIRK_FAULTS_REPLACE_EARLIER_ONES))
         links_restore(world);
     for (octo_node_id from = 0; from <= world->options.node_count; from++) {
         for (uint32_t rest = fault->links[from]; rest != 0; rest &= rest - 1) {
@@ -232,7 +233,9 @@ static void period_apply(struct octo_world *world, const struct fault *fault)
                                       ? &world->budget.full_until[fault->node]
                                       : &world->budget.slow_until[fault->node];
         record_fault(world, fault->kind, fault->node, 0, fault->length_ns);
-        *end = programs_rules_are_old(&world->options) ? until : octo_max_u64(*end, until);
+        *end = has_quirk(&world->options, QUIRK_FAULTS_REPLACE_EARLIER_ONES)
+                   ? until
+                   : octo_max_u64(*end, until);
     }
 }
 

@@ -4,6 +4,7 @@
  * gets as many faults as the first line after a restart. */
 #include "sim/programs/faults/policies.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
 
 #define NAME_WORDS      24u /* A name depends on this many words of a text. */
 #define RARE_LINES      32u /* A line that the nodes have printed more often is routine. */
@@ -237,7 +238,7 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
         resizings |= resizing_of(change);
     }
     if (resizings != 0 && volume->fs.all.count > 1 &&
-        programs_rules(&volume->world->options) >= 3) {
+        !has_quirk(&volume->world->options, QUIRK_RESIZINGS_ARE_NOT_AIMED_AT)) {
         kinds |= resizings << RESIZING_BIT;
         stakes = STAKES_MAX;
     }

@@ -1,5 +1,6 @@
 /* This replaces what a node runs or has: its release, its disk, or the node itself by a spare. */
 #include "sim/programs/state.h"
+#include "sim/scenario/quirks.h"
 
 /* ---- Releases -------------------------------------------------------------------------------- */
 
@@ -97,7 +98,7 @@ void node_erase(struct octo_world *world, octo_node_id id, octo_time_ns down)
     harms_add(world, id, HARM_STOP, world->now);
     if (world->hosts[id].up)
         node_stopped(world, id, down, "it is killed, and its disk is replaced by an empty one");
-    else if (!programs_rules_are_old(&world->options))
+    else if (!has_quirk(&world->options, QUIRK_OUTAGES_ARE_NOT_EXTENDED))
         node_keep_down(world, id, down);
     disk_replace(world, id);
 }

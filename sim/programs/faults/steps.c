@@ -1,6 +1,7 @@
 /* This turns the steps of a scenario into faults, at their times or when their triggers fire. */
 #include "sim/decisions/table.h"
 #include "sim/programs/state.h"
+#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -243,7 +244,7 @@ static bool pause_waits(const struct octo_world *world, uint32_t number, uint32_
 {
     return step_of(world, number)->action == OCTO_SIM_PAUSE && host_count(whom) == 1 &&
            details_of(world, number)->clients == 0 && !world->hosts[nodes_nth(whom, 0)].up &&
-           !programs_rules_are_old(&world->options);
+           !has_quirk(&world->options, QUIRK_STEPS_IGNORE_OTHER_FAULTS);
 }
 
 static void step_try(struct octo_world *world, uint32_t number)

@@ -1,6 +1,7 @@
 /* This gives each seed its strategy (docs/programs/search.md). Independent draws would leave some
  * of them out for dozens of seeds, so consecutive seeds take them in turn. */
 #include "sim/programs/state.h"
+#include "sim/scenario/quirks.h"
 
 #define OVERTIME_NS   (30 * OCTO_SECOND)
 #define MORE_PPM      250000u
@@ -120,7 +121,8 @@ octo_time_ns strategy_draw(struct octo_world *world)
     struct policies *const policies = &run_of(world)->policies;
     struct strategy *const strategy = &policies->strategy;
     const uint64_t place = (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS;
-    const uint32_t extras = programs_rules(&world->options) >= 3 ? STRATEGIES[place].extras : 0;
+    const uint32_t extras =
+        !has_quirk(&world->options, QUIRK_STRATEGIES_HAVE_NO_EXTRAS) ? STRATEGIES[place].extras : 0;
     const bool alone =
         has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs);
 

@@ -292,7 +292,7 @@ uint64_t disk_latency(const struct thread *thread)
     const struct octo_world *const world = model_of(thread)->world;
     const octo_node_id node = thread->computer->node;
     const uint64_t bits =
-        model_draw(thread->computer, DRAW_SYNC, thread_key(thread), thread->steps);
+        model_draw(thread->computer, DRAW_SYNC, (uint64_t)thread->id, thread->steps);
     const bool slow =
         node != 0 && ((!world_healed(world) && world->now < world->budget.slow_until[node]) ||
                       steps_affect(world, node, OCTO_SIM_SLOW));

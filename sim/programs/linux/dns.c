@@ -5,6 +5,7 @@
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/sockets.h"
 #include "sim/world/vacuous.h"
+#include "sim/scenario/quirks.h"
 
 #define DNS_HOSTS    (LINUX_COMPUTERS + LINUX_CLIENT * (2 + SERVICE_ALIASES_MAX))
 #define DNS_PORT     53u
@@ -126,7 +127,7 @@ static struct dns_answer *query_take(struct computer *computer, const uint8_t *b
     answer->bytes[0] = (uint8_t)(answer->size >> 8);
     answer->bytes[1] = (uint8_t)answer->size;
     /* The order of two answers must not depend on how much other computers have done. */
-    const uint64_t order = programs_rules(&model->world->options) >= 3
+    const uint64_t order = !has_quirk(&model->world->options, QUIRK_DNS_ORDER_IS_GLOBAL)
                                ? computer->dns_answers++ * LINUX_COMPUTERS + computer->number
                                : model->serial++;
     world_at_named(model->world, leaves + ANSWER_NS, ITEM_DNS, 0, (uintptr_t)answer,

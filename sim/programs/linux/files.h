@@ -67,7 +67,6 @@ struct transfer {
     bool takes_rights; /* A read returns those that it meets, instead of closing them. */
 };
 
-struct duplicates;
 /* Every member but the name is optional. */
 struct file_kind {
     const char *name;
@@ -79,7 +78,7 @@ struct file_kind {
     uint32_t (*ready)(struct file *file, const struct thread *thread);
     size_t (*unread)(const struct file *file);
     void (*release)(struct file *file);
-    struct file *(*duplicate)(struct duplicates *all, const struct file *file); /* starts.h */
+    bool is_local; /* Without a name, it connects only the processes of one computer. */
 };
 
 /* This is an open file description. A kind with more state has it as its first member. */

@@ -169,8 +169,8 @@ static void command_run(struct linux_model *model, uint32_t number, char *const 
     memset(computer->datagrams, 0, sizeof computer->datagrams);
     if (computer_service(computer)->container && !computer_service(computer)->init)
         computer->next_id = INIT_ID;
-    if (piped && start_begin(computer))
-        return;
+    if (piped && model->settings.aligns_starts)
+        start_begin(computer);
     if (container_start(computer))
         first_start(computer, number, argv, piped || computer_service(computer)->tty);
 }

@@ -88,18 +88,8 @@ struct linux_observer {
      * kind is `heard`. */
     bool (*heard)(const struct octo_world *world, enum event_kind kind, bool before);
     void (*event)(struct octo_world *world, const struct node_event *event);
-    /* This follows linux_start_piped. It says why the start is real, or why a copy still has a part
-     * of it to do, or is "". */
-    void (*started)(struct octo_world *world, uint32_t computer, bool copied, const char *why);
     /* A process ends in the middle of a line, which `line` gets next. */
     void (*unfinished)(struct octo_world *world, uint32_t computer);
-};
-
-/* This is how linux_start_piped starts a command again; see starts.h. */
-enum linux_starts {
-    LINUX_STARTS_PLAIN = 0, /* like any other */
-    LINUX_STARTS_COPIED,
-    LINUX_STARTS_REAL, /* with the virtual times and the draws of a copy */
 };
 
 struct linux_settings {
@@ -110,8 +100,8 @@ struct linux_settings {
     const char *environment[LINUX_VARIABLES_MAX];
     char hosts[LINUX_CLIENT + 1][LINUX_HOST_BYTES]; /* Nodes have these names, and "nN" too. */
     uint32_t clients, actions;
-    enum linux_starts starts;
-    bool traces_calls; /* The trace has a line for each system call. */
+    bool aligns_starts; /* Released plans: see starts.h. */
+    bool traces_calls;  /* The trace has a line for each system call. */
     bool hashes_memory;
     const char *cores;  /* Each crash leaves a core file in this folder, unless it is NULL. */
     bool logs_draw;     /* Released plans: a write to the terminal is scheduled like any call. */
@@ -234,9 +224,6 @@ bool linux_lacked(const struct linux_model *model, uint32_t number, uint32_t age
 /* linux_memory_hash hashes the memory of all processes that have exited or that linux_kill has
  * ended, and of those that run. It needs settings.hashes_memory. */
 uint64_t linux_memory_hash(const struct linux_model *model);
-/* linux_output_hash hashes all data that programs have written and all paths that they have used,
- * with their times. It leaves out the starts of clients, which copies do not repeat. */
-uint64_t linux_output_hash(const struct linux_model *model);
 /* linux_deadlock writes a sentence about threads of a computer that wait for each other, or returns
  * false. linux_stacks writes indented lines about all of its threads. */
 bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size);

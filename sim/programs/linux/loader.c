@@ -3,6 +3,7 @@
 #include "sim/programs/linux/maps.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -230,7 +231,7 @@ bool executable_load(struct thread *thread, const struct executable *executable,
                                               ? PROGRAM_BASE + PAGE_BYTES
                                               : own.span.end + own.bias;
     const uint64_t entry = program->header.e_entry + own.bias;
-    const bool old = programs_rules_are_old(&model_of(thread)->world->options);
+    const bool old = has_quirk(&model_of(thread)->world->options, QUIRK_EXECFN_IS_DESCRIPTOR);
     const struct program_start start = {
         .first = dynamic ? interpreter->header.e_entry + other.bias : entry,
         .entry = entry,

@@ -8,6 +8,7 @@
 #include "sim/programs/tracer/spin.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/timer.h"
+#include "sim/scenario/quirks.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -142,34 +143,6 @@ void model_hash(struct linux_model *model, const void *bytes, size_t size)
     model->world->hash = record_chain(model->world->hash, octo_hash(bytes, size, 0), size);
 }
 
-static uint64_t unordered_hash(const uint8_t *bytes, size_t size)
-{
-    uint64_t sum = 0;
-
-    for (size_t i = 0; i < size; i++)
-        sum += octo_mix(bytes[i]);
-    return sum;
-}
-
-/* A client may print a set in the order of a hash table, whose seed it took in its start. */
-void output_hash_add(const struct thread *thread, const void *bytes, size_t size, bool printed)
-{
-    struct linux_model *const model = model_of(thread);
-    const uint64_t hash = octo_hash(bytes, size, 0);
-
-    model->world->hash = record_chain(model->world->hash, hash, size);
-    if (thread->computer->starting)
-        return;
-    const bool unordered = printed && thread->computer->start != NULL;
-    model->output_hash = record_chain(
-        model->output_hash, unordered ? unordered_hash(bytes, size) : hash, model->world->now);
-}
-
-uint64_t linux_output_hash(const struct linux_model *model)
-{
-    return model->output_hash;
-}
-
 int guest_read(const struct thread *thread, uint64_t address, void *bytes, size_t size)
 {
     return tracer_read(thread->tracee, address, bytes, size) ? 0 : -EFAULT;
@@ -194,7 +167,7 @@ int guest_string(const struct thread *thread, uint64_t address, char *text, size
         if (guest_read(thread, address + have, text + have, piece) != 0)
             return -EFAULT;
         if (memchr(text + have, '\0', piece) != NULL) {
-            output_hash_add(thread, text, strlen(text), false);
+            model_hash(model_of(thread), text, strlen(text));
             return 0;
         }
         have += piece;
@@ -271,7 +244,7 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
         return NULL;
     model->world = world;
     model->settings = *settings;
-    tracer_spins_place(programs_rules_are_old(&world->options));
+    tracer_spins_place(has_quirk(&world->options, QUIRK_SPINS_DEPEND_ON_HOST));
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
     for (uint32_t number = 1; made && number <= LINUX_ACTION + settings->actions; number++)

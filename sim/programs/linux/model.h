@@ -215,8 +215,7 @@ struct process {
     struct thread *vfork_parent;
     const struct thread *parent_thread; /* parent_death_signal is sent when this one ends. */
     int id, group, session;
-    int id_shift; /* as of a thread */
-    int status;   /* as wait gives it; 0 while a live process has nothing to report */
+    int status; /* as wait gives it; 0 while a live process has nothing to report */
     int exit_signal, parent_death_signal;
     uint32_t owner; /* the computer whose command it belongs to; see linux_start_guest */
     bool first, stopped, reaps_orphans, leads_session, execed;
@@ -263,7 +262,6 @@ struct thread {
     struct computer *computer;
     struct tracee *tracee;
     int id;
-    int id_shift; /* It is a copy, and a real start would have given it so much more. */
     uint32_t slot;
     char name[NAME_BYTES];
     uint64_t steps;       /* its calls and other stops */
@@ -335,7 +333,7 @@ struct linux_model {
     struct disk *shared_disks;
     uint64_t file_numbers;         /* the latest of struct file */
     struct input_answers *answers; /* of inputs.c, or NULL */
-    uint64_t memory_hash, output_hash;
+    uint64_t memory_hash;
     struct loops *loops; /* NULL: no thread has computed for too long */
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */
@@ -347,12 +345,6 @@ struct linux_model {
 static inline struct linux_model *model_of(const struct thread *thread)
 {
     return thread->computer->model;
-}
-
-/* This identifies a thread in the keys of draws. */
-static inline uint64_t thread_key(const struct thread *thread)
-{
-    return (uint64_t)thread->id + (uint64_t)thread->id_shift;
 }
 
 /* ---- model.c --------------------------------------------------------------------------------- */
@@ -387,8 +379,6 @@ int guest_write(const struct thread *thread, uint64_t address, const void *bytes
 int guest_write_if(const struct thread *thread, uint64_t address, const void *bytes, size_t size);
 int guest_string(const struct thread *thread, uint64_t address, char *text, size_t size);
 void model_hash(struct linux_model *model, const void *bytes, size_t size);
-/* This replaces model_hash for what a program writes or names; see linux_output_hash. */
-void output_hash_add(const struct thread *thread, const void *bytes, size_t size, bool printed);
 
 /* ---- refusals.c ------------------------------------------------------------------------------ */
 

@@ -120,30 +120,8 @@ static void pipe_release(struct file *file)
     model_free(file->computer->model, pipe);
 }
 
-/* This copies all ends at once. */
-static struct file *pipe_duplicate(struct duplicates *all, const struct file *file)
-{
-    struct linux_model *const model = file->computer->model;
-    const struct pipe *const pipe = pipe_of(file);
-    struct pipe *const copy = model_alloc(model, sizeof *copy);
-    struct pipe_file **link = &copy->files;
-
-    *copy = *pipe;
-    copy->queue = (struct byte_queue){.first = NULL};
-    for (const struct chunk *chunk = pipe_is_input(file) ? NULL : pipe->queue.first; chunk != NULL;
-         chunk = chunk->next)
-        byte_queue_add(&copy->queue, chunk_create(model, chunk->bytes + chunk->taken,
-                                                  chunk->size - chunk->taken));
-    for (const struct pipe_file *end = pipe->files; end != NULL; end = end->next) {
-        *link = duplicate_create(all, &end->file, sizeof *end);
-        (*link)->pipe = copy;
-        link = &(*link)->next;
-    }
-    return duplicate_of(all, file);
-}
-
 static const struct file_kind pipe_kind = {"pipe",     S_IFIFO,     pipe_read,    pipe_write,
-                                           pipe_ready, pipe_unread, pipe_release, pipe_duplicate};
+                                           pipe_ready, pipe_unread, pipe_release, .is_local = true};
 
 /* If *at is NULL, this makes the pipe. */
 static struct file *pipe_join(struct computer *computer, struct pipe **at, int flags)
@@ -321,16 +299,11 @@ static uint32_t counter_ready(struct file *file, const struct thread *thread)
     return (count > 0 ? POLLIN : 0u) | (count < UINT64_MAX - 1 ? POLLOUT : 0u);
 }
 
-static struct file *counter_duplicate(struct duplicates *all, const struct file *file)
-{
-    return duplicate_create(all, file, sizeof(struct counter));
-}
-
 const struct file_kind counter_kind = {.name = "eventfd",
                                        .read = counter_read,
                                        .write = counter_write,
                                        .ready = counter_ready,
-                                       .duplicate = counter_duplicate};
+                                       .is_local = true};
 
 int64_t call_eventfd2(struct thread *thread, uint32_t count, int flags)
 {

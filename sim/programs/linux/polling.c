@@ -1,6 +1,5 @@
 /* Readiness: epoll, poll and select. */
 #include "sim/programs/linux/calls.h"
-#include "sim/programs/linux/starts.h"
 
 #include <sys/epoll.h>
 
@@ -110,26 +109,8 @@ static void epoll_release(struct file *file)
         watch_remove(epoll->watches);
 }
 
-static struct file *epoll_duplicate(struct duplicates *all, const struct file *file)
-{
-    struct epoll *const copy = duplicate_create(all, file, sizeof *copy);
-    const struct watch *watch = copy->watches;
-
-    copy->watches = NULL;
-    copy->end = &copy->watches;
-    for (; watch != NULL; watch = watch->next) {
-        struct watch *const made = model_alloc(file->computer->model, sizeof *made);
-        *made = *watch;
-        made->set = copy;
-        made->file = duplicate_of(all, watch->file);
-        made->next_of_file = made->file->watches;
-        watch_append(made->file->watches = made);
-    }
-    return &copy->file;
-}
-
 static const struct file_kind epoll_kind = {
-    .name = "epoll", .ready = epoll_ready, .release = epoll_release, .duplicate = epoll_duplicate};
+    .name = "epoll", .ready = epoll_ready, .release = epoll_release, .is_local = true};
 
 void epoll_forget(struct file *file)
 {

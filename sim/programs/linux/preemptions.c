@@ -255,7 +255,7 @@ bool preemption_at_start(struct thread *thread)
     const struct octo_key key = {.purpose = OCTO_DECIDE_PREEMPTION,
                                  .actor = thread->computer->actor,
                                  .incarnation = thread->computer->incarnation,
-                                 .identity = {thread_key(thread), thread->steps}};
+                                 .identity = {(uint64_t)thread->id, thread->steps}};
     uint64_t bits;
 
     if (thread->process->threads->next == NULL || thread->computer->starting)
@@ -316,7 +316,7 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
     if ((site->owners & (FOR_SEED | FOR_PLAN)) == 0)
         return false;
     if ((site->owners & FOR_SEED) != 0) {
-        visitor = threads->is_go ? tracer_goroutine(thread->tracee) : thread_key(thread);
+        visitor = threads->is_go ? tracer_goroutine(thread->tracee) : (uint64_t)thread->id;
         uint8_t *const visits =
             &threads->contexts[octo_mix(octo_mix(site->address ^ visitor << 40) ^
                                         caller_guess(thread)) %

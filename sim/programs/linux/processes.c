@@ -47,21 +47,6 @@ static uint32_t free_slot(const struct linux_model *model)
     return slot;
 }
 
-bool threads_have_space(const struct linux_model *model, uint32_t count)
-{
-    for (uint32_t i = 0; i < LINUX_COMPUTERS; i++)
-        count += model->computers[i] != NULL ? model->computers[i]->thread_count : 0;
-    return count <= THREADS_MAX - LINUX_COMPUTERS;
-}
-
-void thread_enlist(struct thread *thread)
-{
-    thread->slot = free_slot(model_of(thread));
-    thread->wake = thread->queued = OCTO_NEVER;
-    octo_assert(thread->slot < THREADS_MAX);
-    model_of(thread)->threads[thread->slot] = thread;
-}
-
 static struct thread *thread_add(struct process *process, struct tracee *tracee, int id)
 {
     struct linux_model *const model = process->computer->model;
@@ -74,7 +59,10 @@ static struct thread *thread_add(struct process *process, struct tracee *tracee,
     thread->user = process->user;
     thread->id = id;
     memcpy(thread->name, process->name, sizeof thread->name);
-    thread_enlist(thread);
+    thread->slot = free_slot(model);
+    thread->wake = thread->queued = OCTO_NEVER;
+    octo_assert(thread->slot < THREADS_MAX);
+    model->threads[thread->slot] = thread;
     thread->computer->thread_count++;
     thread->options = (struct thread_options){.cores = ALL_CORES, .slack_ns = SLACK_NS};
     while (*link != NULL)

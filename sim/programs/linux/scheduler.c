@@ -8,6 +8,7 @@
 #include "sim/programs/linux/starts.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 #include <sys/syscall.h>
@@ -43,14 +44,14 @@ static void thread_schedule(struct thread *thread, octo_time_ns wake)
     thread->queued = wake;
     thread->token = ++model->serial;
     world_at_named(model->world, wake, ITEM_THREAD, thread->slot, thread->token,
-                   (uint64_t)thread->computer->number << 32 | thread_key(thread));
+                   (uint64_t)thread->computer->number << 32 | (uint64_t)thread->id);
 }
 
 static uint64_t step_draw(const struct thread *thread, enum draw purpose)
 {
     return thread->computer->starting
                ? start_draw(thread)
-               : model_draw(thread->computer, purpose, thread_key(thread), thread->steps);
+               : model_draw(thread->computer, purpose, (uint64_t)thread->id, thread->steps);
 }
 
 static uint64_t latency_ns(const struct thread *thread)
@@ -177,8 +178,8 @@ static void counter_read(struct thread *thread)
     const struct map *const map = maps_find(space, address);
 
     stop_record(thread, "reads the time-stamp counter");
-    const bool hot = programs_rules(&model_of(thread)->world->options) >= 3 && space->users == 1 &&
-                     map != NULL && map->inode != NULL && !map->shared &&
+    const bool hot = !has_quirk(&model_of(thread)->world->options, QUIRK_EVERY_RDTSC_STOPS) &&
+                     space->users == 1 && map != NULL && map->inode != NULL && !map->shared &&
                      map->protection == (PROT_READ | PROT_EXEC) &&
                      tracer_counter_count(thread->tracee, map->inode->handle,
                                           map->offset + (address - map->start));
@@ -433,7 +434,7 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         return;
     const octo_node_id node = thread->computer->node;
     octo_assert(thread->process != NULL);
-    /* Nothing can see a start, and a pause must delay it no more than it would a copy. */
+    /* No pause delays an aligned start (starts.h). */
     const bool pauses = thread->process->owner != LINUX_VISITOR && !thread->computer->starting;
     const octo_time_ns resumes =
         octo_max_u64(thread->computer->paused_until, thread->computer->held_until);

@@ -167,8 +167,7 @@ static void period_begin(const struct thread *thread)
     const struct linux_model *const model = model_of(thread);
     struct address_space *const space = thread->process->space;
     struct space_threads *const threads = &space->threads;
-    const uint64_t first =
-        (uint64_t)(thread->process->id + thread->process->id_shift) * PERIODS_MAX;
+    const uint64_t first = (uint64_t)thread->process->id * PERIODS_MAX;
 
     if (threads->period == 0)
         threads->is_go = has_go(thread->process);

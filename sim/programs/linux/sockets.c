@@ -236,24 +236,13 @@ bool socket_is_idle_pair(const struct file *file)
            socket->received.first == NULL;
 }
 
-static struct file *pair_duplicate(struct duplicates *all, const struct file *file)
-{
-    struct endpoint *const copy = endpoint_link(duplicate_create(all, file, sizeof *copy));
-
-    octo_assert(socket_is_idle_pair(file));
-    if (copy->peer != NULL)
-        copy->peer = (struct endpoint *)duplicate_of(all, &copy->peer->file);
-    return &copy->file;
-}
-
 const struct file_kind endpoint_kind = {.name = "socket",
                                         .type = S_IFSOCK,
                                         .read = endpoint_read,
                                         .write = endpoint_write,
                                         .ready = endpoint_ready,
                                         .unread = endpoint_unread,
-                                        .release = endpoint_release,
-                                        .duplicate = pair_duplicate};
+                                        .release = endpoint_release};
 
 /* ---- Making sockets -------------------------------------------------------------------------- */
 

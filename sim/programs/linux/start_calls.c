@@ -1,5 +1,6 @@
 /* This says which system calls may end the start of a client, and which have (starts.h). */
 #include "sim/programs/linux/starts.h"
+#include "sim/programs/linux/maps.h"
 
 #include <asm/ioctls.h>
 #include <sys/mman.h>
@@ -7,7 +8,7 @@
 
 #define JVM_COUNTERS "/tmp/hsperfdata_"
 
-/* These change nothing that duplicate.c would miss. */
+/* These affect only the processes of the command. */
 /* clang-format off */
 #define P(name) [SYS_##name] = true,
 static const bool is_private[] = {
@@ -45,12 +46,11 @@ bool call_reads_input(const struct thread *thread)
            first_file(thread) != NULL && pipe_is_input(first_file(thread));
 }
 
-/* Runtimes print warnings to standard error, which a copy need not repeat. */
+/* Runtimes print warnings to standard error. */
 static bool write_is_private(const struct file *file)
 {
     return file == NULL || file->errors || file->kind == &null_kind || file->kind == &proc_kind ||
-           (file->kind->duplicate != NULL && file->kind->type != S_IFSOCK && file->inode == NULL &&
-            !pipe_is_input(file));
+           (file->kind->is_local && file->inode == NULL && !pipe_is_input(file));
 }
 
 bool call_is_point(const struct thread *thread)
@@ -121,4 +121,45 @@ bool call_ended_start(const struct thread *thread, int64_t result)
     default:
         return true;
     }
+}
+
+/* ---- Whether a point can be the mark --------------------------------------------------------- */
+
+static bool file_is_simple(const struct file *file)
+{
+    if (file == NULL)
+        return true;
+    if (file->kind->type == S_IFSOCK)
+        return socket_is_idle_pair(file);
+    if (file->kind == &regular_kind)
+        return !file_allows(file, true) && !file->reports;
+    return file->kind == &terminal_kind || file->kind == &null_kind || file->kind == &zero_kind ||
+           file->kind == &random_kind || file->kind == &proc_kind ||
+           (file->kind == &directory_kind && file->listing == NULL) ||
+           (file->kind->is_local && file->inode == NULL);
+}
+
+static bool process_is_simple(const struct process *process)
+{
+    bool simple = process->owner == process->computer->number &&
+                  process->threads->id == process->id && process->space->users <= 1 &&
+                  process->vfork_parent == NULL && process->pending == NULL;
+
+    for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next)
+        simple &= thread->pending == NULL && thread->call.kind != STOP_FAULT &&
+                  file_is_simple(thread->file);
+    FOR_MAPS (map, process->space, ALL_ADDRESSES)
+        simple &= !map->stores;
+    for (uint32_t i = 0; i < process->descriptor_count; i++)
+        simple &= file_is_simple(process->descriptors[i].file);
+    return simple;
+}
+
+bool processes_are_simple(const struct computer *computer)
+{
+    const struct process *process = computer->processes;
+
+    while (process != NULL && (process->threads == NULL || process_is_simple(process)))
+        process = process->next;
+    return process == NULL;
 }

@@ -1,24 +1,20 @@
 #include "sim/programs/linux/starts.h"
-#include "sim/programs/tracer/copies.h"
-#include "sim/scenario/real_starts.h"
 
 #include <sys/syscall.h>
 
-/* If a start ends before it reads, and after fewer calls, a copy would save little. */
+/* A point after fewer calls is no mark, unless it reads the input. */
 #define CALLS_LEAST    300u
-#define POINTS_MAX     500u /* Each costs a fork. */
+#define POINTS_MAX     500u
 #define LOOKS_MAX      256u
-#define STALE_MAX      4u /* templates that the client's files outdate, before it gets no more */
-/* Other random bytes may make a start slower. A copy leaves it this time, and an eighth of its own
- * up to a limit. */
+#define STALE_MAX      4u /* marks that the client's files outdate, before it gets no more */
+/* Other random bytes may make a start slower. It gets this time, and an eighth of the first
+ * start's up to a limit. */
 #define MARGIN_NS      (200 * US)
 #define MARGIN_MOST_NS (5 * OCTO_MS)
 /* The keys of draws count on from these after a start, however many it has used. */
 #define STEPS_AFTER    1000u
 #define DRAWS_AFTER    (1ull << 32)
-#define UNIQUE_NS      1001u /* between the clocks of two starts that are set back */
 #define FILES_APART    (1ull << 30)
-#define WHY_BYTES      56u
 
 /* The start has seen this of the computer's own files, which later processes may change. */
 struct look {
@@ -36,13 +32,11 @@ struct progress {
 };
 
 struct client_start {
-    enum { TEMPLATE_NONE, TEMPLATE_READY, TEMPLATE_REFUSED } state;
-    char why[WHY_BYTES];      /* for the refusal, or for a template before the first read; or "" */
-    struct computer template; /* It has only processes, and none with `client-copies: off`. */
-    struct progress saved;    /* of the first start, at the template; without `points`, none */
+    enum { MARK_NONE, MARK_READY, MARK_REFUSED } state;
+    struct progress saved; /* of the first start, at the mark; without `points`, none */
     struct progress present;
     uint16_t first_port; /* of the present start */
-    uint32_t files;      /* that real starts have opened in place of copies */
+    uint32_t files;      /* that later starts have opened */
     struct look *looks;
     uint32_t look_count, stale_count;
 };
@@ -72,7 +66,7 @@ void start_look_note(const struct thread *thread, struct inode *directory, const
     struct linux_model *const model = model_of(thread);
     struct client_start *const start = thread->computer->start;
 
-    if (start->state != TEMPLATE_NONE || start->look_count == LOOKS_MAX)
+    if (start->state != MARK_NONE || start->look_count == LOOKS_MAX)
         return;
     for (const struct look *look = start->looks; look != NULL; look = look->next) {
         if (look->directory == directory &&
@@ -108,79 +102,23 @@ static const struct look *changed_look(const struct computer *computer)
 
 /* ---- The first start ------------------------------------------------------------------------- */
 
-static void host_lacks(const struct thread *thread)
-{
-    (void)model_undecided(thread, "cannot be copied, which 'client-copies: off' avoids: %s",
-                          tracer_refusal(model_of(thread)->tracer));
-}
-
-/* Returns why that is impossible, or NULL. */
-static const char *template_save(const struct thread *thread)
+static void mark_set(const struct thread *thread)
 {
     const struct computer *const computer = thread->computer;
     struct client_start *const start = computer->start;
-    const char *const obstacle = start->look_count == LOOKS_MAX
-                                     ? "it looks at too many of its own files"
-                                     : processes_obstacle(computer);
 
-    if (obstacle != NULL)
-        return obstacle;
-    if (start->present.calls < CALLS_LEAST && !call_reads_input(thread))
-        return NULL;
+    if (start->look_count == LOOKS_MAX || !processes_are_simple(computer) ||
+        (start->present.calls < CALLS_LEAST && !call_reads_input(thread)))
+        return;
     start->saved = start->present;
     start->saved.now = computer->model->world->now;
     start->saved.next_id = computer->next_id;
-    if (computer->model->settings.starts != LINUX_STARTS_COPIED)
-        return NULL;
-    processes_discard(&start->template);
-    if (processes_duplicate(&start->template, computer))
-        tracer_repeat(thread_find(&start->template, thread->id)->tracee, thread->call.number);
-    else
-        host_lacks(thread);
-    return NULL;
-}
-
-static void first_end(const struct thread *thread, const char *obstacle, bool has_read)
-{
-    struct client_start *const start = thread->computer->start;
-    const char *const path = model_of(thread)->path;
-
-    start->state = start->saved.points != 0 ? TEMPLATE_READY : TEMPLATE_REFUSED;
-    if (obstacle != NULL || has_read)
-        (void)snprintf(start->why, sizeof start->why, "%s", obstacle != NULL ? obstacle : "");
-    else
-        (void)snprintf(start->why, sizeof start->why, "it calls %.18s%s%.24s",
-                       tracer_call_name(thread->call.number), path[0] != '\0' ? " on " : "", path);
 }
 
 /* ---- Later starts ---------------------------------------------------------------------------- */
 
-/* Event loops and caches remember the monotonic time of the start, which is old in a copy. A real
- * start that is to behave alike must see that time too. The time of day stays right. */
-static void clock_set_back(struct computer *computer)
-{
-    const octo_time_ns later = computer->start->present.began - computer->start->saved.began;
-
-    computer->clock_base_ns =
-        later - octo_min_u64(later, (uint64_t)computer->incarnation * UNIQUE_NS);
-    computer->clock->monotonic_ns -= computer->clock_base_ns;
-}
-
-/* A wait that has begun in the start has as long to go as it had then. */
-static void times_shift(const struct computer *computer, uint64_t monotonic_ns, uint64_t wall_ns)
-{
-    for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        process->started_ns += monotonic_ns;
-        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
-            const uint64_t ns = thread->deadline_is_wall ? wall_ns : monotonic_ns;
-            if (thread->deadline < OCTO_NEVER - ns)
-                thread->deadline += ns;
-        }
-    }
-}
-
-/* A real start uses up the IDs and ports that a copy does, even if it is killed half way. The draws
- * of all later threads and connections depend on those. */
+/* A start uses up as many IDs as the first did, and no port, even if it is killed half way. The
+ * draws of all later threads and connections depend on those. */
 static void numbers_align(struct computer *computer)
 {
     const struct client_start *const start = computer->start;
@@ -191,10 +129,10 @@ static void numbers_align(struct computer *computer)
     computer->next_port = start->first_port;
 }
 
-/* A copy opens no files, so a real start must not count among those that other programs see. */
+/* The files of a later start do not count among those that other programs see. */
 uint64_t file_number_take(const struct computer *computer)
 {
-    return computer->starting && computer->start->state == TEMPLATE_READY
+    return computer->starting && computer->start->state == MARK_READY
                ? FILES_APART + computer->start->files++
                : ++computer->model->file_numbers;
 }
@@ -203,15 +141,13 @@ void start_end(struct computer *computer)
 {
     if (!computer->starting)
         return;
-    if (computer->start->state == TEMPLATE_READY)
+    if (computer->start->state == MARK_READY)
         numbers_align(computer);
-    times_shift(computer, computer->clock_base_ns, 0);
     computer->starting = false;
-    computer->clock_base_ns = 0;
     (void)computer_wall(computer);
 }
 
-/* This is where a copy and a real start meet. A thread that waits just makes its call again. */
+/* A later start has reached the mark. A thread that waits just makes its call again. */
 static void threads_hold(struct computer *computer)
 {
     const struct client_start *const start = computer->start;
@@ -236,95 +172,35 @@ static void threads_hold(struct computer *computer)
     }
 }
 
-static void copy_make(struct computer *computer)
-{
-    const struct client_start *const start = computer->start;
-    const octo_time_ns later = start->present.began - start->saved.began;
-
-    if (!processes_duplicate(computer, &start->template)) {
-        host_lacks(start->template.processes->threads);
-        return;
-    }
-    for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        process->id_shift = start->present.first_id - start->saved.first_id;
-        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
-            thread->id_shift = process->id_shift;
-            thread_enlist(thread);
-        }
-    }
-    times_shift(computer, later, later);
-    threads_hold(computer);
-}
-
 /* ---- Each start ------------------------------------------------------------------------------ */
 
-static struct client_start *start_create(const struct computer *computer)
-{
-    struct client_start *const start = model_alloc(computer->model, sizeof *start);
-
-    start->template.model = computer->model;
-    start->template.clock = computer->clock;
-    memcpy(start->template.name, computer->name, sizeof computer->name);
-    (void)snprintf(start->why, sizeof start->why, "the first on its computer");
-    return start;
-}
-
-static void template_check(const struct computer *computer)
+static void mark_check(const struct computer *computer)
 {
     struct client_start *const start = computer->start;
-    const struct look *const changed =
-        start->state == TEMPLATE_READY ? changed_look(computer) : NULL;
 
-    if (changed != NULL) {
-        start->state = ++start->stale_count < STALE_MAX ? TEMPLATE_NONE : TEMPLATE_REFUSED;
-        (void)snprintf(start->why, sizeof start->why, "it reads %.24s, which has changed",
-                       changed->name != NULL ? changed->name : "a directory");
-    }
-    if (start->state == TEMPLATE_READY)
+    if (start->state == MARK_READY && changed_look(computer) != NULL)
+        start->state = ++start->stale_count < STALE_MAX ? MARK_NONE : MARK_REFUSED;
+    if (start->state == MARK_READY)
         return;
-    processes_discard(&start->template);
     start->saved.points = start->look_count = 0;
     start->looks = NULL;
 }
 
-bool start_begin(struct computer *computer)
+void start_begin(struct computer *computer)
 {
-    const struct linux_model *const model = computer->model;
-    const bool is_on = model->settings.starts == LINUX_STARTS_COPIED;
-
-    if (model->settings.starts == LINUX_STARTS_PLAIN) {
-        model->settings.observer->started(model->world, computer->number, false,
-                                          "the plan has earlier rules");
-        return false;
-    }
     if (computer->start == NULL)
-        computer->start = start_create(computer);
+        computer->start = model_alloc(computer->model, sizeof *computer->start);
     struct client_start *const start = computer->start;
-    template_check(computer);
-    start->present = (struct progress){.began = model->world->now, .first_id = computer->next_id};
+    mark_check(computer);
+    start->present =
+        (struct progress){.began = computer->model->world->now, .first_id = computer->next_id};
     start->first_port = computer->next_port;
-    if (start->state == TEMPLATE_READY && real_starts.variant != 0) {
-        computer->draws = 2 * DRAWS_AFTER * real_starts.variant;
-        if (real_starts.sets_clocks_back)
-            clock_set_back(computer);
-    }
-    computer->starting = start->state != TEMPLATE_REFUSED;
-    const bool fits = threads_have_space(model, start->template.thread_count);
-    const bool copies = is_on && fits && start->state == TEMPLATE_READY;
-    model->settings.observer->started(model->world, computer->number, copies,
-                                      !is_on  ? "'client-copies' is off"
-                                      : !fits ? "the run has too many threads"
-                                              : start->why);
-    if (start->state == TEMPLATE_NONE)
-        (void)snprintf(start->why, sizeof start->why, "the one before it was cut short");
-    if (copies)
-        copy_make(computer);
-    return copies;
+    computer->starting = start->state != MARK_REFUSED;
 }
 
 void start_pause(struct computer *computer)
 {
-    if (computer->starting && computer->start->state == TEMPLATE_NONE)
+    if (computer->starting && computer->start->state == MARK_NONE)
         start_end(computer);
 }
 
@@ -344,19 +220,20 @@ bool start_call(struct thread *thread, int64_t *result)
         *result = call_perform(thread);
         return true;
     }
-    const bool is_first = start->state == TEMPLATE_NONE, reads = call_reads_input(thread);
+    const bool is_first = start->state == MARK_NONE, reads = call_reads_input(thread);
     start->present.points++;
     if (!is_first && (reads || start->present.points == start->saved.points)) {
         tracer_repeat(thread->tracee, thread->call.number);
         threads_hold(computer);
         return false;
     }
-    const char *const obstacle = is_first ? template_save(thread) : NULL;
+    if (is_first)
+        mark_set(thread);
     *result = call_perform(thread);
     if (reads || start->present.points == POINTS_MAX || call_ended_start(thread, *result)) {
         start_end(computer);
         if (is_first)
-            first_end(thread, obstacle, reads);
+            start->state = start->saved.points != 0 ? MARK_READY : MARK_REFUSED;
     }
     return true;
 }

@@ -2,6 +2,7 @@
  * waits where the kind would. */
 #include "sim/programs/linux/calls.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
 
 #include <sys/uio.h>
 
@@ -55,7 +56,7 @@ static int spans_copy(const struct transfer *transfer, const struct spans *spans
 static bool is_part_of_line(const struct file *file, const struct transfer *transfer, size_t size)
 {
     return file->kind == &terminal_kind && memchr(transfer->bytes, '\n', size) == NULL &&
-           programs_rules(&file->computer->model->world->options) >= 3;
+           !has_quirk(&file->computer->model->world->options, QUIRK_PARTIAL_LINES_ARE_PROMISES);
 }
 
 void transfer_wrote(const struct file *file, const struct transfer *transfer, int64_t result)
@@ -63,7 +64,7 @@ void transfer_wrote(const struct file *file, const struct transfer *transfer, in
     struct thread *const thread = transfer->thread;
 
     if (result > 0) {
-        output_hash_add(thread, transfer->bytes, (size_t)result, file->kind == &terminal_kind);
+        model_hash(model_of(thread), transfer->bytes, (size_t)result);
         if (!is_part_of_line(file, transfer, (size_t)result))
             disk_acknowledge(file);
     } else if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0) {

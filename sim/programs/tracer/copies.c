@@ -311,35 +311,3 @@ const char *tracer_adopt(struct tracer *tracer, int core, void (*give_up)(const 
     frozen_free();
     return why;
 }
-
-void tracer_disown(void)
-{
-    rewinds_end();
-    borrowed_begin(NULL);
-}
-
-/* ---- One process ----------------------------------------------------------------------------- */
-
-struct tracee *tracer_duplicate(struct tracee *original, struct tracee *sibling)
-{
-    const uint64_t random = original->process->random;
-    struct tracee *const copy = sibling != NULL ? tracer_clone(sibling, THREAD_FLAGS, 0, 0)
-                                                : tracer_clone(original, 0, 0, 0);
-    struct vectors vectors;
-
-    original->process->random = random;
-    if (copy == NULL)
-        return NULL;
-    copy->registers = original->registers;
-    copy->stack = original->stack;
-    copy->spins = original->spins;
-    vectors_load(original, &vectors);
-    if (!vectors_store(copy, &vectors))
-        tracee_abandon(copy, LACKS);
-    return copy;
-}
-
-void tracer_reseed(struct tracee *tracee, uint64_t seed)
-{
-    tracee->process->random = seed;
-}

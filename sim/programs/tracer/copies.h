@@ -24,16 +24,5 @@ const char *tracer_split(struct tracer *tracer, int owner);
  * A few calls do not work in a copy as they would in the original. The tracer then calls `give_up`,
  * which must not return. */
 const char *tracer_adopt(struct tracer *tracer, int core, void (*give_up)(const char *why));
-/* tracer_disown is for a fork that instead leaves the tracees alone, and makes a tracer of its own.
- */
-void tracer_disown(void);
-
-/* ---- Copies of one process, for the same simulator ---- */
-
-/* tracer_duplicate returns a thread in the state of `original`: in the process of `sibling`, or in
- * a fork if that is NULL. NULL: the host lacks resources. tracer_reseed lets `seed` decide what
- * rdrand gives a process from now on. */
-struct tracee *tracer_duplicate(struct tracee *original, struct tracee *sibling);
-void tracer_reseed(struct tracee *tracee, uint64_t seed);
 
 #endif

@@ -1,0 +1,61 @@
+/* Old behaviours of the simulation of programs, which released plans keep. Private to sim/.
+ *
+ * A plan's header `rules` selects them (docs/plans.md). Seeds have the newest rules, and no quirk.
+ * To change what a plan means, raise PROGRAMS_NEWEST_RULES and add a row for the old behaviour. */
+#ifndef OCTO_SIM_SCENARIO_QUIRKS_H
+#define OCTO_SIM_SCENARIO_QUIRKS_H
+
+#include "sim/scenario/programs.h"
+
+enum { PROGRAMS_NEWEST_RULES = 4 };
+
+/* The table lists (name, first rules, last rules). */
+/* clang-format off */
+#define QUIRKS(Q) \
+    Q(FAULTS_REPLACE_EARLIER_ONES, 1, 1)  /* a partition, or a period of a full or slow disk */ \
+    Q(OUTAGES_ARE_NOT_EXTENDED, 1, 1)     /* by a pause, an empty disk or a second stop */ \
+    Q(STEPS_IGNORE_OTHER_FAULTS, 1, 1)    /* A step extends no pause, and its end starts the node. */ \
+    Q(SCHEDULE_TURNS_AIM_OFF, 1, 1) \
+    Q(LINES_ARE_NOT_AIMED, 1, 1) \
+    Q(LOGS_ARE_SCHEDULED, 1, 1)           /* like any other system call */ \
+    Q(PROFILE_IGNORES_VARY, 1, 1) \
+    Q(EXECFN_IS_DESCRIPTOR, 1, 1) \
+    Q(SPINS_DEPEND_ON_HOST, 1, 1) \
+    Q(STRATEGIES_HAVE_NO_EXTRAS, 1, 2) \
+    Q(RESIZINGS_ARE_NOT_AIMED_AT, 1, 2) \
+    Q(LOSSES_NEVER_PREFER_OVERTAKING, 1, 2) \
+    Q(ONLY_NEW_LEADERS_COUNT, 1, 2)       /* A node that is elected again is no election. */ \
+    Q(PARTIAL_LINES_ARE_PROMISES, 1, 2) \
+    Q(DNS_ORDER_IS_GLOBAL, 1, 2)          /* It depends on what other computers have done. */ \
+    Q(LOOPS_ARE_NOT_SHARED, 1, 2)         /* between processes with the same code */ \
+    Q(EVERY_RDTSC_STOPS, 1, 2) \
+    Q(CLIENT_STARTS_ARE_ALIGNED, 3, 3)    /* See sim/programs/linux/starts.h. */ \
+    Q(CENSUS_ENDS_AT_FIRST_FAULT, 1, 3)   /* A node that first serves later need not recover. */ \
+    Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
+/* clang-format on */
+
+enum quirk {
+#define QUIRK_ENUM(name, first, last) QUIRK_##name,
+    QUIRKS(QUIRK_ENUM)
+#undef QUIRK_ENUM
+};
+
+/* programs_rules returns 1 for a plan without the header. */
+static inline uint64_t programs_rules(const struct octo_sim_options *options)
+{
+    return options->tuning.engine_values[PROGRAMS_RULES] + 1;
+}
+
+static inline bool has_quirk(const struct octo_sim_options *options, enum quirk quirk)
+{
+#define QUIRK_RULES(name, first, last) {first, last},
+    static const struct {
+        uint8_t first, last;
+    } rules[] = {QUIRKS(QUIRK_RULES)};
+#undef QUIRK_RULES
+
+    return programs_rules(options) >= rules[quirk].first &&
+           programs_rules(options) <= rules[quirk].last;
+}
+
+#endif
