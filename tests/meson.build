@@ -262,6 +262,7 @@ if shim_sources.length() > 0
       (sqlite_engines.length() == 0 ? {} : {'engines/sqlite': [wrap, declare_dependency(sources: sqlite_object),
         sqlite.partial_dependency(compile_args: true), cc.find_library('m'), cc.find_library('dl')]}),
     '2c0fe5b': {'node': farm, 'engines/raft': farm, 'project/seats': farm},
+    '8219142': {'bank': []},
   }
   foreach release, sources : samples
     foreach name, needs : sources

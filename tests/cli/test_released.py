@@ -23,7 +23,8 @@ from octo_cluster import Cluster
 
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
 PROGRAMS = SAMPLES / "f426765/programs"
-RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15")  # These have the same kinds of samples; 1b6dbea has fewer.
+# These have the same kinds of samples; 1b6dbea has fewer.
+RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142")
 BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
@@ -51,7 +52,7 @@ class Files(Released):
     def test_scenarios(self):
         """Each is read, and its first events run. The scenarios that are built in run to their end elsewhere."""
         scenarios = {}  # Most have the same text in several releases.
-        for release, count in zip(RELEASES, (97, 122, 127, 128), strict=True):
+        for release, count in zip(RELEASES, (97, 122, 127, 128, 128), strict=True):
             with tarfile.open(SAMPLES / release / "scenarios.tar.xz") as archive:
                 archive.extractall(self.path / release)
             paths = sorted((self.path / release).glob("scenarios/*.yaml"))
@@ -95,7 +96,7 @@ class Programs(Released):
         for program, *words in (["1b6dbea-counter"], ["d4d2257-counter"], ["d4d2257-bank"], ["d4d2257-lease"],
                                 ["d4d2257-node"], ["d4d2257-ship", "sim"], ["d4d2257-requests", "sim"],
                                 ["f426765-bank"], ["f426765-bank2"], ["f426765-blocks"], ["f426765-queue"],
-                                ["2c0fe5b-node"], ["2c0fe5b-raft"]):
+                                ["2c0fe5b-node"], ["2c0fe5b-raft"], ["8219142-bank"]):
             with self.subTest(program):
                 done = self.execute(f"tests/released-{program}", *words, "--seeds", "1..5", "--ops", "200")
                 self.assertIn("5 runs, 5 ok", done.stdout)
@@ -209,6 +210,9 @@ class Nodes(Released):
     def test_directories_of_caebf15(self):
         self.assert_starts("caebf15")
 
+    def test_directories_of_8219142(self):
+        self.assert_starts("8219142")
+
     def test_backup_of_d4d2257(self):
         self.assert_restores("d4d2257")
 
@@ -220,6 +224,9 @@ class Nodes(Released):
 
     def test_backup_of_caebf15(self):
         self.assert_restores("caebf15")
+
+    def test_backup_of_8219142(self):
+        self.assert_restores("8219142")
 
     def test_backup_with_watched_keys(self):
         """A client was watching key:1 and an absent key, so the key-value snapshot has version 3."""

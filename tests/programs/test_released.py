@@ -4,27 +4,31 @@
 usage: test_released.py BUILD [CASE]...
 
 Each tests/released/*/examples.tar.xz has the examples of a release. That release also recorded the plans in its folder
-plans/, and NAME.trace has the lines of its trace that show the faults. bundles/kept.py replays the released bundles.
+plans/, and NAME.trace has the lines of its trace that show the faults, or also the requests of clients.
+8219142/shop-compose.json is what `docker compose config` makes of that release's compose file. bundles/kept.py replays
+the released bundles.
 """
 import collections
 import json
 import re
+import shutil
 import tarfile
 import unittest
 
+from layouts import ImageCase, Layout, base
 from scenario import HERE, Case
 
 SAMPLES = HERE.parent / "released"
-COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41)}  # of scenarios and plans
+COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48)}  # of scenarios and plans
 TOLERANCE_MS = 10  # A fault at a file operation moves with the cost of the calls before it.
 
 
 def faults_of(trace):
-    """Returns the times of each kind of fault on each node, in milliseconds."""
+    """Returns the times of each kind of fault on each node, and of each client's requests, in milliseconds."""
     times = collections.defaultdict(list)
     for time, node, kind, detail in re.findall(
-            r"(?m)^ *\d+ +([\d.]+) (\S+) \S +\S+ +(fault|boot|release|client|action) +(.*)", trace.read_text()):
-        words = detail.split()[:1 if kind in ("fault", "boot") else 3]
+            r"(?m)^ *\d+ +([\d.]+) (\S+) \S +\S+ +(fault|boot|release|client|action|request) +(.*)", trace.read_text()):
+        words = detail.split()[:1 if kind in ("fault", "boot", "request") else 3]
         times[" ".join([node, kind, *words, *re.findall(r"cut=\S+", detail)])].append(float(time) / 1000)
     return times
 
@@ -52,7 +56,7 @@ class Recorded(Released):
         plans = sorted(SAMPLES.glob("*/plans/*.plan"))
         self.assertTrue(plans)
         for plan in plans:
-            with self.subTest(plan.stem):
+            with self.subTest(f"{plan.parts[-3]}: {plan.stem}"):
                 run = self.replay(plan, "--trace", "trace")
                 self.assertEqual((run["verdict"], run["stale"]), ("ok", None), run["why"])
                 then, now = faults_of(plan.with_suffix(".trace")), faults_of(self.folder / "trace")
@@ -62,35 +66,67 @@ class Recorded(Released):
                     for old, new in zip(times, now[fault]):
                         self.assertAlmostEqual(new, old, delta=TOLERANCE_MS, msg=fault)
 
+    def test_a_plan_verifies_a_fix(self):
+        shutil.copytree(SAMPLES / "8219142/verify", self.folder, dirs_exist_ok=True)
+        self.assertIn("saved.plan: still fails", self.tool("octo-sim", "--verify", "saved.plan", status=1).stdout)
+        script = self.folder / "save.sh"
+        script.write_text(script.read_text().replace("true", "sync ."))
+        self.assertIn("saved.plan: fixed", self.tool("octo-sim", "--verify", "saved.plan", status=0).stdout)
 
-class Examples(Released):
+
+class Examples(Released, ImageCase):
+    def shop_install(self, folder):
+        """The images have the names of the real ones, but only BusyBox."""
+        layout = Layout(folder / "installed/images")
+        for name in "shop-postgres", "shop-redis", "shop:celery-5.2.7":
+            layout.tag(name, layout.manifest(base(), Cmd=["sleep", "1000"]))
+        shutil.copyfile(SAMPLES / "8219142/shop-compose.json", folder / "installed/compose.json")
+
     def test_each_scenario_and_plan_opens(self):
         for release, counts in COUNTS.items():
             top = self.unpack(release)
             (top / "build-root").symlink_to("/")
-            scenarios, plans = sorted(top.glob("examples/**/*.yaml")), sorted(top.glob("examples/**/*.plan"))
+            for shop in top.glob("examples/programs/shop"):
+                self.shop_install(shop)
+            scenarios = sorted(path for path in top.glob("examples/**/*.yaml") if ".github" not in path.parts)
+            plans = sorted(top.glob("examples/**/*.plan"))
             self.assertEqual((len(scenarios), len(plans)), counts)
             for path in scenarios + plans:
                 # Unlike the other commands, this one runs before the first event, and so needs its server.
-                path.write_text(re.sub(r"(?m)^(\|? +)setup-once:.*\n(?:\1 .*\n)*", "", path.read_text()))
+                path.write_text(re.sub(r"(?m)^(\|? +)setup-once:.*\n(?:\1 .*\n|\|? *\n)*", "", path.read_text()))
                 words = ("--replay", path) if path in plans else ("--scenario", path, "--seed", 1)
                 with self.subTest(f"{release}: {path.name}"):
                     self.tool("octo-sim", *words, "--until", 1, cwd=top, status=0)
+
+    def test_each_file_of_known_failures_opens(self):
+        """Their `avoid` lines name plans."""
+        top = self.unpack("8219142")
+        files = sorted(top.glob("examples/**/*.known"))
+        self.assertEqual(len(files), 8)
+        self.scenario(check="true")
+        for path in files:
+            with self.subTest(path.name):
+                self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--known", path, status=0)
+
+    def test_the_example_of_ci_passes(self):
+        self.needs("redis-server")
+        self.tool("octo-sim", "--scenario", self.unpack("8219142") / "examples/ci/redis.yaml", "--seed", 1, status=0)
 
     def test_plans_of_git_and_etcd_show_their_defects(self):
         self.needs("git")
         self.needs("etcd")
         git = ["git-commit-lost", "git-objects-lost"]
-        for release, names in ("2c0fe5b", git), ("caebf15", [*git, "clusters/etcd-creation"]):
+        both = [*git, "clusters/etcd-creation"]
+        for release, names in ("2c0fe5b", git), ("caebf15", both), ("8219142", both):
             top = self.unpack(release)
             for name in names:
                 with self.subTest(f"{release}: {name}"):
                     self.assert_shows_its_defect(top, top / f"examples/programs/findings/{name}.plan")
 
     def test_redis_loses_a_write_and_its_control_passes(self):
-        """The client of 2c0fe5b prints its own operations, and that of caebf15 serves a workload."""
+        """The client of 2c0fe5b prints its own operations, and that of caebf15 serves a workload, as in 8219142."""
         self.needs("redis-server", module="redis")
-        for release in COUNTS:
+        for release in "2c0fe5b", "caebf15":
             with self.subTest(release):
                 folder = self.unpack(release) / "examples/programs"
                 self.failing_run("linearizable: .*|consistency: lost", scenario=folder / "redis-everysec.yaml",

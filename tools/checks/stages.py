@@ -23,7 +23,7 @@ from scope import Scope, Stage
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
-PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15")  # the releases from which a cluster is upgraded
+PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142")  # the releases from which a cluster is upgraded
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257")
 # For each cluster size, the default suite runs the seeds up to the first, and --full to the second.

@@ -4,10 +4,10 @@
 usage: kept.py BUILD [--update | --add FOLDER]
 
   --update       rewrites hashes.txt, after a change that alters runs of programs
-  --add FOLDER   builds tiny.c and packs a new set, such as format-2, for a new version of the format
+  --add FOLDER   builds tiny.c and packs a new set, such as format-3, for a new version of the format
 
 Never replace a bundle: it shows that later releases can open what earlier ones have written. Release 0.4.0
-wrote format-1.
+wrote format-1. Release 0.5.0 wrote format-2, from an image of tiny.c with owners, a hard link and a FIFO.
 """
 import json
 import os
