@@ -28,9 +28,11 @@ class Counter(Case):
                 self.assertLess(self.passes(f"{program} shapes")["events"], 2500)
 
     def test_each_start_of_a_client_has_the_same_stops(self):
+        """Otherwise the starts in a plan with rules 3 would not keep their times."""
         self.scenario(workload="set", functions="read", clients=1, time="4s",
                       invoke=f"""{COUNTER} atomics; echo started >&2; read op; echo '{{"type":"ok","value":[]}}'""")
-        self.run_seed("--trace", "trace", "--calls")
+        (self.folder / "plan").write_text("octo-plan 2\nscenario test.yaml\nrules 3\n")
+        self.tool("octo-sim", "--replay", "plan", "--trace", "trace", "--calls", status=0)
         starts = (self.folder / "trace").read_text().split("c1 started")[1:-1]
         self.assertGreater(len(starts), 2)
         self.assertEqual(len({start.count("reads the time-stamp counter") for start in starts}), 1)
