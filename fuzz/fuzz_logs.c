@@ -1,7 +1,7 @@
 /* The output of a program, as the simulator looks for its fatal line. A control character ends a
  * line, and its code gives the time until the next. */
 #include "fuzz/replay.h"
-#include "sim/programs/fatal_line.h"
+#include "sim/programs/logs/fatal_line.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * beginning of a line hides a false assertion that follows, unless the line is reported. */
 #include "common/json/json.h"
 #include "fuzz/replay.h"
-#include "sim/programs/sdk_lines.h"
+#include "sim/programs/logs/sdk_lines.h"
 
 #include <stdlib.h>
 

@@ -15,7 +15,7 @@ fuzzers = {
   'resp': files('fuzz_resp.c', 'replay.c'),
   'rpc': files('fuzz_rpc.c', 'replay.c'),
   'scenario': files('fuzz_scenario.c', 'replay.c', 'scenarios.c'),
-  'sdk': files('fuzz_sdk.c', 'replay.c', '../sim/programs/sdk_lines.c'),
+  'sdk': files('fuzz_sdk.c', 'replay.c', '../sim/programs/logs/sdk_lines.c'),
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
   'ship': files('fuzz_ship.c', 'replay.c'),
   'snapshot': files('fuzz_snapshot.c', 'replay.c'),

@@ -68,9 +68,9 @@ static void plan_changed(struct octo_world *world, const struct octo_world_plan 
 {
     struct programs_run *const run = run_of(world);
 
-    if (!run->driver.planned)
+    if (!run->clients.driver.planned)
         return;
-    op_lines_move(&run->driver.lines, world, former);
+    op_lines_move(&run->clients.driver.lines, world, former);
     lines_moved(world);
 }
 

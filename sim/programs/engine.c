@@ -23,7 +23,7 @@
 
 static const struct octo_verdict *verdict(const struct octo_world *world)
 {
-    return &run_of(world)->verdict;
+    return &run_of(world)->judgement.verdict;
 }
 
 /* Plans and JSON quote the reason, and it may hold the text of a program. */
@@ -40,7 +40,7 @@ static void reason_copy(char to[OCTO_WHY_BYTES], const char *why)
 /* After a limit of the simulator has been reached, nothing that follows counts. */
 static void violated(struct octo_world *world, enum octo_property property, const char *why)
 {
-    struct octo_verdict *const first = &run_of(world)->verdict;
+    struct octo_verdict *const first = &run_of(world)->judgement.verdict;
 
     /* No code of a user runs in this process, so that allocation was the simulator's own. */
     if (property == OCTO_PROPERTY_ASSERT && panic_lacked_memory()) {
@@ -49,7 +49,7 @@ static void violated(struct octo_world *world, enum octo_property property, cons
         world->engine->checks->undecided(world, text);
         return;
     }
-    if (run_of(world)->model != NULL && run_of(world)->stall[0] == '\0')
+    if (run_of(world)->model != NULL && run_of(world)->judgement.stall[0] == '\0')
         linux_loops_judge(run_of(world)->model, property == OCTO_PROPERTY_LIVENESS);
     world->over = true;
     if (first->property != OCTO_PROPERTY_NONE || first->undecided)
@@ -60,10 +60,10 @@ static void violated(struct octo_world *world, enum octo_property property, cons
 
 static void undecided(struct octo_world *world, const char *why)
 {
-    struct octo_verdict *const first = &run_of(world)->verdict;
+    struct octo_verdict *const first = &run_of(world)->judgement.verdict;
 
-    if (run_of(world)->stall[0] != '\0') /* That came before the limit. */
-        violated(world, OCTO_PROPERTY_LIVENESS, run_of(world)->stall);
+    if (run_of(world)->judgement.stall[0] != '\0') /* That came before the limit. */
+        violated(world, OCTO_PROPERTY_LIVENESS, run_of(world)->judgement.stall);
     world->over = true;
     if (first->property != OCTO_PROPERTY_NONE || first->undecided)
         return;
@@ -107,7 +107,7 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
     cluster_result(world, out);
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
-    out->engine_checks = run_of(world)->checks | drawn_notice(world) |
+    out->engine_checks = run_of(world)->judgement.checks | drawn_notice(world) |
                          (uint32_t)claim_was_judged(world) << PROGRAMS_CHECKED_AVAILABILITY;
 }
 
@@ -124,7 +124,7 @@ static void cases(const struct octo_world *world, struct case_counts *counts)
 
 static const char *evidence(const struct octo_world *world)
 {
-    return run_of(world)->evidence;
+    return run_of(world)->judgement.evidence;
 }
 
 /* ---- The world's calls ----------------------------------------------------------------------- */
@@ -151,7 +151,7 @@ static bool create(struct octo_world *world)
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
                                       .shown = run->shown,
-                                      .clients = run->clients,
+                                      .clients = run->clients.count,
                                       .traces_calls = programs_inspection.calls,
                                       .hashes_memory = programs_inspection.memory};
 
@@ -242,7 +242,7 @@ static octo_node_id leader(const struct octo_world *world)
 static bool at_rest(const struct octo_world *world, char *why, size_t size)
 {
     (void)snprintf(why, size, "the clients have not ended");
-    return run_of(world)->phase == PHASE_DONE;
+    return run_of(world)->phases.current == PHASE_DONE;
 }
 
 static bool label(const struct octo_world *world, octo_node_id id, struct text_line *line)

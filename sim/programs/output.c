@@ -1,5 +1,5 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
-#include "sim/programs/supervisor.h"
+#include "sim/programs/phases/supervisor.h"
 #include "sim/scenario/quirks.h"
 
 #include <errno.h>

@@ -110,7 +110,7 @@ void programs_draw(struct octo_world *world)
         swarm->on[OCTO_FAULT_MAJORITY_CRASH] &= swarm->on[OCTO_FAULT_KILL];
     }
     swarm_draw_load(world);
-    const octo_time_ns time = run->time_ns =
+    const octo_time_ns time = run->phases.time_ns =
         tuning->engine_values[PROGRAMS_TIME] + strategy_draw(world);
     rates_draw(world);
     strategy_rates(world);
@@ -127,7 +127,7 @@ void programs_draw(struct octo_world *world)
             swarm_scaled(world, ITEM_WINDOW, OCTO_SECOND, 4 * OCTO_SECOND), window_most(world));
     swarm->faults_end_ns = time;
     swarm->heal_ns = OCTO_NEVER / 2; /* phases.c has the limits. */
-    swarm->client_count = claim_made(world) ? run->clients : 1;
+    swarm->client_count = claim_made(world) ? run->clients.count : 1;
     swarm->clockless = false;
     swarm->whole_pauses = true;
     swarm->aimed_lines = !has_quirk(&world->options, QUIRK_LINES_ARE_NOT_AIMED);
@@ -146,9 +146,9 @@ bool programs_configure(struct octo_world *world)
         return false;
     world->engine_state = memset(run, 0, sizeof *run);
     run->programs = programs_of(&world->options);
-    run->clients = programs_have_clients(run->programs)
-                       ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
-                       : 1;
+    run->clients.count = programs_have_clients(run->programs)
+                             ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
+                             : 1;
     cluster_create(world);
     programs_draw(world);
     return true;

@@ -1,4 +1,4 @@
-#include "sim/programs/fatal_line.h"
+#include "sim/programs/logs/fatal_line.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 
 static struct client_harms *client_of(const struct octo_world *world, uint32_t client)
 {
-    octo_assert(client < run_of(world)->clients);
+    octo_assert(client < run_of(world)->clients.count);
     return &run_of(world)->cluster.clients[client];
 }
 
@@ -68,13 +68,13 @@ void client_faults_look(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
-    for (uint32_t i = 0; i < run->clients && !world->over; i++) {
+    for (uint32_t i = 0; i < run->clients.count && !world->over; i++) {
         struct client_harms *const state = client_of(world, i);
         const bool was_down = state->down;
         state->down = client_survey(world, i);
         if (state->down && !was_down)
             client_kill(world, i);
-        if (state->down || !was_down || run->phase != PHASE_WORK)
+        if (state->down || !was_down || run->phases.current != PHASE_WORK)
             continue;
         output_trace(world, FIRST_CLIENT + i, "client", "may start again");
         if (generates(world))
@@ -90,7 +90,7 @@ void client_faults_heal(struct octo_world *world)
     struct cluster_run *const own = &run_of(world)->cluster;
 
     memset(own->held, 0, sizeof own->held);
-    for (uint32_t i = 0; i < run_of(world)->clients; i++)
+    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
         own->clients[i].down_until = own->clients[i].cut_until = 0;
     client_faults_look(world);
 }
@@ -140,13 +140,14 @@ bool client_can_suffer(const struct octo_world *world, uint32_t client)
 {
     const struct programs_run *const run = run_of(world);
 
-    return client < run->clients && run->phase == PHASE_WORK && !client_is_harmed(world, client) &&
+    return client < run->clients.count && run->phases.current == PHASE_WORK &&
+           !client_is_harmed(world, client) &&
            (generates(world) || linux_runs(run->model, FIRST_CLIENT + client));
 }
 
 uint64_t clients_exposed(const struct octo_world *world)
 {
-    const struct printed_history *const history = &run_of(world)->history;
+    const struct printed_history *const history = &run_of(world)->judgement.history;
     uint64_t holders = 0, busy = 0;
 
     for (size_t i = 0; i < history->process_count; i++) {

@@ -126,7 +126,7 @@ bool cluster_busy(const struct octo_world *world)
     bool busy = actions_run(world) || run->cluster.rolling != 0 ||
                 (run->cluster.to_upgrade | run->cluster.to_roll_back) != 0;
 
-    for (uint32_t i = 0; i < run->clients; i++)
+    for (uint32_t i = 0; i < run->clients.count; i++)
         busy |= client_is_harmed(world, i);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         busy |= node_is_restarting(world, id);

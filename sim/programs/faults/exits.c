@@ -1,6 +1,6 @@
 /* This judges how the processes of a node end. The report of a sanitizer is a crash by itself. */
 #include "common/command/command.h"
-#include "sim/programs/supervisor.h"
+#include "sim/programs/phases/supervisor.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -192,11 +192,11 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
     if (ruling == CRASH || ruling == FAILED) {
         if (ending == ENDS_CLEANLY && service_of(world, id)->stated)
             (void)snprintf(
-                run_of(world)->evidence, PROGRAMS_EVIDENCE_BYTES,
+                run_of(world)->judgement.evidence, PROGRAMS_EVIDENCE_BYTES,
                 "  hint      if it is meant to end, give the role '%s' the key 'job: on'\n",
                 programs_role(run_of(world)->programs, id)->name);
         else if (restarts_are_spent(world, id))
-            (void)snprintf(run_of(world)->evidence, PROGRAMS_EVIDENCE_BYTES,
+            (void)snprintf(run_of(world)->judgement.evidence, PROGRAMS_EVIDENCE_BYTES,
                            "  hint      it has reached the limit of 'restart: on-failure:%u'\n",
                            node->restarts);
         exit_break(world, exit, ruling == CRASH ? OCTO_PROPERTY_CRASH : OCTO_PROPERTY_ALWAYS,

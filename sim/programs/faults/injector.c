@@ -78,7 +78,8 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
                    : "the scenario lacks the client, or that was not ready";
     if ((of_disks >> fault->action & 1) != 0 && !programs_have_disks(&world->options))
         return "the nodes have no simulated disks; add the line 'file-system any'";
-    if ((of_operator >> fault->action & 1) != 0 && !step && run_of(world)->phase != PHASE_WORK)
+    if ((of_operator >> fault->action & 1) != 0 && !step &&
+        run_of(world)->phases.current != PHASE_WORK)
         return "the cluster did not serve yet";
     switch (fault->action) {
     case OCTO_SIM_STOP:

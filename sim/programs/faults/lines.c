@@ -99,7 +99,7 @@ const char *line_inject(struct octo_world *world, const struct octo_plan_line *l
 
 void lines_moved(struct octo_world *world)
 {
-    if (run_of(world)->driver.planned && run_of(world)->phase == PHASE_WORK)
+    if (run_of(world)->clients.driver.planned && run_of(world)->phases.current == PHASE_WORK)
         driver_wake(world);
 }
 

@@ -1,6 +1,6 @@
 /* This leads a node through its states (node.h). */
 #include "sim/programs/faults/avoid.h"
-#include "sim/programs/supervisor.h"
+#include "sim/programs/phases/supervisor.h"
 #include "sim/scenario/quirks.h"
 
 #define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
@@ -16,7 +16,7 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
 {
     struct programs_run *const run = run_of(world);
 
-    if (run->phase == PHASE_SETUP)
+    if (run->phases.current == PHASE_SETUP)
         world->swarm.faults_from_ns = world->swarm.faults_to_ns;
     linux_wipe(run->model, id); /* A step may have interrupted an earlier attempt. */
     avoid_disk_watch(world, id);
@@ -44,7 +44,7 @@ static void first_line_trace(const struct octo_world *world)
             text_add(&roles, "%s:%u", role->name, role->count);
     }
     text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s%s",
-                 world->options.node_count, run->clients, run->file_system, roles.text);
+                 world->options.node_count, run->clients.count, run->file_system, roles.text);
 }
 
 static void command_begin(struct octo_world *world, octo_node_id id, enum node_state state)
@@ -67,7 +67,7 @@ static void command_begin(struct octo_world *world, octo_node_id id, enum node_s
         command_start(world, id, commands[state]);
     if (state == NODE_RUNNING)
         event_tell(world, &(struct node_event){.kind = EVENT_START, .node = id});
-    if (run_of(world)->phase == PHASE_SETUP)
+    if (run_of(world)->phases.current == PHASE_SETUP)
         work_begin_maybe(world);
 }
 
@@ -240,7 +240,7 @@ void nodes_look(struct octo_world *world)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct node *const node = node_of(world, id);
-        if (run->services_up) /* A step has held it back during the start. */
+        if (run->phases.services_up) /* A step has held it back during the start. */
             node_proceed(world, id);
         /* A node cannot stop while it is paused. */
         if (host_is_paused(world, id) &&
@@ -287,7 +287,7 @@ static void check_ended(struct octo_world *world, octo_node_id id)
     check_passed(world, PROGRAMS_CHECKED_NODE);
     run_of(world)->computers[id].command = PROGRAMS_NODE;
     node_of(world, id)->state = NODE_FINISHED;
-    if (!run_of(world)->last_check || has(world, PROGRAMS_CHECK))
+    if (!run_of(world)->phases.last_check || has(world, PROGRAMS_CHECK))
         command_begin(world, id, NODE_RUNNING);
 }
 

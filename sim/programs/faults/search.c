@@ -10,7 +10,7 @@ static void view_take(const struct octo_world *world, struct run_view *view)
         .world = world,
         .scenario = &run->programs->cluster,
         .cluster = &run->cluster,
-        .serves = run->phase == PHASE_WORK,
+        .serves = run->phases.current == PHASE_WORK,
         .serving = programs_serving(&world->options) & roles_in_service(world),
         .timeout_ns = generates(world) ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
         .exposed = clients_exposed(world)};
@@ -28,7 +28,7 @@ static void view_take(const struct octo_world *world, struct run_view *view)
     }
     for (uint32_t i = 0; i < view->scenario->action_count; i++)
         view->action_targets[i] = action_targets(world, i, 0, true);
-    for (uint32_t i = 0; i < run->clients; i++)
+    for (uint32_t i = 0; i < run->clients.count; i++)
         view->clients |= (uint64_t)client_can_suffer(world, i) << i;
 }
 
@@ -180,7 +180,7 @@ void search_tick(struct octo_world *world, uint64_t tick)
     if (world_faults_off(world) || world->start.shared)
         return;
     windows_tick(&run_of(world)->policies, world, tick);
-    if (run_of(world)->phase == PHASE_WORK)
+    if (run_of(world)->phases.current == PHASE_WORK)
         places_await(&run_of(world)->policies, world);
     wake_queue(world);
 }

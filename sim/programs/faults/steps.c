@@ -168,7 +168,7 @@ static bool ends_something(const struct octo_world *world, uint32_t number, uint
         if (starts ? !world->hosts[id].up || world->hosts[id].held : world->steps.cuts[id] != 0)
             harmed |= 1u << id | (starts ? 0 : world->steps.cuts[id]);
     }
-    for (uint32_t i = 0; i < run_of(world)->clients; i++) {
+    for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
         if (client_is_harmed(world, i) &&
             (all || (details_of(world, number)->clients >> i & 1) != 0))
             return true;
@@ -204,7 +204,7 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
     steps_hold(world, number, whom, from);
     holds_trace(world, number);
     clients_hold(world, number);
-    for (uint32_t i = 0; i < run_of(world)->clients && !ends; i++) {
+    for (uint32_t i = 0; i < run_of(world)->clients.count && !ends; i++) {
         struct fault fault = fault_of(world, number, 0);
         fault.client = i + 1;
         fault.kind = OCTO_FAULT_COUNT;

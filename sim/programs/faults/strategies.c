@@ -112,7 +112,7 @@ static bool pair_is_of_use(const struct octo_world *world)
         disturbed |= run->cluster.actions[i].ppm != 0;
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         disturbed |= world->swarm.on[kind] && family_of(kind) < TARGET_DISK;
-    return disturbed && generates(world) && run->clients >= PAIR_SIDES &&
+    return disturbed && generates(world) && run->clients.count >= PAIR_SIDES &&
            programs_value(world, PROGRAMS_AVAILABILITY) == 0;
 }
 

@@ -1,0 +1,503 @@
+/* This starts the command `invoke` for each client, gives it one operation at a time, and turns its
+ * answers, exits and silences into the history.
+ *
+ * An operation begins only in an item of its client, at a time that is known a nanosecond or more
+ * before. So a plan's line, which has that time, begins it at the same place in the order of items.
+ */
+#include "sim/programs/state.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define PAUSE_NS           (50 * OCTO_MS) /* It doubles with each setback. */
+#define PAUSE_MAX_NS       (2 * OCTO_SECOND)
+#define PAUSE_IMPATIENT_NS (200 * OCTO_MS)
+#define AFTER_HEALING_NS   (2 * OCTO_SECOND) /* Generated operations go on for this long. */
+#define RELEASES_MAX       3u /* that fail, before a process with a token is replaced */
+#define SHOWN_BYTES        100
+
+_Static_assert(PROGRAMS_CLIENTS_MAX <= GENERATOR_CLIENTS_MAX, "every client is generated for");
+_Static_assert(GENERATOR_RETRY_NS <= PAUSE_IMPATIENT_NS, "driver_rests relies on one bound");
+
+static struct driver *driver_of(const struct octo_world *world)
+{
+    return &run_of(world)->clients.driver;
+}
+
+static octo_time_ns after_healing_ns(const struct octo_world *world)
+{
+    return octo_min_u64(AFTER_HEALING_NS, programs_value(world, PROGRAMS_TIME) / 2);
+}
+
+void driver_create(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    const struct generator_settings settings = {
+        .kind = run->programs->workload,
+        .functions = run->programs->functions,
+        .clients = run->clients.count,
+        .nodes = programs_serving(&world->options),
+        .time_ns = run->phases.time_ns + after_healing_ns(world),
+        .impatient = programs_value(world, PROGRAMS_AVAILABILITY) != 0};
+
+    generator_init(&run->clients.driver.generator, world, &settings);
+    run->clients.driver.planned = op_lines_begin(&run->clients.driver.lines, world);
+    run->phases.recovery.reads.kind = settings.kind;
+    for (uint32_t i = 0; i < run->clients.count; i++) {
+        run->clients.driver.clients[i].wake = OCTO_NEVER;
+        run->computers[FIRST_CLIENT + i].operates = true;
+    }
+}
+
+void driver_destroy(struct octo_world *world)
+{
+    final_reads_free(&run_of(world)->phases.recovery.reads);
+    answer_free(&driver_of(world)->answer);
+}
+
+/* ---- When a client is due -------------------------------------------------------------------- */
+
+static octo_time_ns generation_end(const struct octo_world *world)
+{
+    return world->quiet ? world->quiet_since + after_healing_ns(world) : OCTO_NEVER;
+}
+
+/* A move starts a process or makes a connection, so a client leaves the nodes of others to them. */
+static octo_node_id final_node(const struct octo_world *world, uint32_t number)
+{
+    const struct driver *const driver = driver_of(world);
+    uint32_t taken = 0;
+
+    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
+        taken |= (uint32_t)!driver->clients[i].holds << driver->clients[i].node;
+    return recovery_target(world, driver->clients[number].node, taken);
+}
+
+static bool must_release(const struct octo_world *world, const struct driver_client *client)
+{
+    return client->holds &&
+           (client->purpose != PURPOSE_WORK || run_of(world)->phases.current != PHASE_WORK);
+}
+
+static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
+{
+    const struct driver *const driver = driver_of(world);
+    const struct driver_client *const client = &driver->clients[number];
+    const enum phase phase = run_of(world)->phases.current;
+
+    if ((phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL) ||
+        run_of(world)->cluster.clients[number].down)
+        return OCTO_NEVER;
+    /* A holder whose release fails is asked again while the final reads need the lock. It is not
+     * killed, because that would excuse a second holder. */
+    if (must_release(world, client))
+        return phase == PHASE_FINAL && client->refusals > 0 && !recovery_goes_on(world) ? OCTO_NEVER
+                                                                                        : 0;
+    if (phase == PHASE_FINAL) {
+        const octo_node_id id = final_node(world, number);
+        return id != 0 ? run_of(world)->phases.recovery.nodes[id].due : OCTO_NEVER;
+    }
+    if (phase == PHASE_STARTING || !client->probed)
+        return 0;
+    if (driver->planned)
+        return op_lines_due(&driver->lines, world, number);
+    return world->now < generation_end(world) && driver->generated < PLAN_OPERATIONS_MAX
+               ? load_due(world, number)
+               : OCTO_NEVER;
+}
+
+void driver_wake(struct octo_world *world)
+{
+    for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
+        struct driver_client *const client = &driver_of(world)->clients[i];
+        if (client->busy)
+            continue;
+        const octo_time_ns due = octo_max_u64(client_due(world, i), client->ready);
+        const octo_time_ns wake = octo_max_u64(due, world->now + 1);
+        if (wake == client->wake || (due <= world->now && client->wake == world->now))
+            continue;
+        client->wake = wake;
+        if (wake != OCTO_NEVER)
+            world_at(world, wake, ITEM_CLIENT, FIRST_CLIENT + i, 0);
+    }
+}
+
+bool driver_finished(const struct octo_world *world)
+{
+    const struct driver *const driver = driver_of(world);
+    const bool final = run_of(world)->phases.current == PHASE_FINAL;
+    bool finished = world->now >= generation_end(world);
+
+    for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
+        const struct driver_client *const client = &driver->clients[i];
+        finished &= !client->busy;
+        if (final)
+            finished &= client_due(world, i) == OCTO_NEVER;
+        else if (driver->planned && (client->refusals == 0 || client->purpose != PURPOSE_RELEASE))
+            finished &= op_lines_due(&driver->lines, world, i) == OCTO_NEVER;
+    }
+    return finished;
+}
+
+bool driver_rests(const struct octo_world *world, uint32_t client)
+{
+    return !driver_of(world)->clients[client].busy &&
+           world->now > driver_of(world)->clients[client].ended + PAUSE_IMPATIENT_NS;
+}
+
+/* ---- The history ----------------------------------------------------------------------------- */
+
+/* Without an answer, this adds the invocation. */
+static void history_add(struct octo_world *world, uint32_t number, const struct generated_op *op,
+                        const struct answer *answer, const char *value)
+{
+    static const char *const types[] = {"invoke", "ok", "fail", "info"};
+    char *line = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&line, &size);
+
+    octo_assert(out != NULL);
+    fprintf(out, "0 :%s :%s ", types[answer != NULL ? answer->type : 0],
+            generated_function_name(op->function));
+    if (value != NULL)
+        fputs(value, out);
+    else if (answer != NULL)
+        answer_edn(op, answer, out);
+    else
+        generated_op_edn(op, out);
+    if (answer != NULL && answer->error[0] != '\0')
+        fprintf(out, " %s", answer->error);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    (void)operations_take(world, FIRST_CLIENT + number, op->node, line);
+    free(line);
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+/* A holder that is gone may have released the lock at any time, which is how the checker reads a
+ * release without an outcome. */
+static void process_end(struct octo_world *world, uint32_t number)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+
+    linux_kill(run_of(world)->model, FIRST_CLIENT + number);
+    if (client->holds)
+        operations_holder_ended(world, FIRST_CLIENT + number);
+    client->node = 0;
+    client->holds = false;
+    client->refusals = 0;
+    client->exit[0] = '\0';
+}
+
+static void process_start(struct octo_world *world, uint32_t number, octo_node_id node)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+
+    observations_add(&run_of(world)->reached, OBSERVED_CLIENT_START,
+                     client->node != 0         ? "real: the client moves to another node"
+                     : client->first_node != 0 ? "real: the one before it has ended"
+                                               : "real: the first on its computer",
+                     1);
+    process_end(world, number);
+    client->first_node = node;
+    command_start(world, FIRST_CLIENT + number, PROGRAMS_INVOKE);
+}
+
+static void operation_begin(struct octo_world *world, uint32_t number, struct generated_op op,
+                            enum driver_purpose purpose)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+    char text[GENERATED_TEXT_BYTES];
+
+    op.node = op.function == FUNCTION_RELEASE ? client->node : op.node;
+    octo_assert(op.node >= 1 && op.node <= world->options.node_count);
+    if (purpose == PURPOSE_WORK)
+        op_lines_record(world, number, &op);
+    if (client->node == 0 || (client->node != op.node && !run_of(world)->programs->clients_move))
+        process_start(world, number, op.node);
+    else if (client->node != op.node) /* It waits for nothing from the previous node. */
+        run_of(world)->computers[FIRST_CLIENT + number].heard = 0;
+    if (world->over)
+        return;
+    client->node = op.node;
+    client->busy = true;
+    client->garbled = false;
+    client->op = op;
+    client->purpose = purpose;
+    client->began = world->now;
+    client->began_event = world->events;
+    client->wake = world->now + programs_value(world, PROGRAMS_TIMEOUT);
+    world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    final_reads_invoked(&run_of(world)->phases.recovery.reads, &op);
+    history_add(world, number, &op, NULL, NULL);
+    linux_input(run_of(world)->model, FIRST_CLIENT + number, text,
+                generated_op_json(&op, linux_name(run_of(world)->model, op.node), text));
+}
+
+/* A plan that has been edited or minimized may have lost one half of a lock's use. */
+static void line_begin(struct octo_world *world, uint32_t number)
+{
+    struct driver *const driver = driver_of(world);
+    const bool holds = driver->clients[number].holds;
+    const struct generated_op op = op_lines_peek(&driver->lines, world, number);
+
+    if (holds && op.function != FUNCTION_RELEASE) {
+        operation_begin(world, number, generated_op_of(FUNCTION_RELEASE, 0, 0), PURPOSE_RELEASE);
+        return;
+    }
+    op_lines_take(&driver->lines, world, number);
+    if (holds || op.function != FUNCTION_RELEASE)
+        operation_begin(world, number, op, PURPOSE_WORK);
+    else
+        op_lines_ended(&driver->lines, world, number);
+}
+
+static void line_end(struct octo_world *world, uint32_t number, bool ok)
+{
+    struct driver *const driver = driver_of(world);
+    const bool delivered =
+        run_of(world)->clients.deliveries.computers[FIRST_CLIENT + number].delivered_at >
+        driver->clients[number].began;
+
+    op_lines_answered(&driver->lines, world, number, delivered, ok);
+    op_lines_ended(&driver->lines, world, number);
+}
+
+static void next_begin(struct octo_world *world, uint32_t number)
+{
+    struct driver *const driver = driver_of(world);
+    struct driver_client *const client = &driver->clients[number];
+    const enum phase phase = run_of(world)->phases.current;
+
+    if (must_release(world, client)) {
+        operation_begin(world, number, generated_op_of(FUNCTION_RELEASE, 0, 0), PURPOSE_RELEASE);
+    } else if (phase == PHASE_FINAL) {
+        operation_begin(world, number, recovery_next(world, final_node(world, number)),
+                        PURPOSE_FINAL);
+    } else if (phase == PHASE_STARTING || !client->probed) {
+        client->probed = phase != PHASE_STARTING;
+        operation_begin(world, number,
+                        generator_probe(&driver->generator, world, number, client->probes++),
+                        PURPOSE_PROBE);
+    } else if (driver->planned) {
+        line_begin(world, number);
+    } else {
+        /* A visit to a standby must not add to a wait that `availability` measures. */
+        if (driver->generator.settings.impatient &&
+            (run_of(world)->phases.census.closed || availability_waits(world, number)))
+            driver->generator.unvisited = driver->generator.silent = 0;
+        driver->generated++;
+        operation_begin(world, number, load_next(world, number), PURPOSE_WORK);
+    }
+}
+
+octo_time_ns driver_backoff(uint32_t *setbacks, octo_time_ns most)
+{
+    return octo_min_u64(PAUSE_NS << octo_min_u64((*setbacks)++, 16), most);
+}
+
+/* A cluster that takes long to start is asked less and less often. */
+static void client_pause(struct octo_world *world, struct driver_client *client)
+{
+    const struct programs_run *const run = run_of(world);
+    const octo_time_ns most = run->phases.current == PHASE_STARTING
+                                  ? OCTO_SECOND / 2 + (world->now - run->phases.since) / 4
+                              : run->clients.driver.generator.settings.impatient && !world->quiet
+                                  ? PAUSE_IMPATIENT_NS
+                                  : PAUSE_MAX_NS;
+
+    client->ready = world->now + driver_backoff(&client->setbacks, most);
+}
+
+/* Adds the completion to the history, which has to know whether it is a node's last word. */
+static void final_end(struct octo_world *world, uint32_t number, struct answer *answer)
+{
+    const struct driver_client *const client = &driver_of(world)->clients[number];
+    char *value = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&value, &size);
+
+    octo_assert(out != NULL);
+    answer_edn(&client->op, answer, out);
+    fputs(recovery_take(world, &client->op, client->began, answer) ? " :final" : "", out);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    history_add(world, number, &client->op, answer, value);
+    free(value);
+}
+
+/* The process is `lost` if it has exited or is about to be killed. */
+static void operation_end(struct octo_world *world, uint32_t number, struct answer *answer,
+                          bool lost)
+{
+    struct driver *const driver = driver_of(world);
+    struct driver_client *const client = &driver->clients[number];
+    const struct generated_op *const op = &client->op;
+    const bool ok = answer->type == ANSWER_OK;
+
+    client->busy = false;
+    client->lost = lost;
+    client->ended = world->now;
+    client->wake = OCTO_NEVER;
+    if (client->purpose == PURPOSE_FINAL) {
+        final_end(world, number, answer);
+    } else {
+        history_add(world, number, op, answer, NULL);
+        final_reads_note(&run_of(world)->phases.recovery.reads, op, answer);
+    }
+    /* A client may use another node than it was told, or none, as with a shared file. */
+    if (ok && service_heard(world, FIRST_CLIENT + number, client->began_event) == 0)
+        service_succeeded(world, FIRST_CLIENT + number, op->node);
+    client->holds = op->function == FUNCTION_ACQUIRE
+                        ? ok
+                        : op->function == FUNCTION_RELEASE && answer->type == ANSWER_FAIL;
+    client->fenced = op->function == FUNCTION_ACQUIRE ? answer->count > 0 : client->fenced;
+    client->refusals = client->holds && !ok ? client->refusals + 1 : 0;
+    client->probed |= ok;
+    client->answered_elsewhere |= ok && op->node != client->first_node;
+    /* A broker may wait for an acknowledgement as long as its consumer lives. */
+    if (op->function == FUNCTION_ABANDON && !lost &&
+        (answer->count > 0 || answer->type == ANSWER_INFO)) {
+        (void)snprintf(client->exit, sizeof client->exit, "it has abandoned an element");
+        world_at(world, world->now, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    }
+    if (ok)
+        client->setbacks = 0;
+    else if (!lost && (client->purpose == PURPOSE_PROBE || client->purpose == PURPOSE_RELEASE))
+        client_pause(world, client);
+    if (client->purpose == PURPOSE_WORK && driver->planned)
+        line_end(world, number, ok);
+    else if (client->purpose == PURPOSE_WORK)
+        load_ended(world, number, answer);
+    if (ok && run_of(world)->phases.current == PHASE_STARTING)
+        serving_begin(world);
+}
+
+/* ---- What a process does --------------------------------------------------------------------- */
+
+bool driver_line(struct octo_world *world, uint32_t computer, const char *text, size_t size)
+{
+    struct driver *const driver = driver_of(world);
+    struct driver_client *const client = &driver->clients[computer - FIRST_CLIENT];
+    char request[GENERATED_TEXT_BYTES] = "", why[OCTO_WHY_BYTES];
+
+    if (run_of(world)->phases.current > PHASE_FINAL)
+        return false;
+    const enum answer_result result =
+        answer_read(client->busy ? &client->op : NULL, text, size, &driver->answer);
+    client->garbled |= result == ANSWER_NOT_JSON;
+    if (result == ANSWER_READ) {
+        operation_end(world, computer - FIRST_CLIENT, &driver->answer, false);
+        driver_wake(world);
+    } else if (result == ANSWER_MALFORMED) {
+        const uint32_t length =
+            client->busy
+                ? generated_op_json(&client->op, linux_name(run_of(world)->model, client->op.node),
+                                    request) -
+                      1
+                : 0;
+        (void)snprintf(why, sizeof why, "%s answers %.*s%s%s%.*s, but %s",
+                       linux_name(run_of(world)->model, computer),
+                       (int)octo_min_u64(size, SHOWN_BYTES), text, size > SHOWN_BYTES ? "..." : "",
+                       client->busy ? " to " : "", (int)octo_min_u64(length, 2 * SHOWN_BYTES - 40),
+                       request, driver->answer.error);
+        world->engine->checks->undecided(world, why);
+    }
+    return result == ANSWER_READ || result == ANSWER_MALFORMED;
+}
+
+void driver_exited(struct octo_world *world, const struct linux_exit *exit)
+{
+    struct driver_client *const client = &driver_of(world)->clients[exit->computer - FIRST_CLIENT];
+
+    if (!exit->first)
+        return;
+    exit_describe(world, exit, "the command 'invoke'", client->exit, sizeof client->exit);
+    world_at(world, world->now, ITEM_CLIENT, exit->computer, 0);
+}
+
+/* The process has exited, or its time is up. */
+static void process_lose(struct octo_world *world, uint32_t number)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+    const char *const line = run_of(world)->computers[FIRST_CLIENT + number].last_line;
+    struct answer answer = {.type = ANSWER_INFO};
+    char why[ANSWER_TEXT_BYTES];
+
+    (void)snprintf(why, sizeof why, "no answer within %" PRIu64 " ms%s%.*s",
+                   programs_value(world, PROGRAMS_TIMEOUT) / (uint64_t)OCTO_MS,
+                   client->garbled ? ", but a line that is not JSON: " : "",
+                   client->garbled ? SHOWN_BYTES : 0, line);
+    answer_error_set(&answer, client->exit[0] != '\0' ? client->exit : why);
+    if (client->busy)
+        operation_end(world, number, &answer, true);
+    process_end(world, number);
+    client_pause(world, client);
+}
+
+static void process_kill(struct octo_world *world, uint32_t number, const char *why)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+    struct answer answer = {.type = ANSWER_INFO};
+
+    answer_error_set(&answer, why);
+    if (client->busy)
+        operation_end(world, number, &answer, true);
+    process_end(world, number);
+    client->ready = 0;
+    driver_wake(world);
+}
+
+void driver_kill(struct octo_world *world, uint32_t number)
+{
+    process_kill(world, number, "a fault has killed the client");
+}
+
+/* With `availability`, a wait is what the run measures. */
+void driver_give_up(struct octo_world *world, octo_node_id id, octo_time_ns lost_at)
+{
+    for (uint32_t i = 0; i < run_of(world)->clients.count && !world->over; i++) {
+        const struct driver_client *const client = &driver_of(world)->clients[i];
+        if (client->busy && client->purpose == PURPOSE_WORK && client->began < lost_at &&
+            !client->holds && run_of(world)->computers[FIRST_CLIENT + i].heard == id &&
+            !client_is_harmed(world, i) && !driver_of(world)->generator.settings.impatient)
+            process_kill(world, i, "no answer before its node lost power and started again");
+    }
+}
+
+/* A holder that is paused still holds the lock, because it gets no release. */
+void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, octo_time_ns until)
+{
+    struct driver_client *const client = &driver_of(world)->clients[number];
+
+    client->ready = octo_max_u64(client->ready, until);
+    if (client->busy && until > from) {
+        client->wake += until - from;
+        world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    } else if (!client->busy) {
+        client->wake = OCTO_NEVER;
+        driver_wake(world);
+    }
+}
+
+void driver_item(struct octo_world *world, uint32_t computer)
+{
+    const uint32_t number = computer - FIRST_CLIENT;
+    struct driver_client *const client = &driver_of(world)->clients[number];
+    const enum phase phase = run_of(world)->phases.current;
+
+    if (phase > PHASE_FINAL || (client->exit[0] == '\0' && client->wake != world->now))
+        return;
+    client->wake = OCTO_NEVER;
+    if (client->exit[0] != '\0' || client->busy) {
+        process_lose(world, number);
+    } else {
+        /* With tokens, nothing depends on when a lock was released. */
+        if (client->fenced && client->refusals >= RELEASES_MAX)
+            process_end(world, number);
+        if (client_due(world, number) <= world->now)
+            next_begin(world, number);
+    }
+    driver_wake(world);
+}

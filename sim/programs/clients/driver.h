@@ -1,0 +1,81 @@
+/* The clients of a generated workload (docs/programs/workloads.md). Private to sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_CLIENTS_DRIVER_H
+#define OCTO_SIM_PROGRAMS_CLIENTS_DRIVER_H
+
+#include "sim/programs/linux/linux.h"
+#include "sim/workload/generated/op_lines.h"
+
+/* Only the first of these is a line of the plan. */
+enum driver_purpose {
+    PURPOSE_WORK = 1,
+    PURPOSE_PROBE,   /* It finds out whether the cluster serves, and lets the process connect. */
+    PURPOSE_FINAL,   /* It belongs to a stage of recovery.h. */
+    PURPOSE_RELEASE, /* It releases a lock that no line of the plan would. */
+};
+
+struct driver_client {
+    octo_node_id node; /* of the latest operation of its process; 0: it has no process */
+    bool busy;         /* `op` is in flight. */
+    bool lost;         /* Its process has exited or been killed, in `op`. */
+    bool holds;        /* The process holds the lock. */
+    bool fenced;       /* It has a token for it. */
+    uint32_t refusals; /* Its release has failed so often. */
+    bool probed;
+    struct generated_op op; /* the latest */
+    enum driver_purpose purpose;
+    octo_time_ns began, ended;
+    uint64_t began_event;
+    octo_time_ns ready;           /* It pauses until then. */
+    octo_time_ns wake;            /* of its latest item; OCTO_NEVER: it has nothing to do */
+    uint32_t probes;              /* so far */
+    uint32_t setbacks;            /* pauses since its last success */
+    char exit[ANSWER_TEXT_BYTES]; /* how the process has just exited, or "" */
+    octo_node_id first_node;      /* of its process */
+    bool answered_elsewhere;      /* A process has answered `ok` for another node than that. */
+    bool garbled;                 /* It has printed something like an answer that is not JSON. */
+};
+
+struct driver {
+    struct generator generator;
+    bool planned; /* `lines` replaces the generator. */
+    struct op_lines lines;
+    uint32_t generated;
+    struct answer answer;
+    struct driver_client clients[GENERATOR_CLIENTS_MAX];
+};
+
+void driver_create(struct octo_world *world);
+void driver_destroy(struct octo_world *world);
+
+/* driver_wake gives the idle clients what they have to do in this phase. driver_item handles
+ * ITEM_CLIENT. */
+void driver_wake(struct octo_world *world);
+void driver_item(struct octo_world *world, uint32_t computer);
+
+/* driver_backoff counts a setback, and returns the pause that follows it: at most `most`. */
+octo_time_ns driver_backoff(uint32_t *setbacks, octo_time_ns most);
+
+/* driver_kill ends the process of a client, for a fault. driver_pause gives a client neither an
+ * operation nor a timeout between two times. */
+void driver_kill(struct octo_world *world, uint32_t number);
+void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, octo_time_ns until);
+/* driver_give_up ends the operations that have waited for a node since before it lost power. */
+void driver_give_up(struct octo_world *world, octo_node_id id, octo_time_ns lost_at);
+
+/* driver_line reads a client's standard output, and returns false if the line is no answer.
+ * driver_exited follows the end of its command. Both may be called during a system call. */
+bool driver_line(struct octo_world *world, uint32_t computer, const char *text, size_t size);
+void driver_exited(struct octo_world *world, const struct linux_exit *exit);
+
+/* driver_finished says whether the clients have done all the work of this phase. driver_rests says
+ * whether one of them has stopped trying, so that it does not wait for the cluster. */
+bool driver_finished(const struct octo_world *world);
+bool driver_rests(const struct octo_world *world, uint32_t client);
+
+/* These stand between the driver and the generator (load.c). load_due returns when a client's next
+ * operation is due, or OCTO_NEVER. load_next returns it, and load_ended follows its end. */
+octo_time_ns load_due(const struct octo_world *world, uint32_t client);
+struct generated_op load_next(struct octo_world *world, uint32_t client);
+void load_ended(struct octo_world *world, uint32_t client, const struct answer *answer);
+
+#endif

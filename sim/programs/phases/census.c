@@ -1,0 +1,206 @@
+#include "sim/programs/state.h"
+#include "sim/workload/clients.h"
+
+/* Clocks differ from the start of a run. An action may move the primary, as a fault may. */
+static bool is_before_faults(const struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    bool closed = run->phases.census.closed || world->quiet;
+
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT && !closed; fault++)
+        closed = world->faults[fault] > 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
+                 fault != OCTO_FAULT_CLOCK_DRIFT;
+    for (uint32_t i = 0; i < run->programs->cluster.action_count && !closed; i++)
+        closed = run->computers[FIRST_ACTION + i].incarnation > 0;
+    run->phases.census.closed = closed;
+    return !closed;
+}
+
+/* A primary may also move without a fault, and must not count twice. So once a node has refused, or
+ * one that served has, it counts only if another one has served both before and after it. */
+static void served_note(struct octo_world *world, octo_node_id id)
+{
+    struct census *const census = &run_of(world)->phases.census;
+    uint32_t together = 1u << id;
+
+    for (octo_node_id other = 1;
+         other <= world->options.node_count && (census->steady >> id & 1) != 0; other++)
+        together |= (uint32_t)(census->served_event[other] > census->served_event[id]) << other;
+    census->served_event[id] = world->events;
+    census->steady |= 1u << id;
+    if ((census->prompt & census->refused) == 0)
+        census->prompt |= (1u << id) & ~census->refused;
+    if (host_count(census->prompt) > host_count(together))
+        together = census->prompt;
+    if (host_count(together) > host_count(census->before))
+        census->before = together;
+}
+
+void census_note(struct octo_world *world, const struct census_operation *operation)
+{
+    struct programs_run *const run = run_of(world);
+    struct census *const census = &run->phases.census;
+    const bool healed = world->quiet && operation->began >= world->quiet_since;
+    const bool probes = !generates(world) ||
+                        operation->writes == generator_probes_write(&run->clients.driver.generator);
+    const uint32_t node = 1u << operation->node;
+
+    census->operated |= operation->ok;
+    census->writes |= operation->writes;
+    if (operation->ok && operation->writes) {
+        census->wrote = true;
+        census->wrote_after |= healed;
+        census->writer = operation->node;
+    }
+    if (operation->node == 0)
+        return;
+    if (operation->ok && healed)
+        census->after |= node;
+    if (!is_before_faults(world))
+        return;
+    if (operation->ok && probes) {
+        served_note(world, operation->node);
+    } else if (!operation->ok && run->phases.current == PHASE_WORK &&
+               operation->began >= run->phases.since) {
+        if (probes || census->writer == operation->node)
+            census->refused |= node;
+        if (run->programs->workload != GENERATED_LOCK) /* A lock that is held refuses, too. */
+            census->steady &= ~node;
+    }
+}
+
+void census_sent(struct octo_world *world, octo_node_id id)
+{
+    struct census *const census = &run_of(world)->phases.census;
+
+    if (world->quiet ||
+        programs_service(run_of(world)->programs, id)->job) /* A job is not missed. */
+        census->sent_after |= 1u << id;
+    else if ((census->sent_before >> id & 1) == 0 && is_before_faults(world))
+        census->sent_before |= 1u << id;
+}
+
+/* ---- Excuses --------------------------------------------------------------------------------- */
+
+/* Returns the nodes in service that have ever had one of `harms`. With `errors`, it adds those
+ * whose disk has failed since their start: they may rightly refuse work until somebody restarts
+ * them. */
+static uint32_t nodes_harmed(const struct octo_world *world, uint32_t harms, bool errors)
+{
+    uint32_t nodes = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (harmed(world, 1u << id, harms, 0) ||
+            (errors &&
+             harmed(world, 1u << id, HARM_DISK_ERROR, run_of(world)->computers[id].started)))
+            nodes |= 1u << id;
+    }
+    return nodes & roles_in_service(world);
+}
+
+static uint32_t nodes_excused(const struct octo_world *world)
+{
+    return ~roles_in_service(world) | nodes_harmed(world, HARM_DAMAGE | HARM_DISK_LOST, true);
+}
+
+uint32_t census_required(const struct octo_world *world, uint32_t serving)
+{
+    const struct programs_run *const run = run_of(world);
+    const uint64_t allowed =
+        run->programs->min_serving != 0 ? run->programs->min_serving : OCTO_SIM_NODES_MAX;
+    const uint32_t count =
+        host_count(run->phases.census.before & (serving | ~nodes_excused(world)));
+
+    return (uint32_t)octo_max_u64(octo_min_u64(count, allowed), 1);
+}
+
+bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_WHY_BYTES])
+{
+    struct programs_run *const run = run_of(world);
+    const uint32_t gone = run->phases.census.before & ~serving, excused = nodes_excused(world);
+    const uint32_t required = census_required(world, serving);
+    const bool suffices = host_count(serving) >= required;
+    size_t size = (size_t)snprintf(
+        lack, OCTO_WHY_BYTES,
+        "fewer nodes serve after healing than before the faults; %u of %u, without",
+        host_count(serving), required);
+
+    for (uint32_t rest = gone & ~excused; rest != 0 && size < OCTO_WHY_BYTES; rest &= rest - 1)
+        size += (size_t)snprintf(lack + size, OCTO_WHY_BYTES - size, " %s",
+                                 linux_name(run->model, nodes_nth(rest, 0)));
+    if (!suffices || host_count(serving) >= host_count(run->phases.census.before))
+        return suffices;
+    for (uint32_t rest = gone & roles_in_service(world) & ~run->phases.census.excused; rest != 0;
+         rest &= rest - 1) {
+        if ((excused >> nodes_nth(rest, 0) & 1) != 0)
+            observations_add(&run->reached, OBSERVED_EXCUSE, "damaged nodes that do not serve", 1);
+        else if (run->programs->min_serving != 0)
+            observations_add(&run->reached, OBSERVED_EXCUSE,
+                             "nodes beyond min-serving that do not serve", 1);
+    }
+    run->phases.census.excused |= gone;
+    return true;
+}
+
+/* Nobody repairs a disk, so a role needs a majority of sound ones to make progress. */
+bool census_excuses_stall(struct octo_world *world, bool reads)
+{
+    const uint32_t damaged = nodes_harmed(world, HARM_DAMAGE, reads);
+
+    for (uint32_t rest = damaged; rest != 0; rest &= rest - 1) {
+        const uint32_t role = roles_peers(world, nodes_nth(rest, 0));
+        if (2 * host_count(role & damaged) < host_count(role))
+            continue;
+        observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
+                         "recoveries without a majority of sound disks", 1);
+        return true;
+    }
+    return false;
+}
+
+/* ---- The end of a run ------------------------------------------------------------------------ */
+
+bool census_judge(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+    struct octo_clients *const clients = world->clients;
+    char complaint[COMPLAINT_BYTES];
+
+    if (clients->begun == 0 && run->phases.census.asserted) /* They count as one operation. */
+        clients->begun = clients->acked = 1;
+    (void)service_complaint(world, complaint);
+    if (clients->acked == 0)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "no operation succeeded; the clients printed %u :invoke and no :ok%s",
+                    clients->begun, complaint);
+    else if (run->phases.recovery.gap == HISTORY_LACKS_WRITES)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no write succeeded; only %u reads did%s",
+                    clients->acked, complaint);
+    else if (run->phases.recovery.gap == HISTORY_LACKS_FINAL_READS)
+        (void)operations_refuse(
+            world, "no node completed the final reads, so a loss would go unnoticed%s", complaint);
+    return !world->over;
+}
+
+/* A client that chooses its own nodes hides one that has not come back, but its silence shows. */
+void census_observe(const struct octo_world *world, struct observations *out)
+{
+    const struct programs_run *const run = run_of(world);
+    const struct census *const census = &run->phases.census;
+    uint32_t absent = census->sent_before & ~census->sent_after;
+    char name[SERVICE_HOST_BYTES];
+
+    if (census->writes && !census->wrote_after)
+        observations_add(out, OBSERVED_MISSING_EVIDENCE,
+                         census->wrote ? "a write after the faults" : "an acknowledged write", 1);
+    if (run->phases.recovered_at == 0) {
+        if (!census->writes && programs_have_clients(run->programs))
+            observations_add(out, OBSERVED_MISSING_EVIDENCE, "progress after the faults", 1);
+        return;
+    }
+    if (host_count(census->after) < host_count(census->before))
+        absent |= census->before & ~census->after;
+    for (uint32_t rest = absent & roles_in_service(world); rest != 0; rest &= rest - 1)
+        observations_add(out, OBSERVED_ABSENT_NODE,
+                         programs_host(run->programs, nodes_nth(rest, 0), name), 1);
+}

@@ -1,0 +1,51 @@
+/* This counts the nodes that serve before the faults, compares them with those that do afterwards,
+ * and says whether a run has the evidence to pass. Private to sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_PHASES_CENSUS_H
+#define OCTO_SIM_PROGRAMS_PHASES_CENSUS_H
+
+#include "sim/scenario/programs.h"
+
+/* A set of nodes has bit n for node n. A zeroed census is empty. */
+struct census {
+    bool closed;     /* A fault or an action has occurred. */
+    uint32_t before; /* the most nodes that have served at one time, until then */
+    uint32_t prompt; /* These have served before they refused anything. */
+    uint32_t refused;
+    uint32_t steady; /* These have refused nothing since they last served, */
+    uint64_t served_event[OCTO_SIM_NODES_MAX + 1]; /* which was at this event. */
+    uint32_t after;                                /* These have served since the faults ended. */
+    uint32_t excused;                              /* These have been counted as excused. */
+    uint32_t sent_before, sent_after; /* Data from these has reached another computer. */
+    bool writes, wrote, wrote_after;  /* A write has ended; succeeded; done so after the faults. */
+    octo_node_id writer;              /* It has taken the latest one; 0: not known. */
+    bool operated;                    /* An operation has succeeded. */
+    bool asserted;                    /* An assertion of a `client` has held. */
+};
+
+/* An operation that has ended. */
+struct census_operation {
+    octo_node_id node; /* 0: not known */
+    octo_time_ns began;
+    bool ok;
+    bool writes; /* An acquire does, and a dequeue does not. */
+};
+
+void census_note(struct octo_world *world, const struct census_operation *operation);
+/* census_sent follows the arrival of a node's data at another computer. */
+void census_sent(struct octo_world *world, octo_node_id id);
+
+/* census_required returns how many nodes have to serve, if those of `serving` do: at least 1.
+ * census_suffices says whether they are enough, counts the excuses, and describes the lack. */
+uint32_t census_required(const struct octo_world *world, uint32_t serving);
+bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_WHY_BYTES]);
+
+/* census_excuses_stall says whether so many disks are damaged that no progress is due, and counts
+ * that excuse. If the cluster still `reads`, disks that have returned errors count too. */
+bool census_excuses_stall(struct octo_world *world, bool reads);
+
+/* census_judge follows the check of the history. It ends a run that lacks evidence, and then
+ * returns false. census_observe adds the warnings of a run that has come to its end. */
+bool census_judge(struct octo_world *world);
+void census_observe(const struct octo_world *world, struct observations *out);
+
+#endif

@@ -1,0 +1,331 @@
+#include "sim/programs/state.h"
+#include "sim/workload/clients.h"
+
+#include <inttypes.h>
+
+#define PAUSE_MAX_NS    (8 * OCTO_SECOND)
+#define STANDBY_WAIT_NS OCTO_SECOND /* The other nodes have mostly read a write back by then. */
+/* Compaction, or a dequeue without an answer, may take a new value before it is read. */
+#define ROUNDS_MAX      3u
+
+static struct recovery *recovery_of(const struct octo_world *world)
+{
+    return &run_of(world)->phases.recovery;
+}
+
+static struct generator *generator_of(const struct octo_world *world)
+{
+    return &run_of(world)->clients.driver.generator;
+}
+
+static octo_time_ns stage_end(const struct octo_world *world)
+{
+    return recovery_of(world)->since + programs_value(world, PROGRAMS_RECOVERY);
+}
+
+/* Nodes are counted in the stages whose operations are the workload's probe. */
+static bool counts_nodes(const struct octo_world *world)
+{
+    return generator_writes(generator_of(world)) && liveness_is_on(world) &&
+           generator_probes_write(generator_of(world)) ==
+               (recovery_of(world)->stage == STAGE_WRITE);
+}
+
+static bool enough_serve(const struct octo_world *world, uint32_t nodes)
+{
+    return nodes != 0 &&
+           (!counts_nodes(world) || host_count(nodes) >= census_required(world, nodes));
+}
+
+/* ---- Attempts -------------------------------------------------------------------------------- */
+
+/* Every node that has been read has to get the new write. Any other is asked only if necessary. */
+static bool is_wanted(const struct octo_world *world, octo_node_id id)
+{
+    const struct recovery *const recovery = recovery_of(world);
+
+    if (recovery->nodes[id].ended)
+        return false;
+    return recovery->stage == STAGE_READ ||
+           (recovery->stage == STAGE_READ_BACK && (recovery->read >> id & 1) != 0) ||
+           !enough_serve(world, recovery->complete);
+}
+
+/* Writes are made one at a time, so that they cannot conflict. */
+octo_node_id recovery_target(const struct octo_world *world, octo_node_id own, uint32_t taken)
+{
+    const struct recovery *const recovery = recovery_of(world);
+    const bool serial = recovery->stage == STAGE_WRITE;
+    const uint32_t others = taken & ~(1u << own);
+    octo_node_id best = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct recovery_node *const node = &recovery->nodes[id];
+        if (serial && node->busy)
+            return 0;
+        if (node->busy || !is_wanted(world, id) || (!serial && (others >> id & 1) != 0))
+            continue;
+        if (!serial && id == own && node->due <= world->now)
+            return id;
+        best = best == 0 || node->due < recovery->nodes[best].due ? id : best;
+    }
+    return (others >> best & 1) != 0 ? 0 : best;
+}
+
+bool recovery_goes_on(const struct octo_world *world)
+{
+    bool wanted = false;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        wanted |= is_wanted(world, id);
+    return wanted && world->now < stage_end(world);
+}
+
+/* A bank is right to refuse an overdraft. So an account that may lack the amount is passed over,
+ * unless all may. */
+static struct generated_op write_choose(const struct octo_world *world)
+{
+    const int64_t *const low = recovery_of(world)->reads.bank.low;
+
+    for (uint32_t passed = 0;; passed++) {
+        const struct generated_op op = generator_write(generator_of(world));
+        if (op.function != FUNCTION_TRANSFER || passed == GENERATED_ACCOUNTS ||
+            GENERATED_BALANCE + low[op.from] >= op.parts[0].value)
+            return op;
+    }
+}
+
+struct generated_op recovery_next(struct octo_world *world, octo_node_id id)
+{
+    struct recovery *const recovery = recovery_of(world);
+    struct recovery_node *const node = &recovery->nodes[id];
+
+    octo_assert(!node->busy);
+    if (node->repeats)
+        node->position = 0;
+    node->repeats = false;
+    node->busy = true;
+    struct generated_op op = recovery->stage == STAGE_WRITE
+                                 ? write_choose(world)
+                                 : final_reads_next(&recovery->reads, node->position);
+    if (op.function == FUNCTION_CAS && !node->has_read)
+        op = generated_op_of(FUNCTION_READ, 0, 0);
+    op.expected = node->expected;
+    op.node = id;
+    return op;
+}
+
+static struct final_step write_take(struct recovery *recovery, const struct generated_op *op,
+                                    const struct answer *answer)
+{
+    struct recovery_node *const node = &recovery->nodes[op->node];
+
+    final_reads_note(&recovery->reads, op, answer);
+    node->has_read = answer->type == ANSWER_OK && op->function == FUNCTION_READ;
+    node->expected = node->has_read && answer->count > 0 ? answer->numbers[0] : 0;
+    if (answer->type != ANSWER_OK)
+        return (struct final_step){.progress = FINAL_FAILED};
+    return (struct final_step){.progress = node->has_read ? FINAL_CONTINUES : FINAL_COMPLETE};
+}
+
+/* What other nodes have answered so far lacked the element that this one has revealed. */
+static void others_repeat(struct octo_world *world, octo_node_id id)
+{
+    struct recovery *const recovery = recovery_of(world);
+
+    for (uint32_t rest = recovery->answered & ~(1u << id); rest != 0; rest &= rest - 1) {
+        struct recovery_node *const node = &recovery->nodes[nodes_nth(rest, 0)];
+        node->repeats = true;
+        node->ended = false;
+    }
+}
+
+bool recovery_take(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
+                   struct answer *answer)
+{
+    struct recovery *const recovery = recovery_of(world);
+    struct recovery_node *const node = &recovery->nodes[op->node];
+    const bool last = began >= stage_end(world);
+
+    recovery->reads.excused = deliveries_excuses(world);
+    const struct final_step step =
+        recovery->stage == STAGE_WRITE
+            ? write_take(recovery, op, answer)
+            : final_reads_take(&recovery->reads, &node->position, op, answer, last);
+    if (step.reveals)
+        others_repeat(world, op->node);
+    node->busy = false;
+    if (step.progress != FINAL_FAILED)
+        node->lacking = step.progress == FINAL_LACKS
+                            ? (uint32_t)run_of(world)->judgement.history.event_count + 1
+                            : 0;
+    recovery->answered |= (uint32_t)(answer->type == ANSWER_OK) << op->node;
+    recovery->complete |= (uint32_t)(step.progress == FINAL_COMPLETE) << op->node;
+    node->ended = step.progress == FINAL_COMPLETE && !node->repeats;
+    if (last && step.progress == FINAL_FAILED) {
+        /* The server may only have closed a connection that was idle in the pause. */
+        node->ended = node->retried || answer->type != ANSWER_INFO;
+        node->retried = true;
+    }
+    if (step.progress == FINAL_CONTINUES)
+        node->setbacks = 0;
+    else
+        node->due = octo_min_u64(world->now + driver_backoff(&node->setbacks, PAUSE_MAX_NS),
+                                 stage_end(world));
+    return step.binds;
+}
+
+/* ---- Stages ---------------------------------------------------------------------------------- */
+
+static void stage_begin(struct octo_world *world, enum recovery_stage stage)
+{
+    static const char *const texts[] = {[STAGE_READ] = "the final reads begin",
+                                        [STAGE_WRITE] = "a new write begins",
+                                        [STAGE_READ_BACK] = "the new write is read back"};
+    struct recovery *const recovery = recovery_of(world);
+    const uint32_t serving = programs_serving(&world->options) & roles_in_service(world);
+
+    text_request(world, 0, stage == STAGE_READ ? "final" : "recover", "%s", texts[stage]);
+    recovery->stage = stage;
+    recovery->since = world->now;
+    recovery->answered = 0;
+    /* The final reads of a lock have acquired it already. */
+    recovery->complete = recovery->reads.kind == GENERATED_LOCK ? recovery->read : 0;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        struct recovery_node *const node = &recovery->nodes[id];
+        *node = (struct recovery_node){
+            .position = recovery->reads.kind == GENERATED_LOG ? node->position : 0,
+            .ended = ((serving & ~recovery->complete) >> id & 1) == 0};
+        if (stage == STAGE_WRITE && id != run_of(world)->phases.census.writer)
+            node->due = world->now;
+        if (stage == STAGE_READ_BACK && (recovery->read >> id & 1) == 0)
+            node->due = octo_min_u64(world->now + STANDBY_WAIT_NS, stage_end(world));
+    }
+    if (stage == STAGE_WRITE) {
+        recovery->rounds++;
+        final_reads_expect(&recovery->reads,
+                           GENERATED_VALUE_LIMIT + generator_of(world)->probes + 1);
+    }
+    driver_wake(world);
+}
+
+void recovery_begin(struct octo_world *world)
+{
+    stage_begin(world, STAGE_READ);
+}
+
+/* A node's last answer stands if its later attempts have failed. But a deposed primary may answer
+ * from its old state before it becomes a standby, for at least half of the stage. */
+static void last_answers_bind(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    struct recovery *const recovery = &run->phases.recovery;
+    const octo_time_ns middle = recovery->since + programs_value(world, PROGRAMS_RECOVERY) / 2;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const uint32_t lacking = recovery->nodes[id].lacking;
+        const uint32_t others = recovery->complete & ~(1u << id);
+        if (lacking == 0 || !recovery->nodes[id].ended)
+            continue;
+        recovery->answered &= ~(1u << id);
+        if (run->judgement.history.events[lacking - 1].time < middle &&
+            host_count(others) >= census_required(world, others))
+            observations_add(&run->reached, OBSERVED_EXCUSE,
+                             "stale answers of nodes that became standbys", 1);
+        else
+            operations_mark(world, lacking - 1, ":final");
+    }
+}
+
+/* Counts a case of liveness, and returns `holds`. If that is false without an excuse, this writes
+ * why. */
+static bool demand(struct octo_world *world, bool holds, const char *failure,
+                   char why[OCTO_WHY_BYTES])
+{
+    const struct recovery *const recovery = recovery_of(world);
+
+    if (!liveness_is_on(world) || (!holds && census_excuses_stall(world, recovery->read != 0)))
+        return holds;
+    check_judged(world, PROGRAMS_CHECKED_PROGRESS, 1);
+    if (!holds)
+        (void)snprintf(why, OCTO_WHY_BYTES,
+                       "%.200s; %" PRIu64
+                       " ms have passed, and %u of %u operations succeeded before",
+                       failure, (world->now - recovery->since) / (uint64_t)OCTO_MS,
+                       world->clients->acked, world->clients->begun);
+    return holds;
+}
+
+static bool nodes_demand(struct octo_world *world, uint32_t nodes, char why[OCTO_WHY_BYTES])
+{
+    char failure[OCTO_WHY_BYTES];
+
+    return !counts_nodes(world) ||
+           demand(world, census_suffices(world, nodes, failure), failure, why);
+}
+
+/* Each of these three returns whether another stage follows. */
+static bool reads_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
+{
+    const struct programs_run *const run = run_of(world);
+    struct recovery *const recovery = recovery_of(world);
+
+    recovery->read = recovery->complete;
+    if (!demand(world, recovery->read != 0,
+                run->phases.recovered_at == 0 ? "no operation succeeds after healing"
+                                              : "no node completes the final reads",
+                why)) {
+        if (why[0] != '\0' || !liveness_is_on(world))
+            recovery->gap = HISTORY_LACKS_FINAL_READS;
+        return false;
+    }
+    return generator_writes(generator_of(world)) &&
+           (liveness_is_on(world) || !run->phases.census.wrote) &&
+           !operations_show_anomaly(world) && nodes_demand(world, recovery->answered, why);
+}
+
+/* If no write has ever succeeded, the faults are not to blame: the run is vacuous. */
+static bool write_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
+{
+    const struct recovery *const recovery = recovery_of(world);
+
+    return run_of(world)->phases.census.wrote &&
+           demand(world, recovery->complete != 0, "no write succeeds after healing", why) &&
+           nodes_demand(world, recovery->complete, why) && recovery->reads.kind != GENERATED_LOCK;
+}
+
+static bool read_back_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
+{
+    const struct recovery *const recovery = recovery_of(world);
+
+    if (!recovery->reads.read_back && recovery->answered != 0 && recovery->rounds < ROUNDS_MAX)
+        return !operations_show_anomaly(world);
+    if (demand(world, recovery->reads.read_back, "a write after healing is not read back", why))
+        (void)nodes_demand(world, recovery->answered, why);
+    return false;
+}
+
+bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
+{
+    struct recovery *const recovery = recovery_of(world);
+    bool continues = false;
+
+    why[0] = '\0';
+    last_answers_bind(world);
+    switch (recovery->stage) {
+    case STAGE_READ:
+        continues = reads_judge(world, why);
+        break;
+    case STAGE_WRITE:
+        continues = write_judge(world, why);
+        break;
+    case STAGE_READ_BACK:
+        continues = read_back_judge(world, why);
+        break;
+    }
+    if (continues)
+        stage_begin(world, recovery->stage == STAGE_WRITE ? STAGE_READ_BACK : STAGE_WRITE);
+    else if (generator_writes(generator_of(world)) && !run_of(world)->phases.census.wrote)
+        recovery->gap = HISTORY_LACKS_WRITES;
+    return continues;
+}

@@ -1,0 +1,63 @@
+/* After the faults, a generated workload has to show that the cluster has recovered
+ * (docs/programs/workloads.md). Private to sim/programs/.
+ *
+ *     read everything -> write a new value -> read it back
+ *                               ^------------------' if nobody has returned it
+ *
+ * Each stage has `recovery` for its attempts. The reads come first, because a write may repair a
+ * replica, or reuse the offset of a lost record. This chooses the operations and their nodes, and
+ * driver.c performs them. The checkers say what is lost; this judges only liveness. */
+#ifndef OCTO_SIM_PROGRAMS_PHASES_RECOVERY_H
+#define OCTO_SIM_PROGRAMS_PHASES_RECOVERY_H
+
+#include "sim/history/read.h"
+#include "sim/sim.h"
+#include "sim/workload/generated/final_reads.h"
+
+enum recovery_stage { STAGE_READ = 1, STAGE_WRITE, STAGE_READ_BACK };
+
+/* The attempts on one node, in this stage. */
+struct recovery_node {
+    int64_t position;
+    octo_time_ns due;
+    uint32_t setbacks;
+    bool busy, ended;
+    bool repeats;  /* Another node has revealed an element, so this one is read again. */
+    bool retried;  /* Its last attempt had no outcome, and it has got one more. */
+    bool has_read; /* It has read `expected`, for a compare-and-set. */
+    int64_t expected;
+    uint32_t lacking; /* 1 + the history's event of its latest `ok`, if that lacked something */
+};
+
+/* A set of nodes has bit n for node n. */
+struct recovery {
+    enum recovery_stage stage;
+    octo_time_ns since; /* The stage began then. */
+    uint32_t rounds;    /* of STAGE_WRITE */
+    uint32_t answered;  /* These nodes have answered `ok` in this stage, */
+    uint32_t complete;  /* and these have done all that it asks for. */
+    uint32_t read;      /* These have completed STAGE_READ. */
+    enum history_gap gap;
+    struct final_reads reads;
+    struct recovery_node nodes[OCTO_SIM_NODES_MAX + 1];
+};
+
+/* recovery_begin begins the first stage. recovery_advance is called when the clients have nothing
+ * left to do. It returns true if it has begun another stage. Otherwise it writes why liveness is
+ * violated, or "". */
+void recovery_begin(struct octo_world *world);
+bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES]);
+
+/* recovery_target returns the node that a client should ask next, at its `due`, or 0. It prefers
+ * `own`, and leaves the other nodes of `taken` to other clients. */
+octo_node_id recovery_target(const struct octo_world *world, octo_node_id own, uint32_t taken);
+/* recovery_goes_on says whether the stage has nodes and time left. */
+bool recovery_goes_on(const struct octo_world *world);
+
+/* recovery_next returns the operation that begins now. recovery_take takes its answer, which has to
+ * be the next event of the history, and returns whether it is final. It may reorder the numbers. */
+struct generated_op recovery_next(struct octo_world *world, octo_node_id id);
+bool recovery_take(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
+                   struct answer *answer);
+
+#endif

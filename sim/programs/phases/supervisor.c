@@ -1,0 +1,385 @@
+/* The keys of a role replace the settings of its image, as those of a compose file do. */
+#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/linux/meter.h"
+#include "sim/programs/inputs/image_config.h"
+
+#include <ctype.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+
+#define INTERVAL_NS       OCTO_SECOND
+#define IMAGE_INTERVAL_NS (30 * OCTO_SECOND) /* These three are Docker's defaults. */
+#define START_INTERVAL_NS (5 * OCTO_SECOND)
+#define TIMEOUT_NS        (30 * OCTO_SECOND)
+#define PATIENCE_NS       (3600 * OCTO_SECOND) /* Retries prolong a start by at most this. */
+
+static const struct image_config *image_of(const struct octo_world *world, octo_node_id id)
+{
+    static const struct image_config none;
+    const struct image_config *const config =
+        inputs_image_config(run_of(world)->programs, id, node_of(world, id)->upgraded);
+
+    return config != NULL ? config : &none;
+}
+
+/* ---- Commands -------------------------------------------------------------------------------- */
+
+/* Unless it is empty, `items` ends with NULL. */
+struct words {
+    char **items;
+    size_t count;
+};
+
+__attribute__((format(printf, 2, 3))) static void word_add(struct words *words, const char *format,
+                                                           ...)
+{
+    char **const items = realloc(words->items, (words->count + 2) * sizeof *items);
+    va_list list;
+
+    octo_assert(items != NULL);
+    va_start(list, format);
+    const int size = vasprintf(&items[words->count++], format, list);
+    va_end(list);
+    octo_assert(size >= 0);
+    items[words->count] = NULL;
+    words->items = items;
+}
+
+/* Adds the list of a role, or that of its image if it has none. */
+static void words_add(struct words *words, char *const *own, const char *const *image)
+{
+    for (const char *const *item = own != NULL ? (const char *const *)own : image;
+         item != NULL && *item != NULL; item++)
+        word_add(words, "%s", *item);
+}
+
+static void words_release(struct words *words)
+{
+    for (size_t i = 0; i < words->count; i++)
+        free(words->items[i]);
+    free(words->items);
+}
+
+static void hosts_add(const struct octo_world *world, struct words *words, const char *name,
+                      uint32_t nodes)
+{
+    char hosts[OCTO_SIM_NODES_MAX * SERVICE_HOST_BYTES] = "";
+
+    for (uint32_t rest = nodes; rest != 0; rest &= rest - 1)
+        (void)snprintf(hosts + strlen(hosts), sizeof hosts - strlen(hosts), "%s%s",
+                       rest != nodes ? " " : "",
+                       linux_name(run_of(world)->model, nodes_nth(rest, 0)));
+    word_add(words, "OCTO_%s=%s", name, hosts);
+    for (char *at = words->items[words->count - 1]; *at != '='; at++)
+        *at = (char)(*at == '-' ? '_' : toupper(*at));
+}
+
+/* A shell command gets Octo's own from command_variables. */
+void supervisor_prepare(struct octo_world *world, octo_node_id id)
+{
+    const struct programs *const programs = run_of(world)->programs;
+    const struct programs_role *const role = programs_role(programs, id);
+    struct words words = {.count = 0};
+    char name[sizeof "HOSTS_" + PROGRAMS_NAME_BYTES];
+
+    if (role == NULL || !role->service.stated)
+        return;
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++) {
+        (void)snprintf(name, sizeof name, "HOSTS_%.31s", programs->cluster.roles[i].name);
+        hosts_add(world, &words, name, programs->cluster.roles[i].nodes);
+    }
+    hosts_add(world, &words, "MEMBERS", roles_peers(world, id));
+    word_add(&words, "OCTO_ROLE=%s", role->name);
+    word_add(&words, "OCTO_ROLE_INDEX=%u", id + 1 - nodes_nth(role->nodes, 0));
+    word_add(&words, "OCTO_RELEASE=%d", 1 + node_of(world, id)->upgraded);
+    word_add(&words, "OCTO_JOINS=%d", node_of(world, id)->joins);
+    words_add(&words, NULL, image_of(world, id)->environment);
+    words_add(&words, role->service.environment, NULL);
+    linux_environment(run_of(world)->model, id, words.items);
+    words_release(&words);
+}
+
+void supervisor_launch(struct octo_world *world, octo_node_id id)
+{
+    const struct service *const service = service_of(world, id);
+    const struct image_config *const image = image_of(world, id);
+    struct words words = {.count = 0};
+    char why[OCTO_WHY_BYTES];
+
+    words_add(&words, service->entrypoint, image->entry_point);
+    words_add(&words, service->command, service->entrypoint == NULL ? image->command : NULL);
+    if (words.count > 0) {
+        linux_start_program(run_of(world)->model, id, id, words.items);
+    } else {
+        (void)snprintf(why, sizeof why,
+                       "%s cannot start: neither its role nor its image has a command",
+                       linux_name(run_of(world)->model, id));
+        world->engine->checks->undecided(world, why);
+    }
+    words_release(&words);
+}
+
+int supervisor_stop_signal(const struct octo_world *world, octo_node_id id)
+{
+    const char *const text = image_of(world, id)->stop_signal;
+    int signal = service_of(world, id)->stop_signal;
+
+    if (signal == 0 && text != NULL)
+        signal = service_signal(text);
+    return signal != 0 ? signal : SIGTERM;
+}
+
+/* ---- Health ---------------------------------------------------------------------------------- */
+
+/* A job often shares the image of a server, with its health check. */
+static bool has_health(const struct octo_world *world, octo_node_id id)
+{
+    const struct service *const service = service_of(world, id);
+    const char *const *const test = image_of(world, id)->health_test;
+
+    if (service->health.command != NULL)
+        return service->health.command[0] != NULL;
+    return !service->job && test != NULL && test[0] != NULL && test[1] != NULL &&
+           strcmp(test[0], "NONE") != 0;
+}
+
+static octo_time_ns first_given(octo_time_ns own, octo_time_ns image, octo_time_ns usual)
+{
+    return own != 0 ? own : image != 0 ? octo_min_u64(image, 3600 * OCTO_SECOND) : usual;
+}
+
+static bool is_in_start_period(const struct octo_world *world, octo_node_id id, octo_time_ns time)
+{
+    return time < run_of(world)->computers[id].started +
+                      first_given(service_of(world, id)->health.start_period_ns,
+                                  image_of(world, id)->health_start_period_ns, 0);
+}
+
+/* Returns 0 if neither the role nor its image has a limit. */
+static uint64_t health_retries(const struct octo_world *world, octo_node_id id)
+{
+    const uint32_t own = service_of(world, id)->health.retries;
+
+    return own != 0 ? own : image_of(world, id)->health_retries;
+}
+
+/* Says whether the settings of its health check still give a node time. One that exits gets none.
+ */
+static bool health_is_patient(const struct octo_world *world, octo_node_id id)
+{
+    const struct node *const node = node_of(world, id);
+
+    if (!has_health(world, id) || node->reached[SERVICE_HEALTHY] || node->back_off_ns != 0)
+        return false;
+    return node->health_since == 0 || is_in_start_period(world, id, world->now) ||
+           (node->health_failures < health_retries(world, id) &&
+            world->now < run_of(world)->computers[id].started + PATIENCE_NS);
+}
+
+/* Returns the length of a pause that begins at `since`. */
+static octo_time_ns health_interval(const struct octo_world *world, octo_node_id id,
+                                    octo_time_ns since)
+{
+    const struct service_health *const own = &service_of(world, id)->health;
+    const struct image_config *const image = image_of(world, id);
+
+    if (is_in_start_period(world, id, since))
+        return first_given(own->start_interval_ns, 0, START_INTERVAL_NS);
+    return first_given(own->interval_ns, image->health_interval_ns,
+                       own->command != NULL ? INTERVAL_NS : IMAGE_INTERVAL_NS);
+}
+
+static void health_begin(struct octo_world *world, octo_node_id id)
+{
+    static const char *const shell[] = {"/bin/sh", "-c", NULL};
+    char *const *const own = service_of(world, id)->health.command;
+    const char *const *const test = image_of(world, id)->health_test;
+    struct node *const node = node_of(world, id);
+    struct words words = {.count = 0};
+
+    octo_assert(own != NULL || test != NULL);
+    if (own == NULL && strcmp(test[0], "CMD-SHELL") == 0)
+        words_add(&words, NULL, shell);
+    words_add(&words, own, own == NULL ? test + 1 : NULL);
+    node->health_runs = true;
+    node->health_since = world->now;
+    meter_command(LINUX_HEALTH + id, "health", "", START_UNTIL_CONNECT);
+    linux_start_program(run_of(world)->model, id, LINUX_HEALTH + id, words.items);
+    words_release(&words);
+}
+
+void health_line(struct octo_world *world, uint32_t owner, const char *text)
+{
+    struct node *const node = node_of(world, owner - LINUX_HEALTH);
+
+    if (text[0] != '\0')
+        (void)snprintf(node->health_line, sizeof node->health_line, "its last line: %.140s", text);
+}
+
+static void health_ended(struct octo_world *world, octo_node_id id, const char *how)
+{
+    struct node *const node = node_of(world, id);
+
+    node->health_failures +=
+        !node->reached[SERVICE_HEALTHY] && !is_in_start_period(world, id, node->health_since);
+    node->health_runs = false;
+    node->health_since = world->now;
+    if (node->health_line[0] == '\0')
+        (void)snprintf(node->health_line, sizeof node->health_line, "it %s", how);
+    output_trace(world, id, "health", "the check %s", how);
+}
+
+void health_exited(struct octo_world *world, const struct linux_exit *exit)
+{
+    const octo_node_id id = exit->computer - LINUX_HEALTH;
+    char how[32];
+
+    if (!exit->first)
+        return;
+    node_of(world, id)->reached[SERVICE_HEALTHY] |= exit->status == 0;
+    (void)snprintf(how, sizeof how, "exits with status %d",
+                   WIFEXITED(exit->status) ? WEXITSTATUS(exit->status)
+                                           : 128 + WTERMSIG(exit->status));
+    health_ended(world, id, exit->status == 0 ? "passes" : how);
+}
+
+/* Only the first start waits for health, so no check runs after one has passed. */
+static void health_poll(struct octo_world *world, octo_node_id id)
+{
+    const struct node *const node = node_of(world, id);
+    const octo_time_ns since =
+        octo_max_u64(node->health_since, run_of(world)->computers[id].started);
+    const octo_time_ns timeout = first_given(service_of(world, id)->health.timeout_ns,
+                                             image_of(world, id)->health_timeout_ns, TIMEOUT_NS);
+
+    if (node->state != NODE_RUNNING || node->computer != COMPUTER_ON || !has_health(world, id) ||
+        (node->health_runs && world->now < since + timeout))
+        return;
+    linux_kill_guests(run_of(world)->model, id, LINUX_HEALTH + id);
+    if (node->health_runs)
+        health_ended(world, id, "times out");
+    else if (!node->reached[SERVICE_HEALTHY] &&
+             world->now >= since + health_interval(world, id, since))
+        health_begin(world, id);
+}
+
+/* ---- The order of the start ------------------------------------------------------------------ */
+
+bool supervisor_orders(const struct octo_world *world)
+{
+    bool orders = programs_start_is_ordered(run_of(world)->programs);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        orders |= has_health(world, id);
+    return orders && !run_of(world)->programs->makes_images;
+}
+
+/* Nothing waits for a spare, or for a node that a step holds back: later steps count their times
+ * from the end of the start. */
+static bool is_pending(const struct octo_world *world, octo_node_id id,
+                       enum service_condition condition)
+{
+    return !node_of(world, id)->reached[condition] && !world->hosts[id].held &&
+           !steps_affect(world, id, OCTO_SIM_STOP) && !host_is_paused(world, id);
+}
+
+bool supervisor_holds(const struct octo_world *world, octo_node_id id)
+{
+    bool holds = false;
+
+    for (enum service_condition condition = 0; condition < SERVICE_CONDITIONS; condition++) {
+        for (uint32_t rest = service_of(world, id)->awaited[condition]; rest != 0; rest &= rest - 1)
+            holds |= is_pending(world, nodes_nth(rest, 0), condition);
+    }
+    return holds && !run_of(world)->phases.services_up;
+}
+
+/* Returns the last condition that the start needs of a node. */
+static enum service_condition goal_of(const struct octo_world *world, octo_node_id id)
+{
+    if (service_of(world, id)->job)
+        return SERVICE_COMPLETED;
+    return has_health(world, id) ? SERVICE_HEALTHY : SERVICE_STARTED;
+}
+
+/* The reader of scenarios cannot tell whether an image has a health check. */
+static void dependencies_check(struct octo_world *world, octo_node_id id)
+{
+    const struct linux_model *const model = run_of(world)->model;
+    char why[OCTO_WHY_BYTES];
+
+    for (uint32_t rest = service_of(world, id)->awaited[SERVICE_HEALTHY]; rest != 0;
+         rest &= rest - 1) {
+        if (has_health(world, nodes_nth(rest, 0)))
+            continue;
+        (void)snprintf(why, sizeof why, "%s waits until %s is healthy, which has no health check",
+                       linux_name(model, id), linux_name(model, nodes_nth(rest, 0)));
+        world->engine->checks->undecided(world, why);
+    }
+}
+
+/* The time that the cluster has to serve counts from when no health check gives more. */
+void supervisor_look(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    bool up = true;
+
+    for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
+        const struct node *const node = node_of(world, id);
+        const bool waited = node->state == NODE_WAITING;
+        dependencies_check(world, id);
+        node_proceed(world, id);
+        if (node->state == NODE_RUNNING && (waited || health_is_patient(world, id)))
+            run->phases.awaited_since = world->now;
+        health_poll(world, id);
+        up &= !is_pending(world, id, goal_of(world, id));
+    }
+    run->phases.services_up = up && !world->over;
+}
+
+/* Returns a node that has used up its retries while another waits for its health, or 0. */
+static octo_node_id unhealthy_find(const struct octo_world *world)
+{
+    uint32_t awaited = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (node_of(world, id)->state == NODE_WAITING)
+            awaited |= service_of(world, id)->awaited[SERVICE_HEALTHY];
+    }
+    for (; awaited != 0; awaited &= awaited - 1) {
+        const octo_node_id id = nodes_nth(awaited, 0);
+        const uint64_t retries = health_retries(world, id);
+        if (retries != 0 && node_of(world, id)->health_failures >= retries &&
+            is_pending(world, id, SERVICE_HEALTHY))
+            return id;
+    }
+    return 0;
+}
+
+bool supervisor_gives_up(const struct octo_world *world)
+{
+    return unhealthy_find(world) != 0;
+}
+
+void supervisor_explain(const struct octo_world *world, char *text, size_t size)
+{
+    const struct programs_run *const run = run_of(world);
+    const octo_node_id unhealthy = unhealthy_find(world);
+
+    (void)snprintf(text, size, "a dependency is not met");
+    for (octo_node_id id = world->options.node_count; id >= 1; id--) {
+        const struct node *const node = node_of(world, id);
+        const bool job = service_of(world, id)->job;
+        if (node->state == NODE_WAITING || !is_pending(world, id, goal_of(world, id)) ||
+            (unhealthy != 0 && id != unhealthy))
+            continue;
+        const char *const line = run->computers[id].last_line;
+        (void)snprintf(text, size, "the %s of %s has not passed%s%s%s%s%.120s",
+                       job ? "job" : "health check", linux_name(run->model, id),
+                       unhealthy != 0 ? " within its retries" : "",
+                       node->health_line[0] != '\0' ? "; " : "", node->health_line,
+                       line[0] != '\0' ? "; the node's last line: " : "", line);
+    }
+}

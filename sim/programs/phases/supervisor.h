@@ -1,0 +1,35 @@
+/* What a container engine does for the services of a scenario (docs/programs/compose.md): it finds
+ * their commands, checks their health, and orders their first starts. Private to sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_PHASES_SUPERVISOR_H
+#define OCTO_SIM_PROGRAMS_PHASES_SUPERVISOR_H
+
+#include "sim/programs/state.h"
+
+static inline const struct service *service_of(const struct octo_world *world, octo_node_id id)
+{
+    return programs_service(run_of(world)->programs, id);
+}
+
+/* supervisor_prepare gives a node its variables, before each of its commands. supervisor_launch
+ * starts the entry point and the command of a node that has no `node`. */
+void supervisor_prepare(struct octo_world *world, octo_node_id id);
+void supervisor_launch(struct octo_world *world, octo_node_id id);
+int supervisor_stop_signal(const struct octo_world *world, octo_node_id id);
+
+/* supervisor_orders says whether the start has stages, as programs_start_is_ordered does, but also
+ * knows the health checks of images. supervisor_holds says whether a dependency of a node is not
+ * met yet. */
+bool supervisor_orders(const struct octo_world *world);
+bool supervisor_holds(const struct octo_world *world, octo_node_id id);
+/* supervisor_look is called periodically until it has set `services_up`. Until then,
+ * supervisor_explain writes what it waits for. */
+void supervisor_look(struct octo_world *world);
+void supervisor_explain(const struct octo_world *world, char *text, size_t size);
+/* supervisor_gives_up says whether a node waits for one that has used up its `health-retries`. */
+bool supervisor_gives_up(const struct octo_world *world);
+
+/* These take the lines and the exits of owners above LINUX_HEALTH. */
+void health_line(struct octo_world *world, uint32_t owner, const char *text);
+void health_exited(struct octo_world *world, const struct linux_exit *exit);
+
+#endif
