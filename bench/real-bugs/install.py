@@ -34,8 +34,6 @@ def install(cache: Cache, bug: Bug, release: str) -> pathlib.Path:
         packages.files_copy(test.files, out)
         if script:
             packages.execute(["sh", "-ec", script], out, PACKAGE=test.package, VERSION=test.version)
-        if any(name.endswith(".py") for name in test.files):
-            packages.byte_compile(packages.runtime("python3", conda), out, "-l", "-d", "/octo/files")
 
     # The scenario is a layer of its own, so that an edit of it builds nothing.
     programs = cache.layer("programs", [[layer.parent.name for layer in layers], test.files, script, test.package,

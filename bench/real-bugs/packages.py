@@ -57,11 +57,18 @@ def runtime(name: str, conda: Layer) -> pathlib.Path:
     return pathlib.Path(found)
 
 
-def byte_compile(python: pathlib.Path, folder: pathlib.Path, *flags: str) -> None:
-    """Files have other times in a simulation, so Python must not compare those. A file that does not compile is left
-    to fail when it is imported, as pip does."""
-    subprocess.run([python, "-B", "-m", "compileall", "-qq", "-f", "--invalidation-mode", "unchecked-hash",
-                    "-x", "/tests?/", *flags, "."], cwd=folder, capture_output=True)
+def byte_compile(python: pathlib.Path, out: pathlib.Path, library: pathlib.Path) -> None:
+    """Octo hides __pycache__ in a scenario's folder, so every process would compile its modules again. Byte code
+    therefore takes the place of each source, which moves to where tracebacks find it. A file that does not compile is
+    left to fail when it is imported, as pip does."""
+    moved = "sources" / library.relative_to(out)
+    subprocess.run([python, "-B", "-m", "compileall", "-qq", "-f", "-b", "-d", f"/octo/files/{moved}",
+                    "-x", r"^\./(bin|test|site-packages)/", "."], cwd=library, capture_output=True)
+    for source in list(library.rglob("*.py")):
+        if source.with_suffix(".pyc").exists():
+            target = out / moved / source.relative_to(library)
+            target.parent.mkdir(parents=True, exist_ok=True)
+            source.rename(target)
 
 
 def debian(test: Test) -> list[str]:
@@ -85,7 +92,7 @@ def conda(cache: Cache, test: Test) -> Layer:
                      "--channel", "conda-forge", *specs], out)
         if any(spec.partition("=")[0] == "python" for spec in specs):
             for library in {path.resolve() for path in out.glob("conda/lib/python3.*")}:
-                byte_compile(out / "conda/bin/python3", library)
+                byte_compile(out / "conda/bin/python3", out, library)
     return cache.layer("conda", specs, make) if specs else None
 
 
@@ -96,8 +103,8 @@ def pypi(cache: Cache, test: Test, environment: Layer) -> Layer:
 
     def make(out: pathlib.Path) -> None:
         execute([python, "-m", "pip", "install", "--quiet", "--no-compile", "--target", "python", *specs], out)
-        byte_compile(python, out / "python", "-d", "/octo/files/python")
-    return cache.layer("pypi", [specs, str(python)], make)
+        byte_compile(python, out, out / "python")
+    return cache.layer("pypi", [str(python), specs], make)
 
 
 def npm(cache: Cache, test: Test, environment: Layer) -> Layer:

@@ -146,7 +146,7 @@ def score_print(bug: Bug, score: Score, loop: bool) -> None:
         outcome += ", verified" if score.verified else ", not verified"
     elif not score.found and "cause" in bug.entry:
         outcome += f" (recorded cause: {bug.entry['cause']})"
-    others = [f"other failure, {count} times: {signature}" for signature, count in search.others.items()]
+    others = [f"other failure, runs {count}: {signature}" for signature, count in search.others.items()]
     show(f"{bug.name}: {outcome}, {search.seconds:.1f} CPU seconds", [
         *score.notes, *others, *(f"error: {text}" for text in score.defects),
         f"{search.runs} runs, {search.undecided} undecided: {score.folder}"])
@@ -187,7 +187,8 @@ def main() -> bool:
     settings = Settings(options.build, Cache(options.cache), options.first_seed, options.seconds, options.loop)
     if options.aimed:
         bugs = [bug for bug in bugs if aimed_plan(bug).exists() or bug.name in (options.only or [])]
-    if work := installed if options.install else tried if options.tries else aimed if options.aimed else None:
+    if options.install or options.tries or options.aimed:
+        work = installed if options.install else tried if options.tries else aimed
         return reports_print(bugs, options.jobs, lambda bug: work(settings, bug))
     return scores_print(bugs, options, settings)
 
