@@ -1,0 +1,203 @@
+#!/usr/bin/env python3
+"""The runner of bench/real-bugs, on a tiny store whose releases a mock of micromamba installs.
+
+usage: test_real_bugs.py BUILD [unittest arguments]
+"""
+import json
+import os
+import pathlib
+import sys
+import unittest
+import unittest.mock
+
+from harness import ROOT, FolderCase, execute, take_paths
+
+BENCH = ROOT / "bench/real-bugs"
+sys.path.insert(0, str(BENCH))
+import meter  # noqa: E402
+from cache import Cache  # noqa: E402
+from catalog import Problem, bugs_read  # noqa: E402
+from install import without_faults  # noqa: E402
+from score import Measurement, Settings  # noqa: E402
+from symptom import Symptom  # noqa: E402
+
+# Release 1 does not sync its directory, 2 does, and 3 does not start. Release 4 can also leave an empty file.
+MICROMAMBA = r"""#!/bin/sh
+while [ "$1" != --prefix ]; do shift; done
+prefix=$2
+shift $(($# - 1))
+echo "$1" >>"$(dirname "$0")/installed"
+mkdir -p "$prefix"
+case $1 in
+store==1) echo 'mkdir saved' ;;
+store==2) echo 'mkdir saved && sync .' ;;
+store==3) echo 'no-such-program' ;;
+store==4) echo 'echo text >saved' ;;
+*) echo "nothing provides $1" >&2; exit 1 ;;
+esac >"$prefix/store"
+"""
+SCENARIO = """name: save
+summary: a file that was saved is still there
+host: programs
+nodes: 1
+mix: none
+faults:
+  crash-at-io: on
+disk:
+  file-system: posix
+programs:
+  node: test -e saved || { . $OCTO_FILES/conda/store && echo saved; }
+  check-node: . $OCTO_FILES/check.sh
+  time: 100ms
+"""
+CHECK = """read -r promise || exit 0
+test -e saved || { echo 'looked for it'; echo 'the file is missing'; exit 1; }
+test -d saved || test -s saved || { echo 'the file is damaged'; exit 1; }
+"""
+LAST_SEED = 2**64 - 1  # A search from here ends with its seeds, and does not depend on the speed of the host.
+SECRET = "what the report says"
+
+
+class Runner(FolderCase):
+    def setUp(self):
+        self.write("bin/micromamba", MICROMAMBA).chmod(0o755)
+        self.path = {"PATH": f"{self.home}/bin:{os.environ['PATH']}"}
+        self.write("bugs/storage/driver/check.sh", CHECK)
+        self.write("bugs/storage/shared/scenario.yaml", SCENARIO)
+        self.write("bugs/storage/shared/test.toml", 'bugs = ["unsynced", "hidden"]\n')
+
+    def write(self, name, text):
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.home / name).write_text(text)
+        return self.home / name
+
+    def bugs(self, buggy=1, fixed=2, match='{why = "missing"}', more=""):
+        common = f'registry = "conda"\npackage = "store"\nbuggy = "{buggy}"\nfixed = "{fixed}"\nreport = "{SECRET}"\n'
+        self.write("bugs/storage/bugs.toml", f"[hidden]\n{common}match = {match}\nset-aside = true\n"
+                                             f"[unsynced]\n{common}match = {match}\n{more}\n")
+
+    def score(self, *words, status=0, seed=LAST_SEED):
+        done = execute(sys.executable, "-B", BENCH / "run.py", BUILD, "--bugs", self.home / "bugs", "--cache",
+                       self.home / "cache", "--first-seed", seed, *words, status=status, variables=self.path)
+        self.assertNotIn("Traceback", done.stderr)
+        return done.stdout + done.stderr
+
+    def results(self):
+        return sorted(path for path in self.home.glob("cache/results/*") if path.is_dir())
+
+    def test_a_find_is_verified_kept_and_resumed(self):
+        self.bugs(match='{why = "missing", output = "^looked for it", faults = "crash-at-io|power-loss"}')
+        text = self.score("--loop", "--at-least", 1)
+        self.assertIn("unsynced: found, verified", text)
+        self.assertIn("open bugs: found 1 of 1, verified 1", text)
+        self.assertNotIn("hidden", text)
+        [folder] = self.results()
+        self.assertIn("looked for it", (folder / "buggy/find.log").read_text())
+        for release, status in ("buggy", 1), ("fixed", 0):
+            execute(f"{BUILD}/tools/octo-sim", "--replay", "../minimized.plan", cwd=folder / release, status=status)
+        times = {path: path.stat().st_mtime_ns for path in folder.glob("*.json")}
+        self.assertEqual(self.score("--loop", "--at-least", 2, status=1), text)
+        self.assertEqual({path: path.stat().st_mtime_ns for path in folder.glob("*.json")}, times)
+        self.assertEqual((self.home / "bin/installed").read_text(), "store==1\nstore==2\n")
+
+        self.write("bugs/storage/aimed/unsynced.plan", (folder / "minimized.plan").read_text())
+        self.assertRegex(self.score("--aimed"), "buggy: the symptom.*\n.*fixed: no symptom")
+        self.bugs(buggy=2)
+        self.assertIn("buggy: no symptom", self.score("--aimed", status=1))
+
+    def test_another_defect_is_listed_and_the_search_goes_on(self):
+        self.bugs(buggy=4, match='{why = "damaged"}')
+        self.assertRegex(self.score(), r"(?s)unsynced: found.*other failure, runs 1: [^\n]*missing.*found 1 of 1")
+
+    def test_a_search_ends_with_its_budget(self):
+        self.bugs(match='{why = "damaged"}', more='cause = "checker"')
+        self.assertIn("unsynced: missed (recorded cause: checker), 0.2 CPU seconds", self.score("--seconds", 0.2, seed=1))
+
+    def test_a_symptom_of_both_releases_counts_only_if_told_apart(self):
+        self.bugs(fixed=1)
+        self.assertRegex(self.score(), r"(?s)unsynced: not counted.*the fixed release has the symptom too.*found 0 of 1")
+        find = json.loads((self.results()[0] / "search-buggy.json").read_text())["find"]
+        self.bugs(fixed=1, more='told-apart = {0123456789abcdef = "of another find"}')
+        self.assertIn("found 0 of 1", self.score())
+        self.bugs(fixed=1, more=f'told-apart = {{{find["hash"]} = "another cause"}}')
+        self.assertRegex(self.score(), r"(?s)told apart: another cause.*found 1 of 1")
+
+    def test_a_change_makes_a_new_result(self):
+        def folder(build=pathlib.Path(BUILD), seed=1, budget=60):
+            settings = Settings(build, Cache(self.home / "cache"), seed, budget, loop=False)
+            with unittest.mock.patch.dict(os.environ, self.path):
+                return Measurement(settings, bugs_read(self.home / "bugs")[1]).folder
+        self.bugs()
+        for tool in "octo-sim", "octo-min":
+            self.write(f"other/tools/{tool}", "")
+        folders = [folder(), folder(seed=17), folder(budget=30), folder(build=self.home / "other")]
+        self.bugs(more='cause = "search"')
+        self.assertEqual(folder(), folders[0])
+        for change in {"match": '{why = "is missing"}'}, {"fixed": 1}:
+            self.bugs(**change)
+            folders.append(folder())
+        for name, text in ("driver/check.sh", CHECK), ("shared/scenario.yaml", SCENARIO):
+            self.write(f"bugs/storage/{name}", text + "\n")
+            folders.append(folder())
+        self.assertEqual(len(set(folders)), len(folders))
+
+    def test_set_aside_bugs_show_only_their_total(self):
+        self.bugs(fixed=1)
+        self.assertRegex(self.score("--set-aside"), r"\Aset aside: found 0 of 1, \d+ CPU seconds of search\n\Z")
+        self.score("--only", "hidden", status=2)
+        self.score("--set-aside", "--only", "hidden", status=2)
+        self.bugs(fixed=5)
+        self.assertEqual(self.score("--set-aside", status=1),
+                         "set aside: found 0 of 1, 0 CPU seconds of search; 1 with errors\n")
+
+    def test_a_release_that_does_not_install_or_start_is_an_error(self):
+        for buggy, fixed, text in (5, 2, "nothing provides"), (3, 2, "buggy release"), (1, 3, "fixed release"):
+            self.bugs(buggy, fixed)
+            self.assertRegex(self.score(status=1), f"(?s)unsynced: error.*{text}.*1 with errors")
+        self.assertIn("unsynced: error", self.score("--try", "--only", "unsynced", status=1))
+
+    def test_a_writer_sees_nothing_of_the_bug(self):
+        self.bugs()
+        text = self.score("--try", "--jobs", 2) + self.score("--install", "--only", "storage")
+        self.assertEqual(text.count(f"seed {LAST_SEED}: ok"), 4)
+        for word in SECRET, "missing":
+            self.assertNotIn(word, text)
+        self.assertEqual(len((self.home / "bin/installed").read_text().split()), 2)
+        self.write("bugs/storage/shared/test.toml", 'bugs = ["unsynced"]\npip = []\n')
+        self.assertIn("unknown key 'pip'", self.score("--install", status=1))
+
+
+class Parts(FolderCase):
+    def test_symptoms(self):
+        run = {"verdict": "broken", "property": "crash", "signature": "crash: exits", "why": "n1 exits: bad header",
+               "faults": {"kill": 2, "power-loss": 0}}
+        for match, shown in [
+                ({"property": "crash", "why": ["n1", "bad head"]}, True), ({"why": ["n1", "torn"]}, False),
+                ({"faults": "kill|pause"}, True), ({"faults": "power-loss"}, False), ({"faults": "kil"}, False),
+                ({"faults": "none"}, False), ({"output": "^second$"}, True), ({"output": "third"}, False),
+                ({"signature": "exits", "unless": {"why": "header"}}, False),
+                ({"signature": "exits", "unless": [{"why": "footer"}]}, True),
+                ([{"why": "torn"}, {"why": "header"}], True)]:
+            self.assertEqual(Symptom(match).is_shown(run, lambda: "first\nsecond\n"), shown, match)
+        self.assertFalse(Symptom({"why": ""}).is_shown(run | {"verdict": "undecided"}, self.fail))
+        self.assertFalse(Symptom({"why": "torn", "output": "first"}).is_shown(run, self.fail))
+        for match in None, {}, [], {"reason": "x"}, {"why": "("}, {"why": []}, {"why": 1}, {"unless": {"why": "x"}}:
+            self.assertRaises(Problem, Symptom, match)
+
+    def test_a_calm_scenario_lacks_only_its_faults(self):
+        for faults in "faults: {kill: on}\n", "faults:\n  kill: on\n\n# too\n  pause: on\n":
+            self.assertEqual(without_faults(f"a: 1\n{faults}b:\n  faults: 2").strip(), "a: 1\nb:\n  faults: 2")
+            self.assertEqual(without_faults(f"a: 1\n{faults}".strip()), "a: 1\n")
+
+    def test_the_budget_covers_an_orphan_in_another_session(self):
+        script = "(setsid sh -c 'echo $$; while :; do :; done' &); exec sleep 1000"
+        with meter.Command(["sh", "-c", script], self.home, 0.3) as command:
+            [(_, orphan)] = command
+        self.assertEqual(command.status, meter.STOPPED)
+        self.assertGreater(command.seconds, 0.3)
+        self.assertFalse(pathlib.Path("/proc", orphan).exists())
+
+
+if __name__ == "__main__":
+    [BUILD] = take_paths(1)
+    unittest.main()
