@@ -1,4 +1,3 @@
-# Set aside: nothing is tuned on this.
 name: tarantool-log
 summary: Tarantool cannot start after a power loss during a write to its log
 host: programs
