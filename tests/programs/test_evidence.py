@@ -184,6 +184,93 @@ class Recovery(Evidence):
         self.checked(1, "--isolation", "strict-serializable")
 
 
+class LateNodes(Evidence):
+    """The first fault comes before the second node serves. The plan has the operations, one each 100 ms on each node."""
+    SERVER = r"""
+import _socket, posix, sys, time
+mode, me, began, kept = sys.argv[1], posix.environ[b"OCTO_NODE"], time.time(), b""
+link, onward = (_socket.socket(_socket.AF_INET, _socket.SOCK_DGRAM) for _ in range(2))
+def ask(request):
+    onward.sendto(request, ("10.0.0.1", 7000))
+    return onward.recv(9999)
+if me == b"2":
+    time.sleep(1.1 if not posix.access("ran", 0) else 999 if "hangs" in mode else 0)
+    open("ran", "w").close()
+    kept = ask(b"depose")[2:] if mode == "moves" else b""
+link.bind(("0.0.0.0", 7000))
+deposed = None
+while True:
+    request, sender = link.recvfrom(99)
+    deposed = time.time() if request == b"depose" else deposed
+    if me == b"2" and mode != "moves":
+        answer = ask(request)
+    elif deposed and (request.isdigit() or time.time() > deposed + 1.8):
+        answer = b"no"
+    else:
+        kept += b"," + request if request.isdigit() else b""
+        answer = b"ok" + kept
+    link.sendto(answer, sender)
+"""
+    CLIENT = r"""
+import _socket, sys
+for line in sys.stdin:
+    op, link = eval(line, {"null": "read"}), _socket.socket(_socket.AF_INET, _socket.SOCK_DGRAM)
+    link.settimeout(0.04)
+    link.sendto(str(op["value"]).encode(), ("10.0.0." + op["node"][1:], 7000))
+    try:
+        answer = link.recv(9999).decode()
+        print('{"type":"%s","value":[%s]}' % ("fail" if answer == "no" else "ok", answer[3:]), flush=True)
+    except OSError:
+        print('{"type":"info"}', flush=True)
+"""
+
+    def late(self, mode, recovery, writes=True, rules=4):
+        (self.folder / "server.py").write_text(self.SERVER)
+        (self.folder / "client.py").write_text(self.CLIENT)
+        self.scenario(nodes=2, node=f"exec python3 -S $OCTO_FILES/server.py {mode}", workload="set", clients=1, time="4s",
+                      invoke="exec python3 -S $OCTO_FILES/client.py", recovery=recovery, ready="sleep 0.05",
+                      **{"client-nodes": "any"})
+        faults = ["crash by=n1 time=1060ms fault=kill down=1ms"]
+        faults += ["crash by=n2 time=3900ms fault=kill down=50ms"] if mode != "moves" else []
+        ops = [f'op time={100 * tick}ms node=n{node} command="{command}"' for tick in range(4, 38) for node in (1, 2)
+               for command in ["read"] + [f"add {2 * tick + node}"] * (writes and tick > 11)]
+        (self.folder / "late.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", f"rules {rules}", "",
+                                                          *faults, *ops, ""]))
+        return json.loads(self.tool("octo-sim", "--replay", "late.plan", "--json").stdout)
+
+    def test_a_replica_that_has_served_has_to_come_back(self):
+        self.ends(self.late("hangs", "10s"), FEWER)
+        self.ends(self.late("returns", "10s"), "ok")
+
+    def test_without_writes_it_has_to_serve_for_half_of_the_recovery(self):
+        self.ends(self.late("hangs", "4s", writes=False), FEWER)
+        self.ends(self.late("hangs", "10s", writes=False), "ok")
+
+    def test_a_deposed_primary_does_not_count_beside_its_successor(self):
+        self.ends(self.late("moves", "4s"), "ok")
+
+    def test_a_released_plan_keeps_its_verdict(self):
+        self.ends(self.late("hangs", "10s", rules=3), "ok")
+
+
+class Functions(Evidence):
+    def failing(self, cas):
+        self.scenario(workload="register", functions="read, cas, write", clients=1, time="400ms",
+                      more="oracles:\n  linearizable: off\n  liveness: off\n",
+                      invoke=f"""while read -r op; do case $op in *cas*) {cas};; *) echo '{{"type":"ok","value":null}}';; esac; done""")
+        return self.replay(*(f'op time=100ms command="{command}"' for value in range(1, 12)
+                             for command in (f"write 1 {value}", f"cas 1 {value} {value + 20}")))["failing_functions"]
+
+    def test_one_that_ends_the_client_is_shown_with_its_exception(self):
+        self.assertEqual(self.failing("echo 'NameError: vaule' >&2; exit 1"), {"cas: NameError: vaule": 1})
+
+    def test_one_that_only_answers_errors_is_shown_too(self):
+        self.assertEqual(self.failing("""echo '{"type":"info","error":"typo"}'"""), {"cas: typo": 1})
+
+    def test_one_success_is_enough(self):
+        self.assertEqual(self.failing("""[ ! -e once ] || exit; : >once; echo '{"type":"ok"}'"""), {})
+
+
 class Excuses(Evidence):
     def test_only_a_dequeue_that_may_reach_a_node_excuses_a_loss(self):
         kill = "crash by=n1 time=300ms fault=kill down=100ms"

@@ -327,6 +327,22 @@ static void final_end(struct octo_world *world, uint32_t number, struct answer *
     free(value);
 }
 
+/* A report has little space, so it gets the exception without the words about the exit. */
+static void failure_note(struct octo_world *world, const struct driver_client *client,
+                         const struct answer *answer)
+{
+    struct driver_function *const function = &driver_of(world)->functions[client->op.function];
+    const bool exits = client->exit[0] != '\0';
+    const char *const cause = exits ? strstr(answer->error, ": ") : NULL;
+
+    function->exits += exits;
+    function->exits_without_fault |=
+        exits && !run_of(world)->phases.census.closed && client->purpose == PURPOSE_WORK;
+    if (answer->error[0] != '\0' && (exits || function->exits == 0))
+        (void)snprintf(function->error, sizeof function->error, "%s",
+                       cause != NULL ? cause + 2 : answer->error);
+}
+
 /* The process is `lost` if it has exited or is about to be killed. */
 static void operation_end(struct octo_world *world, uint32_t number, struct answer *answer,
                           bool lost)
@@ -346,6 +362,9 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
         history_add(world, number, op, answer, NULL);
         final_reads_note(&run_of(world)->phases.recovery.reads, op, answer);
     }
+    census_answered(world, op, client->began, answer);
+    if (!ok)
+        failure_note(world, client, answer);
     /* A client may use another node than it was told, or none, as with a shared file. */
     if (ok && service_heard(world, FIRST_CLIENT + number, client->began_event) == 0)
         service_succeeded(world, FIRST_CLIENT + number, op->node);

@@ -35,12 +35,20 @@ struct driver_client {
     bool garbled;                 /* It has printed something like an answer that is not JSON. */
 };
 
+/* How the calls of one function have gone wrong. */
+struct driver_function {
+    uint32_t exits;                /* Its process has exited in so many of them, */
+    bool exits_without_fault;      /* one of which came before any fault. */
+    char error[ANSWER_TEXT_BYTES]; /* the latest, or "" */
+};
+
 struct driver {
     struct generator generator;
     bool planned; /* `lines` replaces the generator. */
     struct op_lines lines;
     uint32_t generated;
     struct answer answer;
+    struct driver_function functions[FUNCTION_COUNT];
     struct driver_client clients[GENERATOR_CLIENTS_MAX];
 };
 

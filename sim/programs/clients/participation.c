@@ -5,7 +5,10 @@
 
 #include <inttypes.h>
 
-#define ERROR_SHOWN 160
+#define ERROR_SHOWN  160
+/* Faults alone hardly explain so many calls, or so many exits, without a success. */
+#define CALLS_ENOUGH 10u
+#define EXITS_ENOUGH 3u
 
 void service_received(struct octo_world *world, uint32_t computer, uint32_t sender)
 {
@@ -143,6 +146,40 @@ static void operator_observe(const struct octo_world *world, struct observations
     }
 }
 
+static uint64_t failures_count(const struct observations *all, const char *function)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < all->count && all->items[i].kind < OBSERVED_FIRST_TABLE; i++)
+        count += strcmp(all->items[i].name, function) == 0 ? all->items[i].count : 0;
+    return count;
+}
+
+static void functions_observe(const struct programs_run *run, struct observations *out)
+{
+    static const struct driver_function printed;
+    char name[OBSERVATION_NAME_BYTES + ANSWER_TEXT_BYTES + 2];
+    uint32_t count;
+    const struct observation *const successes = observations_of(&run->reached, OBSERVED_OK, &count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (successes[i].count > 0)
+            continue;
+        const char *const called = successes[i].name;
+        const uint64_t calls = failures_count(&run->reached, called);
+        const enum generated_function number =
+            generated_function_find(run->programs->workload, called, strlen(called));
+        const struct driver_function *const function =
+            number < FUNCTION_COUNT ? &run->clients.driver.functions[number] : &printed;
+        if (calls < CALLS_ENOUGH && function->exits < EXITS_ENOUGH &&
+            !function->exits_without_fault)
+            continue;
+        (void)snprintf(name, sizeof name, "%s%s%s", called, function->error[0] != '\0' ? ": " : "",
+                       function->error);
+        observations_add(out, OBSERVED_FAILING_FUNCTION, printable(name), 1);
+    }
+}
+
 static bool node_mounts(const struct octo_world *world, octo_node_id id, const char *source)
 {
     const struct service *const service = service_of(world, id);
@@ -202,6 +239,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
         return;
     census_observe(world, out);
     volumes_observe(world, out);
+    functions_observe(run, out);
     if (run->programs->texts[PROGRAMS_LEADER] != NULL && world->elections == 0)
         observations_add(out, OBSERVED_MISSING_EVIDENCE, "a node that prints the text of 'leader'",
                          1);

@@ -1,5 +1,6 @@
 #include "sim/programs/state.h"
 #include "sim/workload/clients.h"
+#include "sim/scenario/quirks.h"
 
 /* Clocks differ from the start of a run. An action may move the primary, as a fault may. */
 static bool is_before_faults(const struct octo_world *world)
@@ -67,6 +68,20 @@ void census_note(struct octo_world *world, const struct census_operation *operat
         if (run->programs->workload != GENERATED_LOCK) /* A lock that is held refuses, too. */
             census->steady &= ~node;
     }
+}
+
+void census_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
+                     const struct answer *answer)
+{
+    struct phases *const phases = &run_of(world)->phases;
+    const uint32_t in_service = roles_in_service(world);
+
+    if (!phases->census.closed || phases->current != PHASE_WORK ||
+        has_quirk(&world->options, QUIRK_CENSUS_ENDS_AT_FIRST_FAULT))
+        return;
+    const uint32_t together = streaks_note(world, op, began, answer) & in_service;
+    if (host_count(together) > host_count(phases->census.before & in_service))
+        phases->census.before = together;
 }
 
 void census_sent(struct octo_world *world, octo_node_id id)

@@ -1,14 +1,15 @@
-/* This counts the nodes that serve before the faults, compares them with those that do afterwards,
+/* This counts the nodes that serve together, compares them with those that do after the faults,
  * and says whether a run has the evidence to pass. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_PHASES_CENSUS_H
 #define OCTO_SIM_PROGRAMS_PHASES_CENSUS_H
 
+#include "sim/programs/phases/streaks.h"
 #include "sim/scenario/programs.h"
 
 /* A set of nodes has bit n for node n. A zeroed census is empty. */
 struct census {
     bool closed;     /* A fault or an action has occurred. */
-    uint32_t before; /* the most nodes that have served at one time, until then */
+    uint32_t before; /* the most nodes that have served at one time */
     uint32_t prompt; /* These have served before they refused anything. */
     uint32_t refused;
     uint32_t steady; /* These have refused nothing since they last served, */
@@ -20,6 +21,7 @@ struct census {
     octo_node_id writer;              /* It has taken the latest one; 0: not known. */
     bool operated;                    /* An operation has succeeded. */
     bool asserted;                    /* An assertion of a `client` has held. */
+    struct streaks streaks;           /* once it is closed */
 };
 
 /* An operation that has ended. */
@@ -31,6 +33,9 @@ struct census_operation {
 };
 
 void census_note(struct octo_world *world, const struct census_operation *operation);
+/* census_answered also follows each generated operation. */
+void census_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
+                     const struct answer *answer);
 /* census_sent follows the arrival of a node's data at another computer. */
 void census_sent(struct octo_world *world, octo_node_id id);
 
