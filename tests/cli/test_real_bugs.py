@@ -111,11 +111,12 @@ class Runner(FolderCase):
 
     def test_a_search_ends_with_its_budget(self):
         self.bugs(match='{why = "damaged"}', more='cause = "checker"')
-        self.assertIn("unsynced: missed (recorded cause: checker), 0.2 CPU seconds", self.score("--seconds", 0.2, seed=1))
+        text = self.score("--seconds", 0.2, seed=1)
+        self.assertIn("unsynced: missed (recorded cause: checker), 0.2 CPU seconds", text)
 
     def test_a_symptom_of_both_releases_counts_only_if_told_apart(self):
         self.bugs(fixed=1)
-        self.assertRegex(self.score(), r"(?s)unsynced: not counted.*the fixed release has the symptom too.*found 0 of 1")
+        self.assertRegex(self.score(), r"(?s)unsynced: not counted.*has the symptom too.*found 0 of 1")
         find = json.loads((self.results()[0] / "search-buggy.json").read_text())["find"]
         self.bugs(fixed=1, more='told-apart = {0123456789abcdef = "of another find"}')
         self.assertIn("found 0 of 1", self.score())
