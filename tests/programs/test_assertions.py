@@ -210,6 +210,89 @@ class Setup(Case):
             self.assertAlmostEqual(self.times("serves")[1][0], 3.1, delta=0.11)
 
 
+LIBRARY = """
+int lines;
+void fuzz_json_data(const char *text, unsigned long size) { lines += text[size - 1] == '}'; }
+void fuzz_flush(void) {}
+unsigned long fuzz_get_random(void) { return lines; }
+unsigned long init_coverage_module(unsigned long edges, const char *symbols) { return 0; }
+_Bool notify_coverage(unsigned long edge) { return 0; }
+"""
+
+CALLER = """
+#include <dlfcn.h>
+#include <string.h>
+void fuzz_json_data(const char *text, unsigned long size);
+unsigned long fuzz_get_random(void);
+int main(int count, char **words)
+{
+#ifdef LINKED
+    fuzz_json_data(words[1], strlen(words[1]));
+    return fuzz_get_random() != 1;
+#else
+    void *library = dlopen(words[2], RTLD_NOW);
+    if (library == NULL)
+        return 7;
+    ((typeof(fuzz_json_data) *)dlsym(library, "fuzz_json_data"))(words[1], strlen(words[1]));
+    return ((typeof(fuzz_get_random) *)dlsym(library, "fuzz_get_random"))() != 1;
+#endif
+}
+"""
+
+
+def compile_in(folder, source, output, *flags):
+    (folder / "source.c").write_text(source)
+    done = execute("cc", "-Os", "source.c", "-o", output, *flags, cwd=folder)
+    assert done.returncode == 0, done.stderr
+
+
+class NativeLibrary(Case):
+    """An SDK that finds libvoidstar.so writes no file. The callers fail unless the library gets their line too."""
+    FALSE, TRUE = (shlex.quote(line("a", condition=condition)) for condition in (False, True))
+
+    def setUp(self):
+        super().setUp()
+        compile_in(self.folder, LIBRARY, "libvoidstar.so", "-shared", "-fPIC")
+        compile_in(self.folder, CALLER, "loads", "-ldl")
+
+    def run_check(self, command):
+        self.scenario(check=f"cd $OCTO_FILES; {command}", time="100ms")
+        return self.run_seed()
+
+    def test_it_is_loaded_linked_or_copied(self):
+        compile_in(self.folder, CALLER, "linked", "-DLINKED", "-L.", "-lvoidstar", "-Wl,-rpath,$ORIGIN")
+        for command in ["./loads {} ./libvoidstar.so", "./linked {}",
+                        "cp libvoidstar.so /tmp && ./loads {} /tmp/libvoidstar.so && cmp libvoidstar.so /tmp/*.so"]:
+            with self.subTest(command):
+                self.assertEqual(self.run_check(command.format(self.FALSE))["signature"], "always: a")
+                run = self.run_check(command.format(self.TRUE))
+                self.assertEqual((run["verdict"], run["assertions"]), ("ok", 1), run["why"])
+
+    def test_a_container_and_its_bundle(self):
+        (self.folder / "libvoidstar.so").rename(self.folder / "stub")
+        command = json.dumps(["/octo/files/loads", line("a", condition=False), "/usr/lib/libvoidstar.so"])
+        (self.folder / "test.yaml").write_text(
+            "name: test\nsummary: a test\nhost: programs\nmix: none\nprograms: {time: 100ms, check: 'true'}\n"
+            f"roles:\n  app:\n    command: {command}\n    volumes: ['./stub:/usr/lib/libvoidstar.so:ro']\n")
+        run = self.run_seed("--pack", "bundle")
+        self.assertEqual(run["signature"], "always: a")
+        (self.folder / "stub").unlink()
+        self.assertIn(run["hash"], self.tool("octo-sim", "--replay", "bundle", "--strict", status=1).stdout)
+
+    def test_what_cannot_be_read_is_not_passed(self):
+        library = self.folder / "libvoidstar.so"
+        self.assertIn("cannot be read", self.run_check(f"./loads '{line(5)}' ./libvoidstar.so")["why"])
+        without_sections = bytearray(library.read_bytes())
+        without_sections[60:62] = 0, 0
+        library.write_bytes(without_sections)
+        run = self.run_check(f"./loads {self.FALSE} ./libvoidstar.so")
+        self.assertEqual(run["verdict"], "undecided")
+        self.assertRegex(run["why"], r"libvoidstar\.so.*no section \.dynsym; remove that library")
+        self.assertEqual(self.run_check("cat libvoidstar.so >/dev/null")["verdict"], "ok")
+        library.write_text("A placeholder does not load, so the SDK writes its file.")
+        self.assertEqual(self.run_check(f"./loads {self.FALSE} ./libvoidstar.so; test $? = 7")["verdict"], "ok")
+
+
 PYTHON = """
 import os
 from antithesis import assertions, lifecycle

@@ -1,6 +1,8 @@
 /* This dispatches system calls, and adds them to the trace. */
 #include "sim/programs/linux/calls.h"
 
+#include "sim/programs/linux/stand_ins.h"
+
 #include <inttypes.h>
 #include <sys/syscall.h>
 
@@ -73,6 +75,8 @@ int64_t call_perform(struct thread *thread)
     }
     if (row->known && row->result >= 0)
         return row->result;
+    if (number == SDK_LIBRARY_CALL)
+        return sdk_library_call(thread, thread->call.arguments[0], thread->call.arguments[1]);
     /* The C library tries this in every process, and does not need it. */
     if (number == SYS_rseq)
         return -ENOSYS;

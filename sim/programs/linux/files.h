@@ -277,12 +277,13 @@ struct inode {
     bool mount_point; /* It stands for a mount of the computer that looks. */
     uint8_t mount; /* An enum mount: what a mount point stands for, or where a writable inode is. */
     struct proc_name proc;
-    struct inode *top;    /* the root of the mount of a writable inode */
-    struct disk *disk;    /* of that mount, or NULL */
-    struct inode *covers; /* The root of a mount takes the name of this. */
-    struct inode *above;  /* This is ".." for the root, and for a directory that was removed. */
-    uint64_t additions;   /* A directory has got this many names. */
-    char *target;         /* of a symbolic link */
+    struct inode *top;      /* the root of the mount of a writable inode */
+    struct disk *disk;      /* of that mount, or NULL */
+    struct inode *covers;   /* The root of a mount, or a stand-in, takes the name of this. */
+    struct inode *stand_in; /* See stand_ins.h. */
+    struct inode *above;    /* This is ".." for the root, and for a directory that was removed. */
+    uint64_t additions;     /* A directory has got this many names. */
+    char *target;           /* of a symbolic link */
 
     char *input; /* its key in inputs/inputs.h, or NULL */
     bool listed; /* All of its inputs have been looked up. */

@@ -79,7 +79,8 @@ struct linux_observer {
     void (*refused)(struct octo_world *world, const char *what, const char *program);
     /* A program has code in which cpuid would show the host's processor. */
     void (*unwatched)(struct octo_world *world, const char *program);
-    /* A line has been written to LINUX_SDK_FILE. Unless it has `ended`, the file was closed. */
+    /* A line has been written to LINUX_SDK_FILE. Unless it has `ended`, the file was closed. The
+     * lines that an SDK gives to its native library come here too. */
     void (*sdk_line)(struct octo_world *world, uint32_t computer, const char *text, size_t size,
                      bool ended);
     /* In a copy of the simulator, this makes the same run again, with linux_repeats. */

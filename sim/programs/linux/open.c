@@ -1,5 +1,6 @@
 /* Opening files. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/stand_ins.h"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -165,8 +166,10 @@ int64_t call_openat(struct thread *thread, int base, guest_ptr path, int flags, 
     }
     if (place.inode == NULL)
         return descriptor_reopen(thread, place.file, flags);
-    error = open_check(thread, place.inode, flags);
-    return error != 0 ? error : descriptor_open(thread, place.inode, flags);
+    if ((error = open_check(thread, place.inode, flags)) != 0)
+        return error;
+    const int64_t failure = stand_in_find(thread, model_of(thread)->path, flags, &place.inode);
+    return failure != 0 ? failure : descriptor_open(thread, place.inode, flags);
 }
 
 int64_t call_open(struct thread *thread, guest_ptr path, int flags, uint32_t mode)
