@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """A result belongs to the programs that gave it. usage: test_inputs.py BUILD"""
+import json
 import lzma
 import os
 import re
 import shutil
 import sqlite3
+import struct
 import subprocess
 import unittest
 
@@ -203,6 +205,59 @@ class Farms(Case):
 
     def test_a_new_name_stops_a_running_farm(self):
         self.is_stopped((self.folder / "b.conf").touch, "/octo/files has changed: b.conf is new")
+
+
+class LibraryCache(Case):
+    """The loader finds libneeded.so only through the cache, which a container mounts."""
+
+    def setUp(self):
+        super().setUp()
+        (self.folder / "needed.c").write_text("int needed(void) { return 0; }")
+        (self.folder / "main.c").write_text("int needed(void); int main(void) { return needed(); }")
+        for words in ("-shared", "-fPIC", "needed.c", "-o", "libneeded.so"), ("main.c", "-L.", "-lneeded", "-o", "main"):
+            self.assertEqual(execute("cc", *words, cwd=self.folder).returncode, 0)
+
+    def install(self, unrelated, command="ulimit -v 30000 && /octo/files/main"):
+        """Writes a cache in the format of glibc, whose names are in descending order."""
+        names = ["lib" + "".join(chr(97 + n // 26**i % 26) for i in range(3)) + ".so" for n in range(unrelated)]
+        names = sorted(["libneeded.so", *names], reverse=True)
+        entries, texts = b"", b""
+        for name in names:
+            at = 48 + 24 * len(names) + len(texts)
+            entries += struct.pack("<iIIIQ", 0x303, at + len("/octo/files/"), at, 0, 0)
+            texts += f"/octo/files/{name}\0".encode()
+        head = struct.pack("<20sIIB19x", b"glibc-ld.so.cache1.1", len(names), len(texts), 2)
+        (self.folder / "cache").write_bytes(head + entries + texts)
+        command = json.dumps(["sh", "-c", f"{command} && exec sleep 9"])
+        (self.folder / "test.yaml").write_text(
+            "name: test\nsummary: a test\nhost: programs\nmix: none\nprograms: {time: 100ms, check: 'true'}\n"
+            f"roles:\n  app:\n    command: {command}\n    volumes: ['./cache:/etc/ld.so.cache:ro']\n")
+
+    def hashes(self, *words):
+        found = set()
+        for unrelated in 0, 300, 9000:
+            self.install(unrelated)
+            found.add(json.loads(self.tool("octo-sim", *words, "--json", status=0).stdout)["hash"])
+        return found
+
+    def test_unrelated_libraries_change_no_seed(self):
+        self.assertEqual(len(self.hashes("--scenario", "test.yaml", "--seed", 1)), 1)
+
+    def test_older_plans_keep_their_addresses(self):
+        self.install(0)
+        self.run_seed("--record", "plan")
+        plan = self.folder / "plan"
+        plan.write_text(re.sub(r"(?m)^rules \d+$", "rules 3", plan.read_text()))
+        self.assertEqual(len(self.hashes("--replay", "plan")), 3)
+
+    def test_a_program_that_reads_it_depends_on_it(self):
+        reads = "test $(wc -c </etc/ld.so.cache) -lt 9999"
+        for db, command, status in ("loads", "/octo/files/main", 0), ("reads", reads, 2):
+            words = "octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1, "--db", db
+            self.install(0, command)
+            self.tool(*words, status=0)
+            self.install(1, command)
+            self.tool(*words, status=status)
 
 
 class Plans(Case):

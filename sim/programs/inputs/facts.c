@@ -9,7 +9,7 @@
 /* These differ between hosts that have the same programs, and stand for files that count. */
 static bool is_cache(const char *key)
 {
-    return strstr(key, "/etc/ld.so.cache") != NULL || strstr(key, "/__pycache__") != NULL ||
+    return strstr(key, "ld.so.cache") != NULL || strstr(key, "/__pycache__") != NULL ||
            strstr(key, "/server/classes.jsa") != NULL;
 }
 

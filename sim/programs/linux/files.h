@@ -290,6 +290,7 @@ struct inode {
     bool users;  /* It is in a folder of the user's, not of the system. */
     bool hidden; /* Listings leave it out: the inputs do not list it, or it is a number in /proc. */
     bool reported; /* to the observer */
+    bool padded;   /* This stand-in is larger than its contents, so its maps count for nothing. */
 
     /* These are for containers; see container.h. */
     bool uncopied;             /* It is writable, but its contents are still those of the input. */

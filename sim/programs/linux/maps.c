@@ -74,6 +74,11 @@ bool map_is_data(const struct map *map)
            !map->grows_down;
 }
 
+bool map_is_counted(const struct map *map)
+{
+    return map->kind != KIND_SIMULATOR && (map->inode == NULL || !map->inode->padded);
+}
+
 struct space_sizes maps_sizes(const struct address_space *space, struct span span)
 {
     struct space_sizes sizes = {0};
@@ -81,7 +86,7 @@ struct space_sizes maps_sizes(const struct address_space *space, struct span spa
     FOR_MAPS (map, space, span) {
         const struct span part = map_part(map, span);
         uint64_t size = part.end - part.start;
-        if (map->kind == KIND_SIMULATOR)
+        if (!map_is_counted(map))
             continue;
         if (map->kind == KIND_STACK) {
             size = octo_min_u64(size, STACK_COUNTED_BYTES);

@@ -114,6 +114,7 @@ struct space_sizes {
 
 struct space_sizes maps_sizes(const struct address_space *space, struct span span);
 bool map_is_data(const struct map *map);
+bool map_is_counted(const struct map *map);
 
 /* ---- memory.c -------------------------------------------------------------------------------- */
 

@@ -59,6 +59,8 @@ static int limits_check(const struct process *process, const struct map *map, ui
 
     if (process->space->count >= MAPS_MAX)
         return -ENOMEM;
+    if (!map_is_counted(map))
+        return 0;
     if (limits[RLIMIT_AS].rlim_cur == RLIM_INFINITY &&
         limits[RLIMIT_DATA].rlim_cur == RLIM_INFINITY && !map->locked)
         return 0;

@@ -11,7 +11,7 @@ static struct memory_use map_use(const struct map *map)
 {
     struct memory_use use = {.total = map->end - map->start};
 
-    if (map->protection != PROT_NONE && map->kind != KIND_SIMULATOR)
+    if (map->protection != PROT_NONE && map_is_counted(map))
         use.resident = octo_min_u64(use.total, RESIDENT_MAX);
     if (map->kind == KIND_FILE)
         use.of_files = use.resident;

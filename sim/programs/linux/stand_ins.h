@@ -1,5 +1,5 @@
-/* A *stand-in* is what the dynamic loader gets when it opens certain files. It has the path of the
- * original, which all other calls still see. Private to sim/programs/linux/. */
+/* A *stand-in* is what the dynamic loader gets when it opens its cache or SDK_LIBRARY. It has the
+ * path of the original, which all other calls still see. Private to sim/programs/linux/. */
 #ifndef OCTO_SIM_PROGRAMS_LINUX_STAND_INS_H
 #define OCTO_SIM_PROGRAMS_LINUX_STAND_INS_H
 
