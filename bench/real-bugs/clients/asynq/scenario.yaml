@@ -1,0 +1,19 @@
+name: asynq
+summary: Asynq processes every task that it has accepted
+host: programs
+programs:
+  workload: set
+  invoke: $OCTO_FILES/bin/adapter
+  clients: 2
+  time: 3s
+  recovery: 180s  # Once a minute, a server recovers the tasks whose deadline passed 30 s ago.
+roles:
+  redis:
+    count: 1
+    node: exec sh $OCTO_FILES/redis.sh
+    serves: on
+  worker:
+    count: 2
+    node: exec $OCTO_FILES/bin/adapter worker
+network:
+  latency: 20ms

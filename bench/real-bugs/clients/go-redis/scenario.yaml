@@ -1,0 +1,13 @@
+name: go-redis
+summary: goroutines that share a Client of go-redis get the results of their own commands
+host: programs
+nodes: 1
+programs:
+  node: exec sh $OCTO_FILES/redis.sh
+  workload: register
+  invoke: $OCTO_FILES/bin/adapter
+  clients: 2
+  time: 3s
+  recovery: 10s
+network:
+  latency: 20ms

@@ -1,0 +1,14 @@
+name: psycopg-pool
+summary: threads that share a ConnectionPool of Psycopg get the results of their own queries
+host: programs
+nodes: 1
+programs:
+  setup-once: sh $OCTO_FILES/postgres-setup.sh
+  node: exec bin/postgres -D data
+  workload: register
+  invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
+  clients: 2
+  time: 3s
+  recovery: 10s
+network:
+  latency: 20ms
