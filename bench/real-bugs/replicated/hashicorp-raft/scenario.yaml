@@ -1,0 +1,11 @@
+name: hashicorp-raft
+summary: HashiCorp's Raft loses no acknowledged write, is linearizable, and recovers on every node
+host: programs
+nodes: 3
+programs:
+  node: exec $OCTO_FILES/bin/adapter
+  workload: set
+  consistency: linearizable
+  invoke: python3 -S $OCTO_FILES/client.py lines
+network:
+  latency: 20ms

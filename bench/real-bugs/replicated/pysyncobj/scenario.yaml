@@ -1,0 +1,11 @@
+name: pysyncobj
+summary: PySyncObj loses no acknowledged write, is linearizable, and recovers on every node
+host: programs
+nodes: 3
+programs:
+  node: PYTHONPATH=$OCTO_FILES/python exec python3 -S $OCTO_FILES/adapter.py
+  workload: set
+  consistency: linearizable
+  invoke: python3 -S $OCTO_FILES/client.py lines
+network:
+  latency: 20ms
